@@ -1,6 +1,6 @@
 # vigil::c, the shared library behind vigil/c.h. It reaches data only through the C++ API.
 
-# For its tests, too. They link the node after it.
+# An object library, so that tests can use it too. Tests must link the node after it.
 add_library(vigil_c_parts OBJECT)
 vigil_target(vigil_c_parts SOURCES *.cc LINK vigil_redis_parts absl::cleanup ${CMAKE_DL_LIBS})
 target_compile_definitions(vigil_c_parts PRIVATE VIGIL_VERSION="${PROJECT_VERSION}")
@@ -15,13 +15,13 @@ target_link_libraries(vigil_c PRIVATE
   $<BUILD_INTERFACE:vigil_c_parts> vigil_rdb $<BUILD_INTERFACE:vigil_engine>)
 target_include_directories(vigil_c INTERFACE $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)
 set(exports ${CMAKE_CURRENT_SOURCE_DIR}/exports.map)
-# nodelete: dlclose() must not take the code from under the threads of a node.
+# nodelete: dlclose() must not unload the code while a node's threads are running.
 target_link_options(vigil_c PRIVATE LINKER:--version-script=${exports},--no-undefined,-z,nodelete)
 set_target_properties(vigil_c PROPERTIES OUTPUT_NAME vigil-c EXPORT_NAME c LINKER_LANGUAGE CXX
   VERSION ${PROJECT_VERSION} SOVERSION ${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR}
   INSTALL_RPATH_USE_LINK_PATH ON LINK_DEPENDS ${exports})
 
-# The library starts it from its own folder.
+# The library looks for vigil-host in the library's own directory.
 add_executable(vigil-host program/main.cc)
 target_link_libraries(vigil-host PRIVATE vigil_c)
 set_target_properties(vigil-host PROPERTIES INSTALL_RPATH $ORIGIN

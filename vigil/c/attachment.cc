@@ -11,7 +11,8 @@
 namespace vigil::c {
 namespace {
 
-// The owner's own answer to a time-out says more, so it is given time to arrive.
+// How long to keep waiting for an answer after a request's deadline. The owner (the process that
+// runs the node) then has time to send its own time-out error, which says more than a local one.
 constexpr absl::Duration kAnswerGrace = absl::Seconds(1);
 
 std::vector<std::string> WordsOf(const ApiRequest& request, MonoTime deadline) {
@@ -53,12 +54,13 @@ Attempt Attachment::Run(const ApiRequest& request, MonoTime deadline, TakeResult
     if (answer->result) take(*answer->result);
     const MutexLock lock(mutex_);
     idle_.push_back(*std::move(connection));
-    // The answer has no receipt to show whether the disk failed before or after the write.
+    // Report a write that met a disk failure as having an unknown outcome. The answer does not say
+    // whether the disk failed before or after the write was applied.
     if (request.writes() && absl::IsInternal(answer->status))
       return {engine::WithUnknownOutcome(answer->status)};
     return {answer->status};
   }
-  CloseIdle();  // they lead to the same owner
+  CloseIdle();  // The idle connections lead to the same failed owner.
   const absl::Status& why = answer.ok() ? answer->status : answer.status();
   if (!request.writes() || absl::IsUnavailable(why)) return {why, /*repeat=*/true};
   return {absl::DeadlineExceededError(

@@ -1,5 +1,5 @@
-// Attachment: sends the requests of this process to the owner. Each call has a connection to itself,
-// and leaves it for the next one.
+// Attachment: sends this process' requests to the *owner*, the process that runs a shared node
+// (owner.h). Each call uses a connection exclusively, and then returns the connection to a pool.
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_C_ATTACHMENT_H_
@@ -15,25 +15,29 @@
 
 namespace vigil::c {
 
-// The result of one try.
+// The result of one attempt to reach the owner.
 struct Attempt {
   absl::Status status;
-  // No owner was reached, and nothing was applied. `status` says why.
+  // True if no owner was reached and nothing was applied, so the call can be retried. `status` says
+  // why.
   bool repeat = false;
-  // No owner listens, or this process must replace it.
+  // True if this process must start a *host*, a vigil-host process that becomes the owner. That is
+  // needed if no owner is listening, or if the current host must be replaced.
   bool needs_host = false;
   bool replaces_host = false;
 };
 
 class Attachment {
  public:
-  // Both outlive this object. `closed` ends all waits.
+  // `config` and `closed` must outlive this object. Setting `closed` ends all waits.
   Attachment(const NodeConfig& config, const std::atomic<bool>& closed)
       : config_(config), closed_(closed) {}
 
-  // Makes `connection` a new one, to an owner that has the same options or a later revision.
+  // Connects to the owner, and stores the connection in `connection`. Succeeds only if the owner
+  // runs with this process' options, or with a higher value of the option `revision` (vigil/c.h).
   Attempt Connect(MonoTime deadline, std::optional<OwnerConnection>& connection) const;
-  // A write whose answer is lost is kDeadlineExceeded, and not to be repeated.
+  // Sends `request` to the owner. If the answer to a write is lost, the result is kDeadlineExceeded
+  // and the write must not be retried.
   Attempt Run(const ApiRequest& request, MonoTime deadline, TakeResult take);
   void CloseIdle();
 

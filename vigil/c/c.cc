@@ -15,9 +15,10 @@
 #include "vigil/c/option_lines.h"
 #include "vigil/store.h"
 
-// Never freed, so that a call after vigil_close finds out instead of crashing.
+// A vigil_node is never freed, so that a call after vigil_close returns an error and does not
+// crash.
 struct vigil_node {
-  // A forked child replaces it, and leaves its parent's alone.
+  // A forked child installs its own handle, and leaves the inherited handle untouched.
   std::atomic<vigil::c::NodeHandle*> handle;
   vigil_node* older = nullptr;
 };
@@ -26,7 +27,7 @@ struct vigil_options : vigil::c::RequestOptions {};
 
 struct vigil_error {
   int code;
-  const char* message;  // in the same allocation
+  const char* message;  // Points into the same allocation as this struct.
   bool may_have_been_applied;
 };
 
@@ -36,7 +37,7 @@ namespace {
 // The head of a list of all nodes.
 std::atomic<vigil_node*> newest_node = nullptr;
 
-// For when there is no room for another error.
+// The error that is reported when a new vigil_error cannot be allocated.
 constinit vigil_error out_of_memory{VIGIL_RESOURCE_EXHAUSTED, "the process is out of memory", true};
 
 int Report(int code, std::string_view text, bool may_have_been_applied, vigil_error** error) {
@@ -50,7 +51,8 @@ int Report(int code, std::string_view text, bool may_have_been_applied, vigil_er
   return code;
 }
 
-// The border of the library. `work` returns a status.
+// Runs `work`, and converts its status or exception into a C result code and `*error`. No exception
+// may leave the library.
 int Guard(vigil_error** error, auto work) noexcept {
   try {
     const absl::Status status = work();
@@ -68,7 +70,8 @@ absl::Status NullPointerError() { return absl::InvalidArgumentError("a pointer i
 
 bool IsValid(const char* bytes, size_t size) { return bytes != nullptr || size == 0; }
 
-// Calls `work` with this process' view of the node. `valid`: the other pointers are.
+// Calls `work` with this process' handle of the node. `valid` says whether the caller's other
+// pointer arguments are valid.
 int WithNode(vigil_node* node, bool valid, vigil_error** error, auto work) {
   return Guard(error, [&]() -> absl::Status {
     if (node == nullptr || !valid) return NullPointerError();
@@ -81,7 +84,7 @@ int WithNode(vigil_node* node, bool valid, vigil_error** error, auto work) {
   });
 }
 
-// The result goes to `*bytes`, unless that is null.
+// Runs `request`, and stores a copy of its result in `*bytes` unless `bytes` is null.
 int RunRequest(vigil_node* node, bool valid, const ApiRequest& request, char** bytes, size_t* size,
                vigil_error** error) {
   if (bytes != nullptr) *bytes = nullptr;
@@ -97,13 +100,15 @@ int RunRequest(vigil_node* node, bool valid, const ApiRequest& request, char** b
 }
 
 const RequestOptions& OrDefaults(const vigil_options* options) {
-  // Never destroyed: threads may call while the process exits.
+  // The defaults are never destroyed, because other threads may still make calls while the process
+  // exits.
   alignas(RequestOptions) static char room[sizeof(RequestOptions)];
   static const auto* const defaults = new (room) RequestOptions;
   return options != nullptr ? *options : *defaults;
 }
 
-// A node's own handler would leave its connections open, and their thread running.
+// Closes all nodes at exit(). A Node's own exit handler would leave the connections of the C API
+// open, and their thread running.
 void CloseAll() {
   for (vigil_node* node = newest_node; node != nullptr; node = node->older)
     vigil_close(node, nullptr);
@@ -118,11 +123,14 @@ absl::StatusOr<vigil_node*> Open(const char* lines) {
   node->handle = handle.release();
   while (!newest_node.compare_exchange_weak(node->older, node.get())) {
   }
-  std::atexit(CloseAll);  // after each open: it must run before what that has registered
+  // Register after each open, so that CloseAll runs before the exit handlers that the open has
+  // registered.
+  std::atexit(CloseAll);
   return node.release();
 }
 
-// In steps, because an owner that closes waits for the requests of attached processes.
+// Waits until the node is ready, in requests of at most 100 ms each. One long request would delay
+// the closing of a shared node, because its process first finishes all running requests.
 absl::Status WaitReady(NodeHandle& handle, absl::Duration timeout) {
   const MonoTime deadline = SystemClock().Mono() + timeout;
   for (;;) {
@@ -182,7 +190,7 @@ int vigil_open(const char* lines, vigil_node** node, vigil_error** error) {
     if (lines == nullptr || node == nullptr) return NullPointerError();
     const absl::StatusOr<vigil_node*> opened = vigil::c::Open(lines);
     *node = opened.value_or(nullptr);
-    // That code is no failure, and has no message.
+    // VIGIL_NOT_FOUND does not count as a failure and carries no message, so use another code.
     return absl::IsNotFound(opened.status())
                ? absl::FailedPreconditionError(opened.status().message())
                : opened.status();
@@ -211,7 +219,7 @@ int vigil_host_main(int count, char** arguments) {
 }
 
 int vigil_close(vigil_node* node, vigil_error** error) {
-  // A child that cannot attach has nothing to close.
+  // A forked child that cannot attach to the node has nothing to close.
   const auto nothing = [](NodeHandle&) { return absl::OkStatus(); };
   if (node != nullptr && WithNode(node, true, nullptr, nothing) != VIGIL_OK) return VIGIL_OK;
   return WithNode(node, true, error, [](NodeHandle& handle) { return handle.Close(); });

@@ -31,12 +31,15 @@ namespace vigil::c {
 namespace {
 
 constexpr absl::Duration kHostTick = absl::Milliseconds(20);
-// For another host to load its data, or to close.
+// How long to wait for another host to load its data or to close.
 constexpr absl::Duration kOtherHostTimeout = absl::Minutes(5);
-// For the group to take the invalidations that would end with this process.
+// How long a closing host waits for the group to accept cache invalidations that would otherwise be
+// lost with this process.
 constexpr absl::Duration kDeliveryTimeout = absl::Seconds(2);
 constexpr off_t kLogBytesMax = 8 << 20;
-constexpr size_t kOptionsBytesMax = 1 << 20;  // more than a socket takes in one message
+// The size of the buffer for a spawned host's options. They arrive as one socket message, which
+// cannot be this large.
+constexpr size_t kOptionsBytesMax = 1 << 20;
 
 constexpr char kHostUsage[] =
     "usage: vigil-host run FILE    runs a shared node, with the options of "
@@ -53,7 +56,8 @@ void LogLine(LogSeverity severity, std::string_view text) {
   std::ignore = write(STDERR_FILENO, line.data(), line.size());
 }
 
-// The file stays in place, because it is also the start lock.
+// Rotates the log if it is too large. The file itself stays in place, because a lock on it
+// serializes the starts of hosts.
 void RotateLog(const std::string& dir) {
   struct stat log = {};
   if (fstat(STDERR_FILENO, &log) != 0 || log.st_size < kLogBytesMax) return;
@@ -64,7 +68,7 @@ void RotateLog(const std::string& dir) {
   std::ignore = ftruncate(STDERR_FILENO, 0);
 }
 
-// Leaves the application's session, working directory and descriptors behind.
+// Detaches from the application's session, working directory and file descriptors.
 absl::Status Daemonize() {
   setsid();
   const pid_t child = fork();
@@ -87,7 +91,8 @@ void SetUpProcess() {
   pthread_sigmask(SIG_SETMASK, &none, nullptr);
 }
 
-// Returns OK also if the owner is closing already, and so does not answer.
+// Sends a stop command to the process that runs the node. It is not an error if that process is
+// already closing and does not answer.
 absl::Status AskOwnerToStop(const std::string& dir, const std::vector<std::string>& command,
                             MonoTime deadline) {
   if (is_terminated) return absl::CancelledError("the host was terminated");
@@ -110,7 +115,9 @@ absl::StatusOr<std::unique_ptr<Owner>> TakeDirectory(const NodeConfig& config,
   }
 }
 
-// REQUIRES: `start_lock` is held.
+// Replaces the directory's current host, if any, and opens the node. Unlocks `start_lock`, the file
+// lock that serializes the starts of hosts, before loading the data.
+// REQUIRES: `start_lock` is locked.
 absl::StatusOr<std::unique_ptr<Owner>> OpenAsHost(NodeConfig config, bool foreground,
                                                   int start_lock) {
   std::stop_source cancel;
@@ -130,7 +137,7 @@ absl::StatusOr<std::unique_ptr<Owner>> OpenAsHost(NodeConfig config, bool foregr
   return owner;
 }
 
-// Returns the reason to close.
+// Waits until the host should close, and returns the reason.
 std::string AwaitEnd(Owner& owner, const NodeConfig& config, bool foreground) {
   OrphanedJournals journals(owner.node(), config.dir);
   for (MonoTime used_at = SystemClock().Mono();; absl::SleepFor(kHostTick)) {
@@ -174,7 +181,8 @@ absl::Status RunSpawned() {
   const absl::StatusOr<NodeConfig> config = NodeConfig::Of(lines);
   const auto owner =
       config.ok() ? OpenAsHost(*config, /*foreground=*/false, STDERR_FILENO) : config.status();
-  // To its opener, a host that is terminated while it loads has simply died.
+  // Report the result to the process that spawned this host. A host that was terminated during the
+  // load sends nothing, so that it counts as having died.
   const std::string answer =
       static_cast<char>(owner.status().code()) + std::string(owner.status().message());
   if (!is_terminated) send(STDIN_FILENO, answer.data(), answer.size(), MSG_NOSIGNAL);
@@ -211,7 +219,8 @@ void PrintHostError(const char* message) { std::fprintf(stderr, "%s\n", message)
 
 absl::Status StopHost(const std::string& dir) {
   const std::string path = dir + "/" + kOwnerLockFile;
-  // An owner removes this file at its end, so the next one locks another file.
+  // Open the lock file only once, so that the loop below waits only for the current host. That host
+  // removes the file when it closes, and a successor locks a new file.
   const Descriptor lock(open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (lock.get() < 0) {
     if (errno == ENOENT && access(dir.c_str(), F_OK) == 0) return absl::OkStatus();

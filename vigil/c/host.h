@@ -1,9 +1,11 @@
-// The program vigil-host, which runs the node of a shared directory.
+// The program vigil-host. A *host* is a background process that runs one node for all processes
+// that have opened the node's directory with `shared yes` (vigil/c.h). It goes through these steps:
 //
-//   take the start lock ─▶ ask the present host to yield ─▶ listen, and free that lock ─▶ load ─▶ serve ─▶ close
+//   take the start lock (owner_lock.h) ─▶ ask the current host to exit ─▶ listen
+//     ─▶ release the start lock ─▶ load the data ─▶ serve ─▶ close
 //
-// A host that an opener has spawned (host_process.h) closes when it has been idle for a while. A host
-// in the foreground runs until it is told to stop.
+// A host that vigil_open has spawned (host_process.h) closes when it has been idle for a while. A
+// host in the foreground runs until it is asked to stop.
 #ifndef VIGIL_C_HOST_H_
 #define VIGIL_C_HOST_H_
 
@@ -14,11 +16,13 @@
 
 namespace vigil::c {
 
-// Takes the whole process over, with its signals. `arguments` is without the program's name.
+// Runs vigil-host. Takes control of the whole process, including its signal handlers. `arguments`
+// excludes the program's name.
 absl::Status RunHostProgram(const std::vector<std::string>& arguments);
 void PrintHostError(const char* message);
 
-// Asks the host of `dir` to close, and waits until it has. OK also if there is none.
+// Asks the host of `dir` to close, and waits until it has closed. It is not an error if there is no
+// host.
 absl::Status StopHost(const std::string& dir);
 
 }  // namespace vigil::c

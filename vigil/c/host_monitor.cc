@@ -13,9 +13,10 @@ namespace {
 
 constexpr absl::Duration kCheckPeriod = absl::Milliseconds(50);
 constexpr absl::Duration kAttachPeriod = absl::Milliseconds(10);
-// Each start may load the data.
+// The pause after a failed start. It is long because each start may load all data.
 constexpr absl::Duration kStartBackOff = absl::Seconds(1);
-// A host that is killed once is no reason to refuse an open.
+// How many hosts may die while starting before the open fails. One killed host should not fail the
+// open.
 constexpr int kDeathsMax = 3;
 
 }  // namespace
@@ -42,7 +43,7 @@ MonoTime HostMonitor::Step() {
   std::optional<absl::Status> attached;
   try {
     attached = TryToAttach();
-  } catch (const std::exception&) {  // no memory, so no message
+  } catch (const std::exception&) {  // Memory has run out, so do not allocate a message.
     attached = absl::ResourceExhaustedError("");
   }
   if (!attached) return SystemClock().Mono() + kAttachPeriod;
@@ -65,7 +66,8 @@ std::optional<absl::Status> HostMonitor::TryToAttach() {
   const Attempt attempt = attachment_.Connect(SystemClock().Mono() + absl::Minutes(1), connection_);
   if (!attempt.repeat) return attempt.status;
   if (!attempt.needs_host) return std::nullopt;
-  // A revision that cannot start must not stop a working host again and again.
+  // Give up on replacing the running host if this process' last attempt to start a host failed.
+  // Each further attempt would stop a working host for one that cannot start.
   if (attempt.replaces_host && !last_start_.ok()) return last_start_;
 
   const absl::StatusOr<Descriptor> log = OpenHostLog(config_.dir);
@@ -73,7 +75,8 @@ std::optional<absl::Status> HostMonitor::TryToAttach() {
   CloseOnFork(log->get());
   const absl::Cleanup cancel = [&] { CancelCloseOnFork(log->get()); };
   if (flock(log->get(), LOCK_EX | LOCK_NB) != 0) return std::nullopt;
-  // Another process may have started a host just before this one got the lock.
+  // Check again that a host is needed, because another process may have started one just before
+  // this process got the lock.
   std::optional<OwnerConnection> unused;
   if (!attachment_.Connect(SystemClock().Mono() + absl::Seconds(1), unused).needs_host)
     return std::nullopt;

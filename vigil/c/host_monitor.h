@@ -1,4 +1,5 @@
-// HostMonitor: keeps a host running for as long as this process has the node open.
+// HostMonitor: keeps a host process (host.h) running for as long as this process has the shared
+// node open.
 //
 // Its thread, `vigil-monitor`, holds one connection, so the host never finds itself idle. If that
 // connection ends, the thread starts another host, even if the application calls nothing.
@@ -19,15 +20,16 @@ namespace vigil::c {
 
 class HostMonitor {
  public:
-  // Both outlive this object.
+  // `config` and `attachment` must outlive this object.
   HostMonitor(const NodeConfig& config, const Attachment& attachment)
       : config_(config), attachment_(attachment) {}
 
-  // Idempotent, and then cheap.
+  // Starts the thread. Repeated calls are cheap and have no effect.
   absl::Status Start();
   // REQUIRES: the attachment's flag `closed` is set, and no other thread calls this.
   void Stop();
-  // OK: the process has attached. Otherwise why it cannot. nullopt: the first try has not ended.
+  // Returns OK if the process has attached to a host, or the reason why it cannot attach. Returns
+  // nullopt until the first attempt has ended.
   std::optional<absl::Status> outcome() const;
 
  private:
@@ -39,11 +41,11 @@ class HostMonitor {
   std::atomic<bool> has_started_ = false;
   mutable Mutex mutex_;
   std::optional<absl::Status> outcome_ ABSL_GUARDED_BY(mutex_);
-  // These belong to the thread.
+  // Only the monitor's thread uses the following members.
   std::optional<OwnerConnection> connection_;
   std::optional<HostProcess> starting_;
   absl::Status last_start_;
-  int deaths_ = 0;  // of hosts during their start, in a row
+  int deaths_ = 0;  // How many hosts in a row have died while starting.
   Worker worker_{"vigil-monitor", [this] { return Step(); }};
 };
 

@@ -23,16 +23,19 @@ namespace {
 
 char library_path[PATH_MAX];
 
-// At load time, because the path may be relative, or lead through a link that a deploy moves.
+// Resolves the library's path at load time, because the path may be relative, or contain a symbolic
+// link that a later deployment changes.
 [[gnu::constructor]] void FindLibrary() {
   Dl_info library = {};
   if (dladdr(library_path, &library) == 0 || realpath(library.dli_fname, library_path) == nullptr)
     library_path[0] = '\0';
 }
 
-// Returns an errno. Unlike fork(), posix_spawn() copies no memory, and runs no handlers of the application.
+// Starts `program`, and returns 0 or an errno. Uses posix_spawn(), which unlike fork() copies no
+// memory and runs none of the application's fork handlers.
 int RunDetached(const std::string& program, const std::string& dir, int input, int log) {
-  // The application may have closed its standard descriptors, so `log` may have such a number.
+  // Duplicate `log`, because its number may be 0, 1 or 2 if the application has closed its standard
+  // descriptors.
   const Descriptor output(fcntl(log, F_DUPFD_CLOEXEC, STDERR_FILENO + 1));
   if (output.get() < 0) return errno;
   posix_spawn_file_actions_t files;
@@ -47,7 +50,8 @@ int RunDetached(const std::string& program, const std::string& dir, int input, i
     error = posix_spawn(&child, program.c_str(), &files, nullptr, const_cast<char**>(arguments),
                         environ);
   posix_spawn_file_actions_destroy(&files);
-  // The program forks and exits at once, so the host is no child of the application.
+  // Reap the child. This does not block for long, because vigil-host daemonizes: it forks, and the
+  // parent exits at once.
   while (error == 0 && waitpid(child, nullptr, 0) < 0 && errno == EINTR) {
   }
   return error;

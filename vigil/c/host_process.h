@@ -1,8 +1,9 @@
-// HostProcess: a host that this process has started, until that host has opened its node.
+// HostProcess: tracks a vigil-host that this process has started, until the host has opened its
+// node.
 //
-// The host's standard input is a socket. It reads its options there, so that no secret appears among
-// its arguments, and answers with one byte of a status code, and the message. Its standard output
-// and error are the log.
+// The host's standard input is a socket. The host reads its options from the socket, so that no
+// secret appears on its command line. It answers with a one-byte status code followed by the
+// message. Its standard output and standard error go to the log.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_C_HOST_PROCESS_H_
@@ -18,17 +19,19 @@
 
 namespace vigil::c {
 
-// The first argument of such a host. The second is its directory, for those who run ps.
+// The first argument of a spawned host. The second argument is the host's directory, so that ps
+// shows it.
 inline constexpr char kSpawnedArgument[] = "--spawned-for";
 
 class HostProcess {
  public:
-  // Runs the program `vigil-host` from the folder of this library. It takes over the lock on `log`.
+  // Runs the program `vigil-host` from the directory of this library. The host inherits the lock on
+  // `log`.
   static absl::StatusOr<HostProcess> Spawn(const NodeConfig& config, const Descriptor& log);
 
-  // Returns the result of the start; nullopt: it goes on. Does not wait.
+  // Returns the result of the start, or nullopt if the host is still starting. Does not wait.
   //   kAborted        the host has died
-  //   kAlreadyExists  another owner has the directory, and keeps it
+  //   kAlreadyExists  another process runs the directory's node, and does not yield
   std::optional<absl::Status> Poll() const;
 
  private:

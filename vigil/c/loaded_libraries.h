@@ -1,6 +1,7 @@
-// Two versions of gRPC in one process crash it. The dynamic linker binds the static members of
-// templates (STB_GNU_UNIQUE) to whichever came first, even across RTLD_LOCAL, and their layouts
-// differ. Python's grpcio from conda-forge brings such a second version.
+// Detects two versions of gRPC in one process, which would crash it. The dynamic linker binds the
+// static members of templates (STB_GNU_UNIQUE) to the version that was loaded first, even across
+// RTLD_LOCAL, and their layouts differ between versions. Python's grpcio from conda-forge loads
+// such a second version.
 #ifndef VIGIL_C_LOADED_LIBRARIES_H_
 #define VIGIL_C_LOADED_LIBRARIES_H_
 
@@ -11,11 +12,11 @@
 
 namespace vigil::c {
 
-// The paths of this process' shared libraries.
+// Returns the paths of the shared libraries that this process has loaded.
 std::vector<std::string> LoadedLibraries();
 
-// kFailedPrecondition if two of them are a libgrpc. The wheel's copy has another name, and shares
-// no symbol.
+// Returns kFailedPrecondition if `libraries` contains two copies of libgrpc. The copy in Vigil's
+// Python wheel does not count, because it has another name and shares no symbols.
 absl::Status CheckOneGrpc(std::vector<std::string> libraries);
 
 }  // namespace vigil::c

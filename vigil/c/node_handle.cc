@@ -78,7 +78,7 @@ absl::Status NodeHandle::Close() {
   if (closed_.exchange(true)) return outcome_;
   monitor_.Stop();
   const std::unique_ptr<Owner> owner(owner_.exchange(nullptr));
-  if (owner != nullptr) outcome_ = owner->Close();  // ends the calls that wait
+  if (owner != nullptr) outcome_ = owner->Close();  // Also cancels the waiting calls.
   while (const int calls = calls_) calls_.wait(calls);
   attachment_.CloseIdle();
   return outcome_;
@@ -92,13 +92,17 @@ absl::Status NodeHandle::Repeat(absl::Duration timeout,
   };
   const MonoTime deadline = SystemClock().Mono() + timeout;
   for (bool first = true;; first = false) {
-    // In this order: Close takes the owner away after it has set closed_.
+    // Read owner_ before closed_, because Close sets closed_ before it clears owner_.
     Owner* const owner = owner_;
     if (closed_) return ClosedError();
-    if (owner == nullptr) monitor_.Start().IgnoreError();  // in a forked child
+    // For a shared node, make sure that the thread that restarts the host process is running. A
+    // forked child starts that thread here, in its first call.
+    if (owner == nullptr) monitor_.Start().IgnoreError();
     const Attempt last = attempt(owner, deadline);
     if (!last.repeat) return last.status;
-    if (first) continue;  // it may only have had a connection to an earlier owner
+    // Retry the first attempt without a pause, because it may have used a stale connection to a
+    // host process that has exited.
+    if (first) continue;
     if (SystemClock().Mono() >= deadline) {
       absl::Status why = monitor_.outcome().value_or(absl::OkStatus());
       why.Update(last.status);

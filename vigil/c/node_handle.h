@@ -21,28 +21,30 @@ class NodeHandle {
  public:
   explicit NodeHandle(NodeConfig config) : config_(std::move(config)) {}
 
-  // Opens the node in this process; or, if it is shared, attaches to its host.
+  // Opens the node in this process. For a shared node, connects instead to the host process that
+  // runs the node (host.h).
   absl::Status Open();
 
   bool forked() const { return fork_.forked(); }
   absl::StatusOr<std::unique_ptr<NodeHandle>> ForChild() const;
 
-  // While there is no host, these wait for one, within their time-out.
+  // If a shared node has no host process, Run and Connect wait for a host until their time-out.
   absl::Status Run(const ApiRequest& request, TakeResult take);
   absl::StatusOr<int> Connect(absl::Duration timeout);
 
-  // Each caller returns only when the node has ended, and gets the same result.
+  // Closes the node. Concurrent callers all wait until the node is closed, and get the same result.
   absl::Status Close();
 
  private:
   absl::Status Embed();
-  // Calls `attempt`, with the owner if this process is it, until that is not to be repeated.
+  // Calls `attempt` until it no longer asks for a retry, or until the time-out. Its Owner argument
+  // is null unless the node runs in this process.
   absl::Status Repeat(absl::Duration timeout, absl::FunctionRef<Attempt(Owner*, MonoTime)> attempt);
 
   const NodeConfig config_;
   const ForkDetector fork_;
   std::atomic<bool> closed_ = false;
-  std::atomic<int> calls_ = 0;  // under way
+  std::atomic<int> calls_ = 0;  // The number of calls in progress.
   std::atomic<Owner*> owner_ = nullptr;
   Attachment attachment_{config_, closed_};
   Mutex closing_;

@@ -58,7 +58,8 @@ Allowed ParseLogDescriptor(const std::string& text, Options& options) {
   return allowed;
 }
 
-// The table has no rows for the security, and only shows the lists and the autopilot.
+// Parses one option. The security options, the lists and the autopilot are handled here, because
+// the option table (option_table.h) cannot parse them.
 Allowed ParseOption(const std::string& name, const std::string& text, Options& options) {
   constexpr std::pair<const char*, std::string TlsOptions::*> kTlsFiles[] = {
       {"tls_certificate_file", &TlsOptions::certificate_file},
@@ -99,7 +100,8 @@ Allowed ParseOption(const std::string& name, const std::string& text, Options& o
   return allowed;
 }
 
-// Without what two processes may spell differently.
+// Returns the options as text, normalized so that equivalent options of two processes compare
+// equal.
 OptionTexts ComparableTexts(Options options) {
   std::ranges::sort(options.members, {}, &MemberAddress::name);
   std::ranges::sort(options.join);
@@ -127,7 +129,8 @@ absl::Status ParseLines(const std::string& text, auto parse) {
         absl::StrSplit(lines[i], absl::MaxSplits(absl::ByAnyChar(" \t"), 1));
     absl::StripAsciiWhitespace(&words.second);
     UpdateSpelling(words.first, words.second);
-    // An empty value is most likely a variable that was not set, and would turn a disk off.
+    // Refuse an empty value. It most likely comes from an unset variable, and an empty data_dir
+    // would silently disable persistence.
     const Allowed allowed =
         words.second.empty() ? "a name, a space, and a value" : parse(words.first, words.second);
     if (allowed) {

@@ -1,4 +1,4 @@
-// Options from the text that vigil_open takes (vigil/c.h).
+// Parses the option text that vigil_open takes (vigil/c.h).
 #ifndef VIGIL_C_OPTION_LINES_H_
 #define VIGIL_C_OPTION_LINES_H_
 
@@ -16,28 +16,35 @@ struct Sharing {
   std::string socket_dir = {};
   uint64_t revision = 0;
   absl::Duration idle_timeout = absl::Seconds(30);
-  // Longer than loading takes for any data that fit into memory.
+  // How long vigil_open waits for the host process of a shared node. The default is long enough to
+  // load any data that fit into memory.
   absl::Duration open_timeout = absl::Minutes(5);
 };
 
-// What a process has asked for. All paths are absolute, since a host has another working directory.
+// The parsed options of one vigil_open call. All paths are absolute, because a host process has a
+// different working directory.
 struct NodeConfig {
   // Validates the options, and creates the directory if it is missing.
   static absl::StatusOr<NodeConfig> Of(const std::string& text);
-  // The options of a host for this process.
+  // Returns the option text for a host that this process starts.
   std::string HostLines() const;
 
-  std::string lines;  // of `options` alone, so that an owner of version 0.4 can read them
+  // The text of `options`, which is sent to the process that runs a shared node. It omits
+  // log_descriptor, which is local, and the options in Sharing, which version 0.4 cannot parse.
+  std::string lines;
   Options options;
-  std::string dir;  // of the lock and the socket; empty: there are none
+  // The directory of the node's lock file and Unix socket: data_dir or socket_dir. Empty if neither
+  // option is set.
+  std::string dir;
   Sharing sharing = {};
 };
 
-// Does not check ranges; Node::Open does. kInvalidArgument names the line, but never its
-// value, which may be a secret.
+// Parses `text`, and leaves the range checks to Node::Open. A kInvalidArgument error names the line
+// but never its value, which may be a secret.
 absl::StatusOr<Options> ParseOptionLines(const std::string& text);
 
-// Whether a process may attach to an owner. kFailedPrecondition names the options that differ.
+// Returns OK if a process with the options `others_lines` may attach to a node that runs with
+// `owners_lines`. Otherwise returns kFailedPrecondition, naming the options that differ.
 absl::Status CheckSameOptions(const std::string& owners_lines, const std::string& others_lines);
 
 }  // namespace vigil::c

@@ -17,13 +17,15 @@
 namespace vigil::c {
 namespace {
 
-// Its process locks a file before the first line.
+// Returns whether the journal's process has exited. A process locks its journal before writing the
+// first line, so a non-empty, unlocked file is orphaned.
 bool IsOrphaned(const std::filesystem::path& path) {
   const Descriptor file(open(path.c_str(), O_RDWR | O_CLOEXEC));
   return lseek(file.get(), 0, SEEK_END) > 0 && lockf(file.get(), F_TEST, 0) == 0;
 }
 
-// The node keeps an invalidation that fails. A torn line can only invalidate another entry.
+// Executes one line of a journal. Errors are ignored, because the node itself retries a failed
+// invalidation. A truncated line is harmless: at worst it invalidates another entry.
 void Replay(Node& node, const std::string& line) {
   std::vector<std::string> words = absl::StrSplit(line, ' ');
   words.resize(3);

@@ -1,8 +1,10 @@
-// OrphanedJournals: delivers the invalidations of attached processes that have ended before they could.
+// OrphanedJournals: delivers the cache invalidations that attached processes could not deliver
+// before they exited.
 //
-// Such a process keeps them in a file of the folder `invalidations`, and holds a POSIX lock on that
-// file while it lives (vigil/python/vigil/_journal.py). Each line has the name of a command, and
-// its arguments in Base64. A file stays until the group has confirmed all of it.
+// An attached process journals its undelivered invalidations in a file in the directory
+// `invalidations`, and holds a POSIX lock on the file while it lives
+// (vigil/python/vigil/_journal.py). Each line has the name of a command and its arguments in
+// Base64. A file is kept until the group has confirmed all its invalidations.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_C_ORPHANED_JOURNALS_H_
@@ -20,10 +22,11 @@ bool HasUndeliveredInvalidations(Node& node);
 
 class OrphanedJournals {
  public:
-  // `node` outlives it. `dir` is the directory of the node's socket.
+  // `node` must outlive this object. `dir` is the directory of the node's socket.
   OrphanedJournals(Node& node, const std::string& dir);
 
-  // Call it several times a second. It takes about a millisecond for each new invalidation.
+  // Replays the journals of dead processes. Call it several times a second. It takes about a
+  // millisecond for each new invalidation.
   void Deliver();
 
  private:

@@ -26,7 +26,8 @@
 namespace vigil::c {
 namespace {
 
-// For clients to read their last replies. Only one that does not read takes so long.
+// How long Close waits for clients to read their last replies. Only a client that has stopped
+// reading takes this long.
 constexpr absl::Duration kLastRepliesTime = absl::Seconds(1);
 
 redis::WriteReply ReplyOf(const absl::Status& status, std::optional<std::string> result = {}) {
@@ -38,7 +39,7 @@ redis::WriteReply ReplyOf(const absl::Status& status, std::optional<std::string>
   };
 }
 
-// A request with its own bytes.
+// A request that owns copies of its arguments.
 struct ReceivedRequest {
   absl::Status Read(const redis::Call& call) {
     if (option_text::Parse(std::string(call[1]), verb) || call.size() % 2 != 0)
@@ -59,7 +60,8 @@ struct ReceivedRequest {
   MonoTime deadline;
 };
 
-// A user may do no more by a request than by the command with the same effect.
+// Returns whether the client's ACL user may run the Redis command that is equivalent to `verb`, so
+// that VIGIL.CALL cannot bypass the ACL.
 bool MayRun(const redis::Call& call, ApiRequest::Verb verb) {
   using enum ApiRequest::Verb;
   const std::string_view words[] = {verb == kGet      ? "get"
@@ -86,8 +88,9 @@ void CallCommand(redis::Call& call) {
   call.session().Offload(call.reply, run);
 }
 
-// A later send of the client fails, so it knows that nothing was applied. What it has sent is
-// still read and answered, and then its session ends.
+// Shuts down the reading side of a client's socket. Later sends of the client fail, so the client
+// knows that they were not applied. Requests that were already sent are still answered, and then
+// the session ends.
 void EndInputOf(redis::Mailbox& client) {
   client.Post(
       [](redis::Session& session) { shutdown(session.mailbox().peer().descriptor, SHUT_RD); });
@@ -115,7 +118,8 @@ absl::StatusOr<std::unique_ptr<Owner>> Owner::TryListen(const NodeConfig& config
     if (*lock == nullptr) return nullptr;
     owner->lock_ = *std::move(lock);
     owner->socket_ = SocketPath::In(config.dir);
-    // It is not known yet whether the directory is a node's, so only a dead socket is replaced.
+    // Fail if the socket's path is taken by a file that is not a socket. Listening would replace
+    // that file, and the directory may hold unrelated data.
     if (struct stat file; lstat(owner->socket_.text.c_str(), &file) == 0 && !S_ISSOCK(file.st_mode))
       return absl::FailedPreconditionError(
           absl::StrCat(config.dir, "/", kOwnerSocketFile, " is not a socket; move that file away"));
@@ -145,12 +149,14 @@ RedisServerOptions Owner::PortOptions() const {
           .forward_writes = config_.options.forward_writes};
 }
 
-// Also without a socket: the master runs the commands that replicas forward.
+// Starts the Redis service, even if there is no socket to listen on. A master needs the service to
+// run the Redis commands that replicas forward.
 absl::Status Owner::OpenPort() {
   auto service = std::make_unique<redis::Service>(node_.get(), PortOptions());
   redis::AddAllCommands(service->commands());
   const auto attach = [this](redis::Call& call) {
-    // So each connection that may send a request is one that Close finds.
+    // Refuse new attachments while closing, so that Close sees every connection that may send a
+    // request.
     if (closing_) return call.reply.Error("TRYAGAIN the owner is closing");
     has_attached_ = true;
     ReplyOf(CheckSameOptions(config_.lines, std::string(call[1])),
@@ -190,7 +196,8 @@ bool Owner::IsReachable() const {
 
 absl::Status Owner::Close() {
   closing_ = true;
-  // If the directory was replaced, the socket at this path is another owner's.
+  // Remove the socket file only if it is still ours. If the directory was replaced, the socket at
+  // this path belongs to another process.
   if (IsReachable()) unlink(socket_.text.c_str());
   listening_->file.clear();
   const MonoTime end = SystemClock().Mono() + kLastRepliesTime;

@@ -1,11 +1,12 @@
-// Owner: the node of this process, and the Redis port through which other processes reach it. The
-// process is a host (host.h), or an application that embeds the node.
+// Owner: runs a node in this process, together with the Redis port through which other processes
+// reach the node. The process is a host (host.h), or an application that embeds the node.
 //
-// The port has three more commands than others. Each answers with an array of a status code, its
-// message, and the result if there is one. An error reply means that nothing was run.
+// The port has three commands beyond those of a normal Redis port. Each replies with an array of a
+// status code, its message, and the result if there is one. An error reply means that nothing was
+// run.
 //
-//   VIGIL.ATTACH option-lines   whether the owner has the same options; the result is a HostRank
-//   VIGIL.STOP [rank]           ends a host; with a HostRank, only one that yields to it
+//   VIGIL.ATTACH option-lines   checks that the owner has the same options; returns a HostRank
+//   VIGIL.STOP [rank]           stops a host; with a HostRank, only if the host yields to that rank
 //   VIGIL.CALL verb key value [option-name option-text]...    runs an ApiRequest
 //
 // Thread-safety: thread-safe between Open and Close.
@@ -35,12 +36,14 @@ inline constexpr char kAttachCommand[] = "vigil.attach";
 inline constexpr char kStopCommand[] = "vigil.stop";
 inline constexpr char kCallCommand[] = "vigil.call";
 
-// Decides whether a host gives way to another one.
+// The precedence of a host. It decides whether a running host must exit in favor of a new host.
 struct HostRank {
   static std::optional<HostRank> Parse(const std::string& text);
   std::string ToString() const;
 
-  // A host in the foreground belongs to its supervisor, so it replaces the others, and never yields.
+  // Returns true if this host must exit in favor of `other`. A host in the foreground is managed by
+  // a supervisor, and never yields. A spawned host yields to a foreground host or a higher
+  // revision.
   bool YieldsTo(const HostRank& other) const {
     return !foreground && (other.foreground || revision < other.revision);
   }
@@ -51,11 +54,11 @@ struct HostRank {
 
 class Owner {
  public:
-  // Takes the directory, and listens. Connections wait until Open has returned.
-  // Null: another process is the owner. `rank` is that of a host.
+  // Locks the directory and starts listening. Connections are not served until Open has returned.
+  // Returns null if another process is the owner. `rank` is set if this process is a host.
   static absl::StatusOr<std::unique_ptr<Owner>> TryListen(const NodeConfig& config,
                                                           std::optional<HostRank> rank = {});
-  // Loads the data, and serves. Errors: those of Node::Open and RedisServer::Start.
+  // Loads the data and starts serving. Returns the errors of Node::Open and RedisServer::Start.
   absl::Status Open(const TaskOptions& task = {});
 
   Node& node() { return *node_; }
@@ -65,7 +68,8 @@ class Owner {
   bool is_asked_to_stop() const { return is_asked_to_stop_; }
   // False if the lock or the socket has been removed, so that no further process can attach.
   bool IsReachable() const;
-  // Answers what clients have sent, and closes the node. The destructor frees the directory.
+  // Answers the requests that clients have already sent, and closes the node. The directory stays
+  // locked until the destructor runs.
   absl::Status Close();
 
  private:
@@ -84,7 +88,7 @@ class Owner {
   std::shared_ptr<redis::PortSockets> listening_;
   std::unique_ptr<Node> node_;
   std::unique_ptr<RedisServer> port_;
-  redis::Service* service_ = nullptr;  // of port_, until the node closes
+  redis::Service* service_ = nullptr;  // The service behind port_. Valid until the node closes.
 };
 
 }  // namespace vigil::c

@@ -53,7 +53,8 @@ absl::StatusOr<OwnerConnection> OwnerConnection::Open(const std::string& dir) {
 
 absl::StatusOr<OwnerConnection::Answer> OwnerConnection::Ask(const std::vector<std::string>& words,
                                                              Wait wait) {
-  // A part of a command is never run.
+  // Report a failed send as kUnavailable, which allows a retry. The other process never runs a
+  // partly sent command.
   if (!Send(redis::EncodeRequest(words), wait))
     return absl::UnavailableError("the owner does not read");
   redis::ResponseParser parser(2 * kValueBytesMax);
@@ -80,7 +81,8 @@ int OwnerConnection::Release() && {
   return socket_.Release();
 }
 
-// It looks at least once: this process may have been paused beyond the deadline.
+// Waits for `events` on the socket, and returns false at the deadline or on cancellation. Polls
+// once even if the deadline has passed, because this process may have been paused.
 bool OwnerConnection::Await(short events, Wait wait) const {
   for (bool last = false; !last && !wait.cancelled;) {
     const int64_t left_ms = absl::ToInt64Milliseconds(wait.deadline - SystemClock().Mono());

@@ -1,6 +1,7 @@
-// OwnerConnection: a connection of an attached process to the owner (owner.h).
+// OwnerConnection: a connection from an attached process to the process that runs the node
+// (owner.h). After an error, discard the connection.
 //
-// Thread-safety: thread-compatible. After an error, drop it.
+// Thread-safety: thread-compatible.
 #ifndef VIGIL_C_OWNER_CONNECTION_H_
 #define VIGIL_C_OWNER_CONNECTION_H_
 
@@ -19,24 +20,26 @@ class OwnerConnection {
  public:
   struct Wait {
     MonoTime deadline;
-    const std::atomic<bool>& cancelled;  // noticed within 100 ms
+    const std::atomic<bool>& cancelled;  // Setting this flag ends the wait within 100 ms.
   };
   struct Answer {
     absl::Status status;
     std::optional<std::string> result;
   };
 
-  // Does not wait. kUnavailable: no owner listens at the moment.
+  // Connects without waiting. Returns kUnavailable if no owner is listening.
   static absl::StatusOr<OwnerConnection> Open(const std::string& dir);
 
+  // Sends the command `words`, and waits for its answer.
   //   kUnavailable       the owner has not run the command, and never will
-  //   kDeadlineExceeded  it was sent, but no answer came
+  //   kDeadlineExceeded  the command was sent, but no answer came
   absl::StatusOr<Answer> Ask(const std::vector<std::string>& words, Wait wait);
 
-  // Between two commands: whether the owner has closed the connection. Does not wait.
+  // Returns whether the owner has closed the connection, without waiting. Call it only between
+  // commands.
   bool HasEnded() const;
   int descriptor() const { return socket_.get(); }
-  // For a Redis client: a blocking socket.
+  // Hands the socket to the caller in blocking mode, for use by a Redis client.
   int Release() &&;
 
  private:

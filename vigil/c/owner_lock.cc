@@ -50,7 +50,8 @@ absl::StatusOr<std::unique_ptr<OwnerLock>> OwnerLock::TryAcquire(const std::stri
     if (errno == EWOULDBLOCK) return nullptr;
     return DataDirError(dir, "locked", errno);
   }
-  // The last owner may have removed the file since it was opened here.
+  // The lock counts only if the locked file is still at `path`. The previous holder may have
+  // removed the file after this process opened it.
   lock->held_ = IsAt(lock->file_.get(), path);
   if (!lock->held_) return nullptr;
   return lock;
@@ -61,7 +62,7 @@ OwnerLock::OwnerLock(std::string path, Descriptor file)
   CloseOnFork(file_.get());
 }
 
-// Without the file, an open that has failed leaves the directory as it was.
+// Removes the lock file, so that a failed open leaves the directory as it was.
 OwnerLock::~OwnerLock() {
   if (held_ && IsInPlace()) unlink(path_.c_str());
   CancelCloseOnFork(file_.get());

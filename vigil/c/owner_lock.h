@@ -1,7 +1,9 @@
-// OwnerLock: which process runs the node of a directory. SocketPath: where that process listens.
+// OwnerLock decides which process, the *owner*, runs the node of a directory. SocketPath names the
+// socket on which the owner listens.
 //
-// The storage has a lock of its own, which keeps the data safe. This one is taken first and given up
-// last. So a process that finds it taken knows that an owner listens, or is about to.
+// The storage has a separate lock that protects the data. The OwnerLock is acquired before the
+// storage lock and released after it. So a process that finds the OwnerLock taken knows that an
+// owner is listening, or is about to listen.
 #ifndef VIGIL_C_OWNER_LOCK_H_
 #define VIGIL_C_OWNER_LOCK_H_
 
@@ -16,10 +18,11 @@ namespace vigil::c {
 // Creates the directory if it is missing, and returns its absolute path.
 absl::StatusOr<std::string> MakeDataDir(const std::string& dir);
 
-// Ends with its destructor or its process. A forked child does not keep it.
+// The lock is released by the destructor, or when the process ends. A forked child does not inherit
+// the lock.
 class OwnerLock {
  public:
-  // Does not wait. Null: somebody else has it.
+  // Acquires the lock without waiting. Returns null if the lock is already taken.
   static absl::StatusOr<std::unique_ptr<OwnerLock>> TryAcquire(const std::string& dir);
   ~OwnerLock();
 
@@ -34,16 +37,19 @@ class OwnerLock {
   bool held_ = false;
 };
 
-// Opens the log of the directory's hosts for appending. A flock on it is the *start lock*, which is
-// held from the decision to start a host until that host listens.
+// Opens the log file of the directory's vigil-host processes (host.h) for appending. A flock on
+// this file is the *start lock*, which is held from the decision to start a host until that host
+// listens.
 absl::StatusOr<Descriptor> OpenHostLog(const std::string& dir);
 
-// A name for the socket of a directory that fits into a socket's address, however long the path is.
+// A path to the owner's socket that is short enough for sockaddr_un, however long the directory's
+// path is.
 struct SocketPath {
   static SocketPath In(const std::string& dir);
 
   std::string text;
-  Descriptor directory;  // through which `text` leads, if the path is too long
+  // If the real path is too long, `text` refers to the directory through this descriptor.
+  Descriptor directory;
 };
 
 }  // namespace vigil::c

@@ -9,7 +9,8 @@
 namespace vigil::c {
 namespace {
 
-// An owner that closes waits for the requests of attached processes.
+// The longest time-out that a request may have. It bounds how long a shared node takes to close,
+// because closing waits for the running requests of other processes.
 constexpr absl::Duration kRequestTimeoutMax = absl::Minutes(1);
 
 option_text::Allowed ParseFreshness(const std::string& text, Freshness& freshness) {

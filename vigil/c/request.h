@@ -1,5 +1,6 @@
-// ApiRequest: one call of the C API as a value. The owner runs its own requests and those of attached
-// processes by the same function, so both get the same answers.
+// ApiRequest: one call of the C API, as a value. The process that runs the node executes its own
+// requests and the requests of attached processes with the same function, so all get the same
+// answers.
 #ifndef VIGIL_C_REQUEST_H_
 #define VIGIL_C_REQUEST_H_
 
@@ -16,9 +17,10 @@
 
 namespace vigil::c {
 
-// Behind vigil_options (vigil/c.h).
+// The implementation of vigil_options (vigil/c.h).
 struct RequestOptions {
-  // kInvalidArgument says what is allowed; nothing was changed.
+  // Sets one option. For a bad name or value, changes nothing and returns kInvalidArgument with the
+  // allowed values.
   absl::Status Set(const std::string& name, const std::string& text);
 
   int database = 0;
@@ -26,7 +28,7 @@ struct RequestOptions {
   std::optional<Ack> ack = {};
   std::optional<absl::Duration> ttl = {};
   std::optional<Freshness> freshness = {};
-  std::map<std::string, std::string> texts = {};  // as given to Set
+  std::map<std::string, std::string> texts = {};  // The options as they were passed to Set.
 };
 
 struct ApiRequest {
@@ -34,9 +36,11 @@ struct ApiRequest {
   friend auto NamesOf(Verb) { return std::array{"get", "set", "delete", "wait-ready", "metrics"}; }
 
   bool writes() const { return verb == Verb::kSet || verb == Verb::kDelete; }
-  // If not, it may run on a thread that serves other clients, too.
+  // Returns whether the request may block. A request that cannot block may run on a thread that
+  // also serves other clients.
   bool may_wait() const { return verb != Verb::kGet || options.freshness; }
-  // kInvalidArgument: it has an option that is not for its verb, or no node could take it.
+  // Returns kInvalidArgument if an option does not apply to the verb, or if no node could accept
+  // the request.
   absl::Status Validate() const;
 
   Verb verb;
@@ -45,10 +49,12 @@ struct ApiRequest {
   std::string_view value = {};
 };
 
-// Takes the value of a get, the receipt of a write, or the metrics. Called once at most.
+// A callback that receives the value of a get, the receipt of a write, or the metrics. It is called
+// at most once.
 using TakeResult = absl::FunctionRef<void(std::string_view)>;
 
-// `timeout` is what is left of that of the request. kNotFound: there is no such key.
+// Executes `request` on `node`. `timeout` is the remainder of the request's time-out. Returns
+// kNotFound if there is no such key.
 absl::Status Execute(Node& node, const ApiRequest& request, absl::Duration timeout,
                      TakeResult take);
 

@@ -49,7 +49,8 @@ Cache<std::string> CacheOf(Client& client, const Arguments& arguments) {
       {.timeout = arguments.client.timeout, .ack = arguments.ack.value_or(Ack::kDefault)});
 }
 
-// A client keeps an invalidation that has failed, but this one ends before it can deliver that.
+// Reports the result of an invalidation. A Client normally retries a failed invalidation later, but
+// vigil-cli exits first, so the user must repeat the command.
 Answer Report(const absl::Status& status) {
   if (status.ok()) std::cout << "OK\n";
   if (status.ok() || absl::IsInvalidArgument(status)) return Yes(status);

@@ -1,4 +1,4 @@
-// The commands that steer a group.
+// The commands that change a group: membership, upgrades, failover and recovery.
 #include <algorithm>
 #include <iostream>
 #include <string>
@@ -14,7 +14,8 @@
 namespace vigil::cli {
 namespace {
 
-// A new node has to copy the data first.
+// Returns the time-out of a membership change. The default is long, because a new node must first
+// copy the data.
 absl::Duration MembersTimeout(const Arguments& arguments) {
   return arguments.timeout.value_or(absl::Minutes(1));
 }
@@ -24,8 +25,9 @@ Answer Done(const absl::Status& status, const std::string& what) {
   return Yes(status);
 }
 
-// Waits for a node that is starting, and returns what is left of `timeout`. The master
-// would wait, too, but in silence, and a misspelt name would hold up all other changes.
+// Waits until the node `name` follows the master, and returns what is left of `timeout`. The master
+// would also wait for the node, but without feedback, and a misspelt name would block all other
+// membership changes.
 absl::StatusOr<absl::Duration> AwaitFollower(const Client& client, const std::string& name,
                                              absl::Duration timeout) {
   const absl::Time end = SteadyNow() + timeout;
@@ -44,7 +46,8 @@ absl::StatusOr<absl::Duration> AwaitFollower(const Client& client, const std::st
                    "' follows the master; nothing was changed; open it with Options::join first"));
 }
 
-// What `node` said of the last promotion that it led. No text: it has led none.
+// Returns the event for the last promotion that `node` has led. The event's text is empty if the
+// node has led none.
 absl::StatusOr<Event> LastPromotionBy(const Client& client, const std::string& node) {
   const auto events = client.RecentEvents(node);
   if (!events.ok()) return events.status();
@@ -144,7 +147,8 @@ Answer Failover(Client& client, const Arguments& arguments) {
         moved.code(),
         absl::StrCat(moved.message(), "; `vigil-cli explain` shows who can be master"));
   }
-  // Only the old master knows that it has handed over, rather than failed meanwhile.
+  // Wait for the old master's event about the handover, and print it. Only the old master knows
+  // whether it has handed over, or has failed meanwhile.
   for (const absl::Time end = SteadyNow() + arguments.client.timeout;
        arguments.node != from && SteadyNow() < end; absl::SleepFor(absl::Milliseconds(5))) {
     const absl::StatusOr<Event> last = LastPromotionBy(client, from);

@@ -1,5 +1,6 @@
-// The commands of vigil-cli. Each prints its result, and returns whether the answer
-// is yes: the key exists, the write was applied, the group has a master.
+// The commands of vigil-cli. Each prints its result, and returns an error or a yes/no answer for
+// the exit status. "Yes" means, for example, that the key exists, the write was applied, or the
+// group has a master.
 #ifndef VIGIL_CLI_COMMANDS_H_
 #define VIGIL_CLI_COMMANDS_H_
 
@@ -15,7 +16,7 @@
 
 namespace vigil::cli {
 
-// The command line. main.cc says what each argument means, and for whom.
+// The parsed command line. main.cc describes each argument and the commands that use it.
 struct Arguments {
   ClientOptions client;
   std::string secret_file;
@@ -61,7 +62,7 @@ struct Arguments {
 
 using Answer = absl::StatusOr<bool>;
 
-// Of a command that has only a status.
+// Converts a status to an Answer, where OK means yes.
 inline Answer Yes(const absl::Status& status) { return status.ok() ? Answer(true) : status; }
 
 // group_commands.cc
@@ -74,7 +75,7 @@ Answer Explain(Client& client, const Arguments& arguments);
 Answer ServePage(Client& client, const Arguments& arguments);
 Answer Top(Client& client, const Arguments& arguments);
 Answer ShowEvents(Client& client, const Arguments& arguments);
-// The ClientOptions::on_event of these two.
+// Serves as ClientOptions::on_event for Top and ShowEvents.
 void CollectEvent(const Arguments& arguments, const std::string& node, const Event& event);
 
 // key_commands.cc
@@ -97,14 +98,15 @@ Answer FinishUpgrade(Client& client, const Arguments& arguments);
 Answer Failover(Client& client, const Arguments& arguments);
 Answer Recover(Client& client, const Arguments& arguments);
 
-// That of --ack; else kQuorum, or kMemory if the group refuses quorum writes.
+// Returns the Ack given by --ack. The default is kQuorum, or kMemory if the group refuses quorum
+// writes.
 Ack AckOf(Client& client, const Arguments& arguments);
 
 // config_commands.cc
 Answer GetConfig(Client& client, const Arguments& arguments);
 Answer SetConfig(Client& client, const Arguments& arguments);
 
-// file_commands.cc. Those without a client work on this machine's files.
+// file_commands.cc. The commands without a Client parameter work on this machine's files.
 Answer CheckCopies(Client& client, const Arguments& arguments);
 Answer MakeBackup(Client& client, const Arguments& arguments);
 Answer Verify(const Arguments& arguments);

@@ -17,7 +17,8 @@ struct ChosenNodes {
   bool complete = true;
 };
 
-// The one of --node, or else all. Says which of those are left out.
+// Returns the node given by --node, or else all nodes. Prints which nodes are skipped because they
+// are unreachable.
 absl::StatusOr<ChosenNodes> ChooseNodes(const Client& client, const Arguments& arguments) {
   std::vector<std::string> names;
   for (const TopologyNode& node : client.topology().nodes) names.push_back(node.name);
@@ -36,7 +37,8 @@ absl::StatusOr<ChosenNodes> ChooseNodes(const Client& client, const Arguments& a
   return chosen;
 }
 
-// What the node may then do that it would not have done; empty: nothing.
+// Returns a warning about what `changes` may newly cause on the node, such as evictions. Empty if
+// there is nothing to warn of.
 std::string Consequence(const OptionChanges& changes, const MemoryStatus& memory) {
   const uint64_t limit = changes.max_memory.value_or(memory.limit_bytes);
   if (limit == 0) return "";
@@ -64,7 +66,7 @@ Answer GetConfig(Client& client, const Arguments& arguments) {
     rows.push_back({name});
   }
   for (const auto& each : known) {
-    // `status` shows these, which would make every column too wide.
+    // Skip the lists, which would make every column too wide. `vigil-cli status` shows the members.
     if (each.first == "members" || each.first == "join") continue;
     if (arguments.words.empty()) rows.push_back({each.first});
   }
@@ -74,7 +76,7 @@ Answer GetConfig(Client& client, const Arguments& arguments) {
     rows[0].push_back(node.server.node_id);
     for (size_t i = 1; i < rows.size(); ++i) rows[i].push_back((*options)[rows[i][0]]);
   }
-  // One value alone, for scripts.
+  // For one option of one node, print only the value, so that scripts can use it.
   const bool alone = !arguments.node.empty() && arguments.words.size() == 1;
   std::cout << (alone ? rows[1][1] + "\n" : Table(rows));
   return nodes->complete;
@@ -108,7 +110,8 @@ Answer SetConfig(Client& client, const Arguments& arguments) {
   bool complete = nodes->complete;
   for (const NodeStatus& node : nodes->in_reach) {
     const absl::Status set = client.admin(node.server.node_id).ConfigSet(texts);
-    // After the first node, the exit status must not say that nothing was changed.
+    // Return the error only for the first node. After that, the exit status must not claim that
+    // nothing was changed.
     if (!set.ok() && &node == &nodes->in_reach.front()) return set;
     std::cout << node.server.node_id << ": " << (set.ok() ? "OK" : set.message()) << "\n";
     complete &= set.ok();

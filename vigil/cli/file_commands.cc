@@ -42,7 +42,7 @@ Answer WithProgress(const char* done, const auto& work) {
   return true;
 }
 
-// Likewise for `work` on an RDB file, which takes an OnRdbProgress.
+// Runs `work` on an RDB file, passing it an OnRdbProgress, and prints the totals.
 Answer WithRdbProgress(const char* done, const auto& work) {
   const absl::StatusOr<RdbProgress> total = [&] {
     ProgressLine progress;
@@ -66,7 +66,7 @@ const char* NameOf(DroppedWrite::Kind kind) {
   return kNames[static_cast<int>(kind)];
 }
 
-// What stands before the value: "put apple ".
+// Returns the description that is printed before the value, such as "put apple ".
 std::string TextOf(const ElementChange& change) {
   using Kind = ElementChange::Kind;
   constexpr const char* kNames[] = {"created",       "replaced", "key-expiry",   "put",
@@ -84,7 +84,7 @@ std::string TextOf(const ElementChange& change) {
   return text;
 }
 
-// A row for each file of the node.
+// Returns a table row for each of the node's files of dropped writes.
 absl::StatusOr<std::vector<Row>> DroppedBy(const Client& client, const std::string& node) {
   const absl::StatusOr<NodeStatus> status = client.status(node);
   if (!status.ok()) return status.status();
@@ -104,7 +104,7 @@ absl::StatusOr<std::vector<Row>> DroppedBy(const Client& client, const std::stri
   return rows;
 }
 
-// Returns call(), and shows meanwhile how far `node` is with the work `what`.
+// Returns call(). While the call runs, shows the progress of the task `what` on `node`.
 template <typename Call>
 auto WithRemoteProgress(Client& client, const std::string& node, std::string_view what, Call call)
     -> decltype(call()) {
@@ -128,7 +128,8 @@ absl::Status FileError(const fs::path& path, const std::error_code& error) {
   return absl::InternalError(path.string() + ": " + error.message());
 }
 
-// `newest` stays even if the clock was set back.
+// Removes the oldest dated backups beside `newest`, leaving `keep` in all. `newest` is kept even if
+// the clock was set back.
 absl::Status RemoveOlderBackups(const fs::path& newest, size_t keep) {
   std::set<fs::path, std::greater<>> others;
   std::error_code error;
@@ -150,7 +151,8 @@ absl::Status RemoveOlderBackups(const fs::path& newest, size_t keep) {
   return absl::OkStatus();
 }
 
-// A backup gets its dated name only when it is verified, so a bad one never displaces a good one.
+// Makes a backup that is named after the current time, and removes the oldest ones. It gets that
+// name only when it is verified, so a bad backup never displaces a good one.
 Answer MakeDatedBackup(Client& client, const Arguments& arguments) {
   if (std::error_code none; !fs::is_directory(arguments.path, none))
     return absl::FailedPreconditionError(

@@ -1,4 +1,4 @@
-// The commands that look at a group.
+// The commands that show the state of a group.
 #include <algorithm>
 #include <csignal>
 #include <cstdlib>
@@ -32,12 +32,13 @@ using dashboard::JsonString;
 using dashboard::Survey;
 
 std::string Rate(uint64_t before, uint64_t now, absl::Duration between) {
-  if (now < before) return "-";  // it has restarted
+  if (now < before) return "-";  // The node has restarted, which reset its counters.
   return absl::StrFormat("%.0f",
                          static_cast<double>(now - before) / absl::ToDoubleSeconds(between));
 }
 
-// With rates, if there is a survey `before`.
+// Returns a table row for each node. If `before` is not null, the rows include the rates since that
+// survey.
 std::vector<Row> NodeRows(const Survey& now, const Survey* before) {
   std::vector<Row> rows = {{"NAME", "ADDRESS", "KIND", "ROLE", "STATE", "EPOCH", "INDEX", "LAG",
                             "KEYS", "MEMORY", "VERSION"}};
@@ -58,7 +59,7 @@ std::vector<Row> NodeRows(const Survey& now, const Survey* before) {
       row.push_back(Rate(old->hits + old->misses, s->hits + s->misses, now.time - before->time));
     }
   }
-  // Only the master knows those that wait to be added.
+  // Add the joining nodes, which only the master knows.
   if (const NodeStatus* master = now.Find(now.topology.master)) {
     for (const ReplicaStatus& each : master->replicas) {
       if (now.topology.Find(each.name) != nullptr) continue;
@@ -100,7 +101,7 @@ std::string Paragraph(const std::vector<std::string>& lines) {
   return text.empty() ? text : "\n" + text + "\n";
 }
 
-// `trouble` is empty if the group takes all writes.
+// Returns the first line of the status. `trouble` says why writes are refused, or is empty.
 std::string Headline(const Survey& survey, const std::string& trouble) {
   const Topology& group = survey.topology;
   if (trouble.empty()) {
@@ -113,7 +114,8 @@ std::string Headline(const Survey& survey, const std::string& trouble) {
                       ": ", absl::StrReplaceAll(trouble, {{". ", ".\n"}}), "\n\n");
 }
 
-// The reasons of single nodes come first. Those of a vigil-server name their own commands.
+// Returns advice for the operator. Reasons that only individual nodes report come first. A
+// vigil-server's reasons already name the commands to run.
 std::string RemediesText(const Survey& survey) {
   std::string text;
   for (const auto& [name, status] : survey.nodes) {
@@ -129,7 +131,8 @@ std::string RemediesText(const Survey& survey) {
   return remedies.empty() ? text : text + "\n";
 }
 
-// Nodes keep their events in memory, so the node that has run longest knows the most.
+// Returns a line for each of the latest failovers. Asks the node that has run longest, because
+// nodes keep their events only in memory.
 std::vector<std::string> LatestFailovers(const Client& client, const Survey& survey) {
   constexpr size_t kFailoversShown = 3;
   const ServerStatus* oldest = nullptr;
@@ -143,7 +146,8 @@ std::vector<std::string> LatestFailovers(const Client& client, const Survey& sur
   std::vector<std::string> lines;
   for (const Event& event : *events) {
     if (event.name != sentinel::event_names::kSwitchMaster) continue;
-    // "group old-host old-port new-host new-port". The first master has no predecessor.
+    // The text is "group old-host old-port new-host new-port". Skip the first master, which has no
+    // predecessor.
     const std::vector<std::string> words = absl::StrSplit(event.text, ' ');
     if (words.size() != 5 || words[1] == "-") continue;
     lines.push_back(absl::StrCat(absl::FormatTime("  %F %T  ", event.time, absl::LocalTimeZone()),
@@ -165,7 +169,7 @@ std::string StatusText(const Client& client, const Survey& survey) {
          Paragraph(LatestFailovers(client, survey)) + Paragraph(survey.Remarks());
 }
 
-// The newest events get the rows that are left.
+// Returns one screen of `top`. The rows left below the table show the newest events.
 std::string TopText(const Survey& now, const Survey& before, const std::deque<std::string>& events,
                     Screen::Size size) {
   std::string text = absl::StrCat(
@@ -204,13 +208,13 @@ std::string LineOf(const std::string& node, const Event& event) {
       event.missed == 0 ? "" : absl::StrCat(" (after ", event.missed, " that were missed)"), "\n");
 }
 
-// Lines of events, from the client's thread to the one that prints.
+// Passes formatted events from the client's callback thread to the printing thread.
 struct EventLines {
   Mutex mu;
   std::vector<std::string> lines ABSL_GUARDED_BY(mu);
 } collected;
 
-// Of all nodes in reach, by their clocks.
+// Returns the recent events of all reachable nodes, ordered by the nodes' timestamps.
 std::vector<std::string> RecentLines(const Client& client, const Arguments& arguments) {
   std::multimap<absl::Time, std::string> by_time;
   for (const TopologyNode& node : client.topology().nodes) {
@@ -228,7 +232,7 @@ std::vector<std::string> RecentLines(const Client& client, const Arguments& argu
   return lines;
 }
 
-// Those that were collected since, and are not among the `recent` ones.
+// Returns the event lines collected since the last call, except the lines in `recent`.
 std::vector<std::string> NewLines(const std::vector<std::string>& recent) {
   const MutexLock lock(collected.mu);
   std::erase_if(collected.lines,
@@ -253,11 +257,12 @@ absl::StatusOr<dashboard::HttpServer> ListenForHttp(const Arguments& arguments, 
   return http;
 }
 
-// Prometheus calls its targets by any name, so the host is not checked.
+// Serves the metrics over HTTP. The Host header is not checked, because Prometheus may address its
+// targets by any name.
 Answer ServeMetrics(Client& client, const Arguments& arguments) {
   auto http = ListenForHttp(arguments, "The metrics are", "/metrics");
   if (!http.ok()) return http.status();
-  // As the first process of a container, it would otherwise ignore the signal.
+  // Exit on SIGTERM. Without a handler, PID 1 of a container would ignore that signal.
   std::signal(SIGTERM, [](int) { std::_Exit(0); });
   const auto answer = [&](const dashboard::HttpRequest& request) -> dashboard::HttpResponse {
     if (request.path != "/metrics") return {.status = "404 Not Found"};
@@ -328,7 +333,7 @@ Answer ShowLocks(Client& client, const Arguments&) {
 
 Answer Explain(Client& client, const Arguments&) {
   const Survey survey(client);
-  // The master judges the candidates; without one, any member will.
+  // Show the master's view of the candidates, or any member's view if there is no master.
   const NodeStatus* judge = survey.Find(survey.topology.master);
   const FailoverReport* newest = nullptr;
   for (const auto& [name, status] : survey.nodes) {
@@ -360,7 +365,9 @@ Answer Explain(Client& client, const Arguments&) {
     std::cout << "  " << ToString(each) << "\n";
   }
   if (const std::string warning = survey.SentinelWarning();
-      !warning.empty() && !survey.VotesAwaitSentinels())  // else it is among the remedies
+      // Skip the warning if servers wait for a sentinel to become voters. The advice printed above
+      // then includes it.
+      !warning.empty() && !survey.VotesAwaitSentinels())
     std::cout << "\n" << absl::StrReplaceAll(warning, {{". ", ".\n"}}) << "\n";
   return true;
 }
@@ -373,7 +380,7 @@ Answer Top(Client& client, const Arguments& arguments) {
   const Screen screen;
   for (uint64_t shown = 0; std::cout && (arguments.count == 0 || shown < arguments.count);
        ++shown) {
-    // The first picture comes soon, but late enough for rates.
+    // Draw the first frame early, but late enough to compute rates.
     const absl::Duration pause =
         shown == 0 ? std::min(arguments.interval, absl::Milliseconds(200)) : arguments.interval;
     if (!screen.Wait(pause)) break;
@@ -391,7 +398,8 @@ Answer ServePage(Client& client, const Arguments& arguments) {
   if (!http.ok()) return http.status();
   dashboard::StatusPage page([&] { return Survey(client); });
   while (true) {
-    // By name, so that it does not wait for a master that is down.
+    // Ask the master by name, so that the call does not wait for a new master if this master is
+    // down.
     if (const std::string master = client.topology().master; !master.empty())
       page.NoteFailover(client.status(master).value_or(NodeStatus{}));
     http->ServeFor(absl::Seconds(1), [&](const dashboard::HttpRequest& request) {

@@ -19,7 +19,7 @@
 namespace vigil::cli {
 namespace {
 
-// The parts of an element have tabs between them.
+// Formats one element of a collection as a line, with tabs between its parts.
 std::string ElementLine(const std::string& value) { return Printable(value); }
 std::string ElementLine(const std::pair<std::string, std::string>& field) {
   return Printable(field.first) + "\t" + Printable(field.second);
@@ -33,7 +33,8 @@ std::string ElementLine(const StreamEntry& entry) {
   return line;
 }
 
-// read(count) returns the next elements; none at the end.
+// Prints all elements in pages. read(count) must return the next elements, or an empty list at the
+// end.
 template <typename Read>
 absl::Status PrintInSteps(Read read) {
   for (uint32_t count = 1024; std::cout.good();) {
@@ -75,8 +76,8 @@ absl::Status PrintByRank(Range range) {
   });
 }
 
-// A line for each element. It reads from the master, in steps: what is written meanwhile may
-// or may not show.
+// Prints one line for each element. The collection is read from the master in pages, so concurrent
+// writes may or may not show.
 absl::Status PrintCollection(Client& client, const KeyName& key) {
   const absl::StatusOr<KeyInfo> info = client.Inspect(key.name, {key.database});
   if (!info.ok()) return info.status();
@@ -113,7 +114,8 @@ void PrintDetails(uint64_t version, absl::Time expires_at) {
             << "\n";
 }
 
-// Without its heartbeat a lock is free at once, before its holder knows.
+// Refuses the heartbeat key of a lock. Deleting that key would free the lock at once, before its
+// holder notices.
 absl::Status CheckNoHeartbeat(std::string_view key, int database) {
   if (database != kProtectedDatabase || !key.starts_with("lock:beat:")) return absl::OkStatus();
   return absl::InvalidArgumentError(

@@ -1,4 +1,4 @@
-// vigil-cli: its command line, and how it ends. The commands are in commands.h.
+// The command line and the exit statuses of vigil-cli. The commands are declared in commands.h.
 #include <CLI/CLI.hpp>
 #include <cstdlib>
 #include <functional>
@@ -73,7 +73,7 @@ absl::StatusOr<std::unique_ptr<Client>> Connect(const Arguments& arguments) {
     if (options.secret.ends_with('\n')) options.secret.pop_back();
   }
   if (!arguments.tls.ca_file.empty()) options.tls = arguments.tls;
-  // An exporter may start before its node.
+  // With --serve, do not wait for an answer, because a metrics exporter may start before its node.
   auto client =
       Client::Connect(options, arguments.serve ? Duration(absl::ZeroDuration()) : options.timeout);
   if (!absl::IsUnavailable(client.status())) return client;
@@ -81,9 +81,9 @@ absl::StatusOr<std::unique_ptr<Client>> Connect(const Arguments& arguments) {
       absl::StrCat(client.status().message(), "; check --address, or give that of another node"));
 }
 
-// CLI11 takes "[a,b]" for a list, so `del` would delete other keys than the one that
-// it is given. Hence such a word is parsed with a NUL at its end. The last word comes
-// first, as CLI11 wants it.
+// CLI11 parses "[a,b]" as a list, so `del "[a,b]"` would delete the wrong keys. To prevent that,
+// this function appends a NUL to such words. It returns the words in reverse order, as CLI11
+// expects.
 std::vector<std::string> Escape(int count, char** words) {
   std::vector<std::string> escaped;
   for (int i = count - 1; i > 0; --i) {
@@ -104,7 +104,7 @@ void UnescapeIn(CLI::App& command) {
     UnescapeIn(*each);
 }
 
-// For a command line that was refused, if that is because a command is mistyped.
+// Returns a "did you mean" message if the command line was refused because of a mistyped command.
 std::optional<std::string> Suggestion(const CLI::App& app) {
   const std::vector<std::string> unknown = app.remaining(/*recurse=*/true);
   if (unknown.empty()) return std::nullopt;
@@ -448,7 +448,7 @@ class CommandLine {
 }  // namespace vigil::cli
 
 int main(int argc, char** argv) {
-  // gRPC would print what the one line of an error says, too.
+  // Silence gRPC, whose log would only repeat vigil-cli's own error message.
   setenv("GRPC_VERBOSITY", "NONE", /*overwrite=*/0);
   return vigil::cli::CommandLine().Run(argc, argv);
 }

@@ -1,4 +1,5 @@
-// vigil-cli import, of append-only files. Their commands expect an empty store, so they run in this process.
+// `vigil-cli import` for Redis' append-only files. The commands in such files expect an empty
+// store, so they are replayed in a private store in this process.
 //
 //   files ─▶ a private store ─▶ a temporary RDB file ─▶ the group
 #include <cstdlib>
@@ -40,7 +41,8 @@ absl::Status ConvertToRdb(const std::string& aof, const std::string& rdb, Option
   if (report->torn_bytes > 0)
     std::cout << "left out: an unfinished command of " << Bytes(report->torn_bytes)
               << " at the end\n";
-  // An export fails if keys are deleted meanwhile. An external replica deletes none.
+  // An export fails if expired keys are deleted while it runs. So mark the store as an external
+  // replica, which never deletes expired keys.
   const auto freeze = [](Transaction& data) {
     return SetExternalReplica(data, {ExternalReplicaState::Phase::kFollowing});
   };

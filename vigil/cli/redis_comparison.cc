@@ -24,10 +24,10 @@ constexpr size_t kKeysPerRoundTrip = 256;
 struct KeyDigest {
   std::string type;
   absl::Time expires_at = absl::InfiniteFuture();
-  std::set<size_t> elements;  // their hashes; a scan may return one twice
+  std::set<size_t> elements;  // The elements' hashes. A set, because a scan may repeat an element.
 
   bool Matches(const KeyDigest& other) const {
-    // Clocks differ, and Redis 6.2 replicates an expiry as a duration.
+    // Expiries may differ by this much: clocks differ, and Redis 6.2 replicates them as durations.
     constexpr absl::Duration kTolerance = absl::Minutes(1);
     return !type.empty() && type == other.type && elements == other.elements &&
            expires_at <= other.expires_at + kTolerance &&
@@ -35,7 +35,8 @@ struct KeyDigest {
   }
 };
 
-// Equal HyperLogLogs may differ in their bytes, and a paused Redis does not answer PFCOUNT.
+// Replaces a HyperLogLog with its count, because equal HyperLogLogs may differ in their bytes. The
+// count is computed locally, because a paused Redis does not answer PFCOUNT.
 std::string WithoutEncoding(const std::string& value) {
   if (!value.starts_with("HYLL")) return value;
   static const auto scratch = Node::Open({});
@@ -44,7 +45,9 @@ std::string WithoutEncoding(const std::string& value) {
   return count.ok() ? absl::StrCat("HYLL", *count) : value;
 }
 
-//   TYPE ─▶ PTTL ─▶ the pages of the value ─▶ of a stream: its groups
+// Reads the digest of one key, one request at a time:
+//
+//   TYPE ─▶ PTTL ─▶ the pages of the value ─▶ the consumer groups, if the key is a stream
 //
 // Each page of a hash is followed by the expiries of its fields.
 class DigestReader {
@@ -101,13 +104,15 @@ class DigestReader {
   }
   void AddInOrder(const std::string& value) { Add(absl::StrCat(rank_++), value); }
 
-  // The key has changed its type meanwhile, or may not be read. It matches nothing.
+  // Called if the key has changed its type during the read, or may not be read. The digest then
+  // matches no other digest.
   void Fail() {
     digest_->type.clear();
     step_ = kDone;
   }
 
-  // They are replicated as points in time, so they must be equal. Before Redis 7.4 there are none.
+  // Adds the expiries of hash fields to the digest. They are replicated as absolute times, so they
+  // must match exactly. Redis before 7.4 has no field expiries.
   void TakeFieldExpiries(const redis::Response& times) {
     const std::vector<std::string> fields = std::exchange(fields_, {});
     if (times.text().starts_with("ERR unknown command")) return;
@@ -125,7 +130,8 @@ class DigestReader {
       const size_t width = type == "set" ? 1 : 2;
       for (size_t i = width; i < words.size(); i += width) {
         if (type == "hash") fields_.push_back(words[i - 1]);
-        // Versions of Redis differ in the digits of a score, and in the sign of zero.
+        // Normalise scores, because versions of Redis differ in their digits and in the sign of
+        // zero.
         Add(words[i + 1 - width],
             type == "zset" ? ScoreText(std::strtod(words[i].c_str(), nullptr) + 0.0) : words[i]);
       }
@@ -134,7 +140,7 @@ class DigestReader {
     }
     for (const std::string& word : words)
       AddInOrder(type == "string" ? WithoutEncoding(word) : word);
-    // The id of a stream's entry stands before the array of its fields.
+    // Continue a stream after the id of the page's last entry, which precedes the last array.
     if (page.last_array > 0) cursor_ = "(" + words[page.last_array - 1];
     return words.size() >= kPageSize;
   }
@@ -144,7 +150,7 @@ class DigestReader {
   int step_ = kType;
   std::string cursor_ = "0";
   size_t rank_ = 0;
-  std::vector<std::string> fields_;  // whose expiries are to be read next
+  std::vector<std::string> fields_;  // The hash fields whose expiries are to be read next.
 };
 
 // Reads all `keys` together, a page of each in every round trip.
@@ -180,7 +186,8 @@ absl::StatusOr<InfoLines> ReadInfo(redis::RespClient& server, const std::string&
   return lines;
 }
 
-// From "db0:keys=7,expires=1" it keeps "0" and "keys=7".
+// Returns the key count of each database. The INFO line "db0:keys=7,expires=1" becomes {"0",
+// "keys=7"}.
 absl::StatusOr<InfoLines> ReadKeyCounts(redis::RespClient& server) {
   const auto lines = ReadInfo(server, "keyspace");
   if (!lines.ok()) return lines;
@@ -258,7 +265,7 @@ absl::Status RedisComparison::AwaitReplica() {
 }
 
 absl::Status RedisComparison::Recheck() {
-  // Several times, because a key may also expire between the two reads.
+  // Compare several times, because a key may also expire between the two reads.
   constexpr int kRounds = 3;
   for (int round = 0; round < kRounds; ++round) {
     if (absl::Status s = AwaitReplica(); !s.ok()) return s;
@@ -276,7 +283,7 @@ absl::StatusOr<bool> RedisComparison::DiffersAtRest(const std::string& key) {
   if (absl::Status s = AwaitReplica(); !s.ok()) return s;
   const auto copy = ReadDigests(replica_, {&key, 1});
   if (!copy.ok()) return copy.status();
-  // WATCH does not notice that a consumer group moves on.
+  // Read the master again, because WATCH does not notice when a consumer group advances.
   const auto after = ReadDigests(master_, {&key, 1});
   if (!after.ok()) return after.status();
   for (const char* command : {"MULTI", "PING"}) {
@@ -305,7 +312,7 @@ absl::Status RedisComparison::Conclude() {
   if (absl::Status s = Recheck(); !s.ok()) return s;
   const std::string differs = replica_.server().ToString() + " differs from Redis in ";
   if (!suspects_.empty()) return absl::DataLossError(differs + DescribeSuspects());
-  // This finds the keys that only the replica has.
+  // Comparing the counts detects keys that only the replica has.
   const auto originals = ReadKeyCounts(master_), copies = ReadKeyCounts(replica_);
   if (!originals.ok()) return originals.status();
   if (!copies.ok() || *originals == *copies) return copies.status();

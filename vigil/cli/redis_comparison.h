@@ -1,5 +1,5 @@
-// RedisComparison: finds the keys of a Redis that a replica does not have alike, while both
-// change. It compares types, values, expiries, and the positions of consumer groups.
+// RedisComparison: finds the keys that differ between a Redis master and its replica, while both
+// are changing. It compares types, values, expiries, and the last delivered ids of consumer groups.
 //
 // A key that is written between the two reads seems to differ. So it is only a *suspect*,
 // until it is compared again while nobody writes.
@@ -18,26 +18,28 @@
 
 namespace vigil::cli {
 
-// The value of a line of the server's INFO; empty if there is none.
+// Returns the value of the field `name` in the server's INFO, or an empty string if there is no
+// such field.
 absl::StatusOr<std::string> InfoField(redis::RespClient& server, const std::string& name);
 
 class RedisComparison {
  public:
-  // Lifetime: the connections outlive it.
+  // Both connections must outlive this object.
   RedisComparison(redis::RespClient& master, redis::RespClient& replica)
       : master_(master), replica_(replica) {}
 
-  // Returns the number of keys.
+  // Compares every key and records the suspects. Returns the number of keys.
   absl::StatusOr<uint64_t> CompareAll();
   // Waits until the replica has all that the master has now, and compares the suspects again.
   absl::Status Recheck();
-  // While others write: names a suspect that differs although nobody has written it.
-  // Empty: there is none.
+  // Names a suspect that differs although nobody has written it, or returns an empty string if
+  // there is none. May be called while clients are writing.
   absl::StatusOr<std::string> FindDifference();
-  // While nobody writes. kDataLoss names a difference.
+  // Makes the final comparison, and returns kDataLoss naming a difference if there is one. Call it
+  // only while nobody writes.
   absl::Status Conclude();
 
-  // Names a few. Empty: there are none.
+  // Returns the names of a few suspects, or an empty string if there are none.
   std::string DescribeSuspects() const;
 
  private:
@@ -50,7 +52,7 @@ class RedisComparison {
 
   redis::RespClient& master_;
   redis::RespClient& replica_;
-  std::map<std::string, Keys> suspects_;  // by database
+  std::map<std::string, Keys> suspects_;  // Keyed by database.
 };
 
 }  // namespace vigil::cli

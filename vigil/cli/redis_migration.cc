@@ -46,13 +46,13 @@ class Migration {
                     arguments_.yes);
         !s.ok())
       return s;
-    // Or Redis would stay paused. Each step has a time-out.
+    // Ignore signals, because an interruption would leave Redis paused. Each step has a time-out.
     for (const int number : {SIGINT, SIGHUP, SIGTERM}) std::signal(number, SIG_IGN);
     return Yes(Switch());
   }
 
  private:
-  using Instance = std::map<std::string, std::string>;  // as a Sentinel describes it
+  using Instance = std::map<std::string, std::string>;  // A server's fields in a SENTINEL reply.
 
   static Endpoint AddressOf(Instance& instance) {
     return Endpoint::Of(instance["ip"], instance["port"]).value_or(Endpoint{});
@@ -68,7 +68,7 @@ class Migration {
         {.timeout = arguments_.timeout.value_or(absl::Seconds(10)), .response_bytes_max = 1 << 30});
   }
 
-  // At least one.
+  // Runs SENTINEL `about`, and returns the servers in the reply. An empty reply is an error.
   absl::StatusOr<std::vector<Instance>> AskSentinel(const std::string& about) {
     const auto response = sentinel_->Ask({"SENTINEL", about, name_});
     if (!response.ok()) return response.status();
@@ -96,7 +96,8 @@ class Migration {
     return absl::FailedPreconditionError("the master is a vigil-server already");
   }
 
-  // The Sentinel chooses, so each replica that it could choose must be fit.
+  // Finds the replicas that could be promoted. The Sentinel makes the choice, so every such replica
+  // must be a suitable vigil-server.
   absl::Status FindCandidates() {
     auto replicas = AskSentinel("replicas");
     if (!replicas.ok()) return replicas.status();
@@ -106,7 +107,8 @@ class Migration {
           (replica["slave-priority"] == "0" || replica["flags"].starts_with("s_down")))
         continue;
       if (!connection.ok()) return connection.status();
-      // The Sentinel's knowledge may be ten seconds old.
+      // Confirm the priority with the replica itself, because the Sentinel's information may be ten
+      // seconds old.
       if (replica["slave-priority"] == "0" &&
           InfoField(*connection, "slave_priority").value_or("") == "0")
         continue;
@@ -126,13 +128,14 @@ class Migration {
         "replica-priority 0");
   }
 
-  // A library may not run in Vigil. Redis 6.2 has none, and answers with an error.
+  // Warns if a function library of Redis did not load in Vigil. Redis 6.2 has no functions, and
+  // answers with an error.
   void WarnOfFunctions() {
     const auto functions = [](RespClient& of) {
       const auto listed = of.Ask({"FUNCTION", "LIST"});
       std::vector<std::string> words;
       if (listed.ok()) words = listed->words;
-      std::ranges::sort(words);  // Redis has no order
+      std::ranges::sort(words);  // Redis lists functions in no particular order.
       return words;
     };
     for (RespClient& candidate : candidates_) {
@@ -171,7 +174,8 @@ class Migration {
   absl::Status Switch() {
     if (!IsMasterUndisputed())
       return absl::UnavailableError("the Sentinels are replacing the master");
-    // For a day: if this process dies, Redis must not take writes beside a new master.
+    // Pause writes for a whole day. If this process dies, Redis must not resume writes beside a new
+    // master.
     const absl::Time began = SteadyNow();
     const absl::Status paused = master_->Ask({"CLIENT", "PAUSE", "86400000", "WRITE"}).status();
     if (!paused.ok()) return absl::IsFailedPrecondition(paused) ? paused : Abandon(paused);
@@ -179,7 +183,8 @@ class Migration {
       if (absl::Status s = comparison.Conclude(); !s.ok()) return Abandon(s);
     }
     const absl::Status asked = sentinel_->Ask({"SENTINEL", "FAILOVER", name_}).status();
-    // Without an answer, or if a failover had begun by itself, a promotion may follow.
+    // Resume Redis only after a clear refusal. If there was no answer, or another failover has
+    // begun, a promotion may still follow.
     if (absl::IsFailedPrecondition(asked) && IsMasterUndisputed())
       return Abandon(absl::UnavailableError(asked.message()));
     const absl::StatusOr<Endpoint> successor = AwaitSuccessor();
@@ -210,7 +215,8 @@ class Migration {
     return absl::DeadlineExceededError("the Sentinel has not promoted a vigil-server in time");
   }
 
-  // Vigil refuses its PSYNC, so Redis keeps its data, and must never be promoted with them.
+  // Makes the old Redis master a replica with priority 0. Vigil refuses PSYNC, so Redis keeps its
+  // stale data and must never be promoted again.
   absl::Status Demote(const Endpoint& successor) {
     const auto demoted = master_->Ask({"REPLICAOF", successor.host, absl::StrCat(successor.port)});
     if (!demoted.ok()) return demoted.status();
@@ -227,7 +233,8 @@ class Migration {
     return absl::OkStatus();
   }
 
-  // On a new connection, because the old one may be what has failed.
+  // Gives up the migration and unpauses Redis. Uses a new connection, because the old connection
+  // may have failed.
   absl::Status Abandon(const absl::Status& why) {
     auto master = Open(master_->server());
     if (!master.ok() || !IsMasterUndisputed() || !master->Ask({"CLIENT", "UNPAUSE"}).ok())
@@ -244,11 +251,11 @@ class Migration {
   }
 
   const Arguments& arguments_;
-  const std::string name_;  // of the master, for the Sentinels
+  const std::string name_;  // The master's name in the Sentinels' configuration.
   absl::StatusOr<RespClient> sentinel_;
   absl::StatusOr<RespClient> master_;
   std::list<RespClient> candidates_;
-  std::vector<RedisComparison> comparisons_;  // one for each of them
+  std::vector<RedisComparison> comparisons_;  // One for each of `candidates_`.
 };
 
 }  // namespace

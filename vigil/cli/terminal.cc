@@ -26,7 +26,7 @@ namespace {
 
 std::atomic<bool> screen_interrupted = false;
 
-// Levenshtein's, with one row of the matrix.
+// Returns the Levenshtein distance, keeping only one row of the matrix.
 size_t EditDistance(const std::string& from, const std::string& to) {
   std::vector<size_t> row(to.size() + 1);
   std::iota(row.begin(), row.end(), 0);
@@ -70,7 +70,7 @@ bool OutputIsTerminal() { return isatty(STDOUT_FILENO) == 1; }
 
 std::string Nearest(const std::string& typed, const std::vector<std::string>& names) {
   std::string nearest;
-  size_t least = 3;  // two swapped letters are two edits
+  size_t least = 3;  // Accept up to two edits, which covers two swapped letters.
   for (const std::string& name : names) {
     const size_t edits = EditDistance(typed, name);
     if (edits >= least) continue;
@@ -114,12 +114,14 @@ std::string ScoreText(double score) {
 
 Screen::Screen() {
   termios mode{};
-  // A job in the background would be stopped for touching the keyboard.
+  // Leave the terminal alone in a background job, which would be suspended for changing the
+  // terminal mode.
   if (!OutputIsTerminal() || tcgetpgrp(STDIN_FILENO) != getpgrp() ||
       tcgetattr(STDIN_FILENO, &mode) != 0)
     return;
   saved_ = mode;
-  // No signal may leave the shell with a terminal that does not echo.
+  // Catch the signals that end the process, and disable Ctrl-Z, so that the destructor can restore
+  // the terminal's echo.
   for (const int number : {SIGINT, SIGQUIT, SIGTERM})
     std::signal(number, [](int) { screen_interrupted = true; });
   mode.c_cc[VSUSP] = _POSIX_VDISABLE;
@@ -136,7 +138,7 @@ Screen::~Screen() {
 Screen::Size Screen::size() const {
   winsize window{};
   if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) != 0) return {};
-  if (window.ws_col == 0 || window.ws_row == 0) return {80, 24};  // not told
+  if (window.ws_col == 0 || window.ws_row == 0) return {80, 24};  // The size is unknown.
   return {window.ws_col, window.ws_row};
 }
 
@@ -149,7 +151,7 @@ void Screen::Draw(const std::string& picture) const {
   std::vector<std::string> lines = absl::StrSplit(absl::StripSuffix(picture, "\n"), '\n');
   lines.resize(std::min(lines.size(), bounds.rows));
   for (std::string& line : lines) {
-    // So that each byte takes one column.
+    // Replace unprintable bytes, so that each byte takes one column.
     std::ranges::replace_if(
         line, [](char c) { return !absl::ascii_isprint(c); }, '?');
     if (line.size() > bounds.columns) line = line.substr(0, bounds.columns - 1) + ">";
@@ -160,7 +162,8 @@ void Screen::Draw(const std::string& picture) const {
 bool Screen::Wait(absl::Duration time) const {
   const MonoTime end = SystemClock().Mono() + time;
   for (; time > absl::ZeroDuration() && !screen_interrupted; time = end - SystemClock().Mono()) {
-    // In slices, since another thread may get the signal.
+    // Poll in short slices, because a signal may be delivered to another thread and not interrupt
+    // ppoll.
     const timespec slice = absl::ToTimespec(std::min(time, absl::Milliseconds(100)));
     pollfd keyboard{.fd = saved_ ? STDIN_FILENO : -1, .events = POLLIN};
     if (ppoll(&keyboard, 1, &slice, nullptr) != 1) continue;

@@ -1,4 +1,4 @@
-// What the commands of vigil-cli print, and ask.
+// Output formatting and user prompts for the commands of vigil-cli.
 #ifndef VIGIL_CLI_TERMINAL_H_
 #define VIGIL_CLI_TERMINAL_H_
 
@@ -19,19 +19,22 @@
 namespace vigil::cli {
 
 using Row = std::vector<std::string>;
-// Aligns the columns. The last cell of a row may run over those that follow.
+// Formats `rows` with aligned columns. The last cell of a short row may extend into the following
+// columns.
 std::string Table(const std::vector<Row>& rows);
 
 using dashboard::Bytes;
-std::string Clock(absl::Time time);  // local, with milliseconds
-// With C's escapes, so that a key stays on its line and cannot steer the terminal.
+std::string Clock(absl::Time time);  // Formats the local date and time, with milliseconds.
+// Returns `bytes` with C escapes, so that a key stays on one line and cannot send control sequences
+// to the terminal.
 std::string Printable(const std::string& bytes);
 bool OutputIsTerminal();
 
-// The one of `names` that `typed` most likely stands for. Empty: none is like it.
+// Returns the entry of `names` that is most similar to `typed`, or an empty string if none is
+// similar.
 std::string Nearest(const std::string& typed, const std::vector<std::string>& names);
 
-// OK if `yes`, or if the user at a terminal agrees after reading `warning`.
+// Returns OK if `yes` is true, or if the user at a terminal agrees after reading `warning`.
 absl::Status Confirm(const std::string& warning, bool yes);
 
 // Shows progress on standard error: in place on a terminal, else once a second.
@@ -45,12 +48,12 @@ class ProgressLine {
   bool in_place_ = false;
 };
 
-// The shortest text that reads back as `score`.
+// Returns the shortest text that parses back to `score`.
 std::string ScoreText(double score);
 
-// Screen: the terminal, for a command that draws it again and again. While it exists, keys
-// are read as they are typed. If the output is no terminal, it has no bounds, and pictures
-// follow each other.
+// Screen: controls the terminal for a command that redraws it repeatedly. While a Screen exists,
+// key presses are read as they are typed. If the output is not a terminal, the size is unlimited
+// and frames are printed one after the other.
 class Screen {
  public:
   struct Size {
@@ -66,11 +69,12 @@ class Screen {
   Size size() const;
   // Replaces the last picture. What does not fit is cut off, so nothing wraps or scrolls.
   void Draw(const std::string& picture) const;
-  // False: the user has typed q, or a signal asks the process to end.
+  // Waits for `time`. Returns false if the user has typed q, or a signal asks the process to end.
   bool Wait(absl::Duration time) const;
 
  private:
-  std::optional<termios> saved_;  // nullopt: keys are not read
+  // The terminal mode to restore. nullopt if the keyboard is not read.
+  std::optional<termios> saved_;
 };
 
 }  // namespace vigil::cli

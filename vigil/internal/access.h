@@ -1,4 +1,4 @@
-// Access: the library's way to what is private in the classes of the API.
+// Access: gives the library access to the private members of the API's classes.
 #ifndef VIGIL_INTERNAL_ACCESS_H_
 #define VIGIL_INTERNAL_ACCESS_H_
 
@@ -24,7 +24,8 @@ struct Access {
   static Ack Resolve(const WriteCommands& target, Ack ack, Ack minimum = Ack::kMemory) {
     return internal::Resolve(ack, target.default_ack_, minimum);
   }
-  // It resolves the Ack of `command`. `outcome` means something only if it returns OK.
+  // Replaces Ack::kDefault in `command`, and executes the command. `outcome` is valid only if the
+  // result is OK.
   static absl::Status ExecuteInPlace(WriteCommands& target, Command& command, Outcome& outcome) {
     command.ack = Resolve(target, command.ack);
     return target.ExecuteCommand(command, outcome);
@@ -40,7 +41,8 @@ struct Access {
     return outcome.AsStatusOr<Result>();
   }
 
-  // --- Asynchronous calls: one that is refused or cannot be cancelled, and one that can.
+  // --- Constructors of AsyncOperation. The first is for a call that was refused or cannot be
+  // cancelled, and the second for a cancellable call.
 
   static AsyncOperation Operation(absl::Status status) {
     AsyncOperation operation;
@@ -57,12 +59,12 @@ struct Access {
   // --- Batches, handles and values.
 
   static Batch& Add(Batch& batch, Command command) {
-    command.ack = Ack::kMemory;  // only that of the batch counts
+    command.ack = Ack::kMemory;  // Only the Ack of the whole batch applies.
     TupleWriter(batch.commands_).Add(command);
     ++batch.size_;
     return batch;
   }
-  // It refers to `batch`.
+  // Returns the command that writes `batch`. The command points into `batch`.
   static Command CommandOf(const Batch& batch, const WriteOptions& options) {
     return internal::CommandOf(kBatchRule, options, {}, batch.commands_);
   }

@@ -1,5 +1,5 @@
-// Type: what a directive of redis.conf takes as its value. Redis' clients know these
-// ranges, so they may be wider than those of the option behind the directive.
+// Type: describes the values that a redis.conf directive accepts. The ranges are the ones that
+// Redis clients expect, so they may be wider than the range of the underlying Vigil option.
 #ifndef VIGIL_INTERNAL_DIRECTIVE_TYPE_H_
 #define VIGIL_INTERNAL_DIRECTIVE_TYPE_H_
 
@@ -12,10 +12,10 @@ namespace vigil::redis::directives {
 struct Type {
   enum Kind { kChoice, kNumber, kBytes, kOctal, kText, kWords, kOwnSyntax };
   Kind kind;
-  const char* choices = "";  // "a, b"
+  const char* choices = "";  // The allowed words of a kChoice, such as "yes, no".
   int64_t min = 0;
   int64_t max = INT64_MAX;
-  absl::Duration unit = {};  // of a number that is a time
+  absl::Duration unit = {};  // Set if the number is a duration.
 };
 
 constexpr Type Choice(const char* choices) { return {Type::kChoice, choices}; }
@@ -23,7 +23,7 @@ constexpr Type Number(int64_t min, int64_t max = INT32_MAX) {
   return {Type::kNumber, "", min, max};
 }
 constexpr Type Time(absl::Duration unit, int64_t min, int64_t max = INT32_MAX) {
-  return {Type::kNumber, "", min, max, unit};  // -1 is infinite
+  return {Type::kNumber, "", min, max, unit};  // The value -1 means an infinite time.
 }
 inline constexpr Type kFlag = Choice("yes, no");
 inline constexpr Type kPort = Number(0, 65535);

@@ -1,6 +1,6 @@
-// The options that had another name in version 0.4. The option lines of the C API accept
-// the former names, and the admin service sends them, because a client of version 0.4
-// looks for them. Pure.
+// The options that had another name in version 0.4. The option lines of the C API accept the former
+// names. The admin service sends the former names, because a client of version 0.4 expects them.
+// All functions are pure.
 #ifndef VIGIL_INTERNAL_FORMER_NAMES_H_
 #define VIGIL_INTERNAL_FORMER_NAMES_H_
 
@@ -32,7 +32,8 @@ inline void UpdateSpelling(std::string& name, std::string& value) {
     value = "continue-in-memory";
 }
 
-// Returns the options as a client shows them, whichever version has sent them.
+// Returns `texts` with all former names and values replaced by the current ones. A client applies
+// this to the options that it receives.
 inline OptionTexts WithCurrentNames(const OptionTexts& texts) {
   OptionTexts updated;
   for (std::pair<std::string, std::string> option : texts) {
@@ -42,7 +43,7 @@ inline OptionTexts WithCurrentNames(const OptionTexts& texts) {
   return updated;
 }
 
-// Returns the options as the admin service sends them.
+// Returns `texts` with the renamed options under their former names, for the admin service to send.
 inline OptionTexts WithFormerNames(OptionTexts texts) {
   for (const auto& [former, current] : kRenamedOptions) {
     if (auto option = texts.extract(std::string(current)))

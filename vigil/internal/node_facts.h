@@ -1,5 +1,5 @@
-// The plain values that pass between vigil-server's placement and its node. This header is not
-// installed.
+// The plain values that a node exchanges with vigil-server's placement logic, which decides which
+// group the server belongs to. This header is not installed.
 #ifndef VIGIL_INTERNAL_NODE_FACTS_H_
 #define VIGIL_INTERNAL_NODE_FACTS_H_
 
@@ -12,11 +12,12 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// Where the first data of a group came from. The numbers are tags in stored lineages.
+// Where the first data of a group came from. The numbers are stored as part of the lineage (the
+// identity of the data set), and must not change.
 enum class Origin {
-  kEmpty = 1,    // also every group that version 0.4 has founded
-  kOwnDump = 2,  // a file of Redis that the founder had loaded or saved before
-  kBackup = 4,   // a file or a directory that somebody has put there
+  kEmpty = 1,    // The group started empty, or was founded by version 0.4.
+  kOwnDump = 2,  // A Redis file that the founding node had itself loaded or saved before.
+  kBackup = 4,   // A file or directory that an operator has provided.
 };
 
 // What a node says about itself and its group. All of it is read from the node's own state.
@@ -31,33 +32,43 @@ struct NodeFacts {
   std::string address = {};
   uint64_t id = 0;
   bool votes = false;
-  bool listed = false;  // as a voter or as a read replica, under its present identity
+  // True if the group records the node's current identity as a voter or read replica.
+  bool listed = false;
   bool promotable = false;
-  bool is_founder = false;                      // of its group, under its present identity
-  std::pair<uint64_t, uint64_t> position = {};  // the epoch and index of its last record
+  bool is_founder = false;  // True if the node founded its group, under its current identity.
+  std::pair<uint64_t, uint64_t> position = {};  // The epoch and index of the node's last record.
 
-  // The name of the node itself, or of the master to which its link is up. Empty: it has none.
+  // The node's own name if it is the master, or else the name of the master that it is linked to.
+  // Empty if there is no such master.
   std::string master = {};
   std::string master_address = {};
 
-  uint64_t lineage = 0;  // 0: the node has no group yet
+  uint64_t lineage = 0;  // The identity of the data set, or 0 if the node has no group yet.
   Origin origin = Origin::kEmpty;
-  // By the founder's wall clock. A group that has detached from another has the other's time.
+  // When the group was founded, by the founder's wall clock. A group that has detached from another
+  // group inherits that group's time.
   uint64_t founded_ms = 0;
   bool strict = false;
   std::vector<Member> members = {};
   uint64_t members_version = 0;
-  uint64_t recovery = 0;  // the epoch of the last takeover or forced recovery
+  // The epoch in which the group last continued without a majority, by a single node's takeover or
+  // by a forced recovery.
+  uint64_t recovery = 0;
 
-  std::string note = {};  // SharedPort::note; empty for version 0.4
+  // Free text that the node's server attaches to its answers (SharedPort::note). Empty for version
+  // 0.4.
+  std::string note = {};
 
-  // The rest is known only of the own node.
-  bool syncing = false;                    // it has no `master` until the full sync ends
-  bool chained = false;                    // it observes through a replica
-  bool retired = false;                    // see NodeStatus
-  bool watched = false;                    // a sentinel has pinged it since its start
-  bool witnessed = false;                  // the sentinels agree on its group
-  std::vector<std::string> replicas = {};  // the addresses of those that are linked
+  // The remaining fields are set only for the local node.
+  bool syncing = false;  // True during a full sync. `master` is empty until the sync ends.
+  bool chained = false;  // True if the node follows a replica, not the master.
+  // True if the group no longer accepts the node's identity (NodeStatus::retired).
+  bool retired = false;
+  bool watched = false;  // True if a sentinel has pinged the node since it started.
+  // True if the sentinels agree that the master is, or should be, this node or (on a replica)
+  // another node of its group.
+  bool witnessed = false;
+  std::vector<std::string> replicas = {};  // The addresses of the linked replicas.
 
   bool has_group() const { return lineage != 0; }
   bool has_master() const { return !master.empty(); }
@@ -72,21 +83,24 @@ struct NodeFacts {
   }
 };
 
-// How a server's node finds or founds its group. It may change while the node runs.
+// How a server's node finds or founds its group. The route may change while the node runs.
 struct NodeRoute {
-  // In place of Options::join. Empty: a node without a group founds one.
+  // The addresses to join, in place of Options::join. If empty, a node without a group founds a new
+  // group.
   std::vector<std::string> seeds = {};
-  // The seed that an operator has named; empty: none. A tunnel may begin at this address.
+  // The address in `seeds` that an operator has configured, if any. It may lead through a tunnel or
+  // proxy, and so differ from the target node's own address.
   std::string operators_seed = {};
-  // Whether the node stays with that seed if the seed is a replica (sentinel::Options::upstream).
+  // Whether the node keeps following `operators_seed` if that seed is a replica
+  // (sentinel::Options::upstream).
   bool may_chain = false;
   // The address of the member that is to be master if the group restarts and no majority appears
   // (sentinel/witness/takeover.h).
   std::string initial_master = {};
-  // Of a group that the node founds. The time 0 means now.
+  // The origin and founding time to record if the node founds a group. A time of 0 means now.
   Origin origin = Origin::kEmpty;
   uint64_t founded_ms = 0;
-  // Whether other nodes can call this one. If not, it must not get a vote.
+  // Whether other nodes can connect to this node. If they cannot, this node must not get a vote.
   bool accepts_calls = true;
 
   friend bool operator==(const NodeRoute&, const NodeRoute&) = default;

@@ -1,8 +1,8 @@
 // The table of a node's options: for each its name, its member, its range, whether it
 // changes at run time, and its directive in redis.conf.
 //
-// Options::Validate, SetOptions, ParseOptions, FormatOptions, redis.conf and CONFIG are
-// loops over this table. Pure.
+// Options::Validate, SetOptions, ParseOptions, FormatOptions, the redis.conf parser and CONFIG all
+// loop over this table. All functions are pure.
 #ifndef VIGIL_INTERNAL_OPTION_TABLE_H_
 #define VIGIL_INTERNAL_OPTION_TABLE_H_
 
@@ -21,31 +21,34 @@
 
 namespace vigil {
 
-// The most that the options max_key_bytes, max_value_bytes and priority may be.
+// The upper bounds of the options max_key_bytes, max_value_bytes and priority.
 inline constexpr size_t kKeyBytesMax = 64 << 10;
 inline constexpr size_t kValueBytesMax = 64 << 20;
 inline constexpr int kPriorityMax = 1000;
 
-// One row of the table. It refers to its member in one Options.
+// One row of the table. A row refers to one field of a particular Options object.
 template <typename Member>
 struct OptionRow {
-  // Member, without a std::optional around it.
+  // The type `Member`, or its value type if `Member` is a std::optional.
   using Value = typename decltype(std::optional(std::declval<Member>()))::value_type;
 
   OptionRow(std::string_view its_path, Member& its_member) : path(its_path), member(its_member) {}
 
-  // The value is wrong unless it `holds`. The error then says what is `wanted`.
+  // Marks the value as invalid unless `holds` is true. `wanted` describes the allowed values for
+  // the error message.
   OptionRow& Where(bool holds, std::string wanted) {
     if (!holds) allowed = std::move(wanted);
     return *this;
   }
-  // A std::optional without a value is in every range.
+  // Requires the value to be between `low` and `high` inclusive. An empty std::optional is always
+  // valid.
   OptionRow& In(Value low, Value high) {
     const Value value = std::optional(member).value_or(low);
     return Where(value >= low && value <= high,
                  option_text::Format(low) + " to " + option_text::Format(high));
   }
-  // After In. The error then begins with `words`.
+  // Also allows zero. Call it after In. `words` is prepended to the description of the allowed
+  // values.
   OptionRow& OrZero(const std::string& words = "") {
     if (member == Value()) allowed.reset();
     if (allowed) allowed->insert(0, words);
@@ -55,14 +58,14 @@ struct OptionRow {
     change = &in_changes;
     return *this;
   }
-  // `initial` is Redis' default.
+  // Names the option's directive in redis.conf. `initial` is Redis' default.
   OptionRow& InRedis(std::string_view name, redis::directives::Type type,
                      std::string_view initial) {
     directive = {name, type, initial};
     return *this;
   }
 
-  // A value to parse into. An Ack has no default constructor.
+  // Returns a value to parse into. This is needed because Ack has no default constructor.
   static Value Placeholder() {
     if constexpr (std::is_same_v<Value, Ack>) {
       return Ack::kMemory;
@@ -71,30 +74,32 @@ struct OptionRow {
     }
   }
 
-  // In OptionTexts: "down_after".
+  // Returns the option's name in OptionTexts, such as "down_after".
   std::string name() const { return std::string(path.substr(path.rfind('.') + 1)); }
 
-  std::string_view path;  // in errors: "sentinel.down_after"
+  std::string_view path;  // The name in error messages, such as "sentinel.down_after".
   Member& member;
-  option_text::Allowed allowed;            // set if the value is wrong
-  std::optional<Value>* change = nullptr;  // null: fixed while the node runs
+  option_text::Allowed allowed;  // Describes the allowed values. Set only if the value is invalid.
+  // The option's field in OptionChanges, or null if the option cannot change at run time.
+  std::optional<Value>* change = nullptr;
   struct {
-    std::string_view name;  // empty: there is none
+    std::string_view name;  // Empty if Redis has no such directive.
     redis::directives::Type type;
     std::string_view initial;
   } directive = {};
 };
 
-// Calls visit(row) for each option but `security` and the callbacks. Two ranges depend on
-// the most `members` that the group may have. Names, addresses and lists are checked in
-// config/validation.cc.
+// Calls visit(row) for each option except `security` and the callbacks. `members` is the largest
+// number of members that the group may have, on which two ranges depend. Names, addresses and lists
+// are checked in config/validation.cc.
 void ForEachOption(Options& o, OptionChanges& c, auto visit, int members = 1) {
   namespace as = redis::directives;
   using absl::Hours, absl::Milliseconds, absl::Seconds, absl::ZeroDuration;
   using option_text::Format;
   constexpr size_t kMiB = 1 << 20;
   SentinelOptions& s = o.sentinel;
-  // These are only shown, so their texts stand in for them.
+  // The table only displays these options and never sets them, so their rows refer to simplified
+  // copies.
   std::string listed = Format(o.members);
   std::string join = absl::StrJoin(o.join, ",");
   bool autopilot = o.autopilot.has_value();
@@ -184,10 +189,11 @@ void ForEachOption(Options& o, OptionChanges& c, auto visit, int members = 1) {
   // clang-format on
 }
 
-// Does not validate.
+// Returns `options` with `changes` applied, without validating the result.
 Options WithChanges(Options options, OptionChanges changes);
 
-// The name of Redis' maxmemory-policy. Redis does not have the last two.
+// Returns the policy's name for Redis' maxmemory-policy. Redis itself lacks kS3Fifo and
+// kCacheEntries.
 inline std::string NameOf(Eviction policy) { return option_text::Format(policy); }
 
 }  // namespace vigil

@@ -1,5 +1,5 @@
-// The value of an option as text, and back, in the forms that vigil/options.h lists.
-// The Redis port adds the forms in which redis.conf differs. Pure.
+// Pure functions that convert option values to text and back, in the formats that vigil/options.h
+// lists. The Redis port adds the formats in which redis.conf differs.
 #ifndef VIGIL_INTERNAL_OPTION_TEXT_H_
 #define VIGIL_INTERNAL_OPTION_TEXT_H_
 
@@ -38,7 +38,7 @@ inline auto NamesOf(OnStorageFailure) { return std::array{"refuse-writes", "cont
 template <typename T>
 concept Enumeration = std::is_enum_v<T>;
 
-// --- Values as text.
+// --- Formatting.
 
 inline std::string Format(const std::string& text) { return text; }
 inline std::string Format(bool value) { return value ? "yes" : "no"; }
@@ -65,7 +65,8 @@ std::string Format(const std::optional<T>& value) {
   return Format(value.value_or(T{}));
 }
 
-// --- Text as values. Each returns what is allowed, if `text` is not.
+// --- Parsing. Each Parse returns nullopt on success, or a description of the allowed values if
+// `text` is invalid.
 
 using Allowed = std::optional<std::string>;
 
@@ -81,7 +82,7 @@ inline Allowed Parse(const std::string& text, bool& value) {
 
 template <std::integral Number>
 Allowed Parse(const std::string& text, Number& value) {
-  // The units of redis.conf, and those of the IEC.
+  // The units of redis.conf, and the IEC binary units (KiB, MiB, GiB).
   constexpr std::pair<const char*, Number> kUnits[] = {
       {"", 1},         {"k", 1'000},     {"kb", 1 << 10},      {"kib", 1 << 10}, {"m", 1'000'000},
       {"mb", 1 << 20}, {"mib", 1 << 20}, {"g", 1'000'000'000}, {"gb", 1 << 30},  {"gib", 1 << 30}};
@@ -120,7 +121,7 @@ inline Allowed Parse(const std::string& text, Ack& ack) {
   }
   Ack::Level level = Ack::kMemory;
   Allowed allowed = Parse(text, level);
-  // The word "replicas" names no number, which makes it an Ack that is refused.
+  // The word "replicas" gives no count. Map it to Replicas(0), which validation refuses.
   ack = level == Ack::kReplicas ? Ack::Replicas(0) : Ack(level);
   return allowed;
 }

@@ -16,71 +16,79 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// A TCP port of the application on which a node is reached, too. The application accepts the
-// connections, and gives those of gRPC to the node. So vigil-server gets by with Redis' port.
-// The node calls on threads of its own. No call may wait.
+// A TCP port that the application shares with its node. The application accepts the connections,
+// and passes the gRPC connections to the node. So vigil-server needs no port other than the Redis
+// port. The node calls these methods on its own threads, and no method may block.
 class SharedPort {
  public:
   virtual ~SharedPort() = default;
 
-  // --- The node makes one of these calls at a time.
-  // Called when the node has loaded its data; an error is that of its start. Returns a
-  // descriptor, which stays the port's, that is readable while Accept has work to do.
+  // --- The node makes only one of the next three calls at a time.
+  //
+  // Called when the node has loaded its data. An error fails the node's start. Returns a descriptor
+  // that is readable while Accept has work to do. The port keeps ownership of the descriptor.
   virtual absl::StatusOr<int> Listen() = 0;
   // Returns the node's new connections, if any: non-blocking sockets from which nothing
   // has been read. The node closes them.
   virtual std::vector<int> Accept() = 0;
-  // This node will not call Accept again.
+  // Notifies the port that this node will not call Accept again.
   virtual void Leave() = 0;
 
-  // --- These must be thread-safe.
-  // The node reads the route at its start, and in each call of NodeAdmin::SetOptions.
+  // --- The remaining methods must be thread-safe.
+  //
+  // Returns how the node is to find or found its group. The node calls this at its start, and in
+  // each call of NodeAdmin::SetOptions.
   virtual NodeRoute route() const = 0;
-  // Printable text for each answer to ProbeNodes; at most 512 bytes.
+  // Returns up to 512 bytes of printable text, which the node includes in each answer to
+  // ProbeNodes.
   virtual std::string note() const = 0;
-  // The node is closing, and has handed its role over to the member at `address`.
+  // Called when the closing node has handed the master role over to the member at `address`.
   virtual void OnHandedOver(const std::string& address) = 0;
 };
 
-// As Node::Open, but the node opens no port, unless `port` is null. Its address in
-// Options::members must lead to `port`; Options::listen only names it in the status.
-// Options::join must be empty exactly if the route has no seeds. The node calls its addresses only
-// to ask whether it may give up a damaged directory.
+// Like Node::Open, but the node uses `port` and opens no port of its own, unless `port` is null.
+// The node's address in Options::members must lead to `port`. Options::listen is only shown in the
+// status. Options::join must be empty if and only if the route has no seeds. The node contacts the
+// `join` addresses only to ask whether it may discard a damaged directory.
 //
-// Such a node is a server. With SentinelOptions::takeover_after, the nodes that join it are read
-// replicas until a Witness watches the group, as Redis does not fail over without sentinels.
+// A node opened in this way behaves like a Redis server, which does not fail over without
+// sentinels. With SentinelOptions::takeover_after, the nodes that join it remain read replicas
+// until a Witness watches the group.
 absl::StatusOr<std::unique_ptr<Node>> OpenOnSharedPort(std::shared_ptr<SharedPort> port,
                                                        const Options& options,
                                                        const TaskOptions& work);
 
 NodeFacts FactsOf(const Node& node);
 
-// Pings the nodes at `addresses`, all at once, and waits for up to `timeout`. Returns the answers
-// of those that have proved that they know the secret of `node`. Unless `claimer` is empty, each of
-// them reports the event +claimed with that address.
+// Pings the nodes at `addresses` in parallel, and waits for up to `timeout`. Returns the answers of
+// the nodes that have proved that they know the secret of `node`. If `claimer` is not empty, the
+// ping also tells those nodes that they belong in the group of the server at the address `claimer`.
+// Each node reports that to its own server as the event +claimed.
 std::map<std::string, NodeFacts> ProbeNodes(const Node& node,
                                             const std::set<std::string>& addresses,
                                             absl::Duration timeout,
                                             const std::string& claimer = {});
 
-// Makes `node` the master of a new group, with the data that it has. Its former group goes on
-// without it. If the node must first load its data after an interrupted full sync, it becomes
-// master after this call. kDeadlineExceeded: the outcome is unknown. REQUIRES: it has a group.
+// Makes `node` the master of a new group, with the data that it has. Its former group continues
+// without it. If the node must first reload its data after an interrupted full sync, it becomes
+// master after this call returns. After kDeadlineExceeded the outcome is unknown.
+// REQUIRES: `node` belongs to a group.
 absl::Status Detach(Node& node, absl::Duration timeout);
 
-// Whether anything was ever written to the data that `node` has. A count of keys would not do: a
-// flush is a write, and a node may unload its keys for a full sync. Returns true if it cannot tell.
-// May read the disk.
+// Returns true if the data set of `node` was ever written to, or if that cannot be determined. An
+// empty data set may still have writes: it may have been flushed, or unloaded for a full sync. May
+// read the disk.
 bool MayHaveWrites(const Node& node);
 
-// What a directory holds that `node` does not have on its own disk.
+// Says whether a data directory holds writes that a given node does not have on its own disk.
 enum class ExtraWrites {
-  kNoLog,    // the directory has no record at all
-  kNone,     // its log has no write that `node` lacks
-  kTail,     // both logs begin alike, and then the directory has writes of its own
-  kUnknown,  // it has other data, or is damaged, or a node has it open
+  kNoLog,    // The directory has no log record at all.
+  kNone,     // The directory's log has no write that the node lacks.
+  kTail,     // The logs share a prefix, after which the directory has writes of its own.
+  kUnknown,  // The directory has unrelated data, is damaged, or is in use by a node.
 };
-// Does not load the keys. A null `node` stands for one without data.
+// Compares the log in `data_dir` with the log of `node`, without loading the keys. A null `node`
+// stands for a node without data.
 ExtraWrites ExtraWritesIn(const std::string& data_dir, const Node* node = nullptr);
 
 }  // namespace vigil

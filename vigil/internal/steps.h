@@ -1,9 +1,9 @@
-// Calls of several steps, such as a pop that waits. A pure StepMachine decides what comes next,
-// and HookedAsync carries it out: on the caller's thread, or on the callback thread.
+// Calls that consist of several steps, such as a blocking pop. A pure StepMachine decides on the
+// next step. HookedAsync executes the step, on the caller's thread or on the callback thread.
 //
-//   Start ─▶ CallStep ─┬─ kExecute ──────▶ OnOutcome ─┬─▶ the next CallStep
-//                  ├─ kAwait, kPause ─▶ OnWaited ──┘
-//                  └─ kEnd
+//   Start ─▶ CallStep ─┬─ kExecute ───────▶ OnOutcome ─┬─▶ the next CallStep
+//                      ├─ kAwait, kPause ─▶ OnWaited ──┘
+//                      └─ kEnd
 #ifndef VIGIL_INTERNAL_STEPS_H_
 #define VIGIL_INTERNAL_STEPS_H_
 
@@ -30,34 +30,36 @@ class CacheService;
 using SharedCommand = std::shared_ptr<const internal::Command>;
 SharedCommand CopyCommand(const internal::Command& command);
 
-// kInline: `done` runs on any thread, perhaps under locks. It must only signal.
+// Where a completion callback runs. With kPosted it runs on the callback thread. With kInline it
+// runs on any thread, possibly under locks, and must only signal.
 enum class AckDelivery { kPosted, kInline };
 
 struct CallStep {
   enum Kind {
     kEnd,
     kExecute,
-    kAwait,  // until `command` would have a result; it is not executed
+    kAwait,  // Waits until `command` would have a result, without executing the command.
     kPause,
   };
   Kind kind = kEnd;
   SharedCommand command = nullptr;
   MonoTime until = {};
-  MonoTime since = {};  // the call began; this decides its place among those who wait
+  MonoTime since = {};  // When the call began. Determines the call's place in the wait queue.
   bool cancellable = true;
-  // It is sent first, and nobody waits for it. It takes back what an earlier step may have done.
+  // If set, a command that reverts what an earlier step may have done. It is sent before this step,
+  // and its result is not awaited.
   SharedCommand undo = nullptr;
 };
 
-// It keeps its own result.
+// Decides the steps of one call. The machine itself stores the result of the call.
 class StepMachine {
  public:
   virtual ~StepMachine() = default;
   virtual CallStep Start(MonoTime now) = 0;
   virtual CallStep OnOutcome(absl::StatusOr<internal::Outcome> outcome, MonoTime now) = 0;
-  // `ready` is false if the time of a kAwait is up.
+  // Called after a kAwait or a kPause. `ready` is false if a kAwait has timed out.
   virtual CallStep OnWaited(bool ready, MonoTime now) = 0;
-  // Instead of the step that it has asked for, or of the end of a wait. Returns a kEnd.
+  // Called when the requested step cannot run, or a wait is interrupted. Returns a kEnd step.
   virtual CallStep Abort(absl::Status why) = 0;
 };
 
@@ -68,14 +70,15 @@ class Cancellable {
   virtual ~Cancellable() = default;
   // Does nothing if the operation has ended already.
   virtual void Cancel(uint64_t number) = 0;
-  // Whether this is a copy in a forked child, which must not take its locks.
+  // Returns true in the child of a fork(), which must not take the locks of this inherited object.
   bool forked() const { return origin_.forked(); }
 
  private:
   const ForkDetector origin_;
 };
 
-// An asynchronous call that is refused, or has its answer already; and one that `waits` cancels.
+// These create an AsyncOperation. The first overload is for a call that was refused or has already
+// completed. The second is for a call that can be cancelled through `waits`.
 inline AsyncOperation OperationOf(absl::Status status) {
   return internal::Access::Operation(std::move(status));
 }
@@ -83,20 +86,21 @@ inline AsyncOperation OperationOf(std::weak_ptr<Cancellable> waits, uint64_t num
   return internal::Access::Operation(std::move(waits), number);
 }
 
-// The async() of every node and client is one. Thread-safe.
+// The internal interface of Async. The async() of every node and client is a HookedAsync.
+// Thread-safe.
 class HookedAsync : public Async {
  public:
   virtual ~HookedAsync() = default;
 
   Ack Resolve(Ack ack) const { return internal::Resolve(ack, default_ack_); }
 
-  // The entry point of all asynchronous commands: one attempt, whatever command.wait says.
+  // The entry point of all asynchronous commands. Makes one attempt, and ignores command.wait.
   AsyncOperation Execute(internal::Command command, Done<internal::Outcome> done,
                          AckDelivery delivery) {
     command.ack = Resolve(command.ack);
     return Begin(command, std::move(done), delivery);
   }
-  // As many attempts as command.wait asks for.
+  // Like Execute, but waits and retries for as long as command.wait allows.
   AsyncOperation Call(const internal::Command& command, Done<internal::Outcome> done);
 
   // These begin the calls Update and Read.
@@ -105,27 +109,30 @@ class HookedAsync : public Async {
   virtual AsyncOperation BeginRead(const Freshness& freshness, std::function<void()> read,
                                    Duration timeout, Done<ReadPoint> done) = 0;
 
-  // For a kAwait or a kPause. kUnavailable: no node could be asked until the end.
+  // Executes a kAwait or kPause step. `done` gets kUnavailable if no node was reachable before the
+  // wait ended.
   AsyncOperation Await(CallStep step, Done<bool> done, AckDelivery delivery);
-  // Takes a permit for an operation that is answered by a call of the result, from any thread.
-  // That call has `done` run on the callback thread. Errors: those of AsyncOperation::status.
+  // Admits one asynchronous operation, and returns a function that completes it. That function may
+  // be called from any thread, and schedules `done` on the callback thread. Returns the errors of
+  // AsyncOperation::status.
   using Answer = std::function<void(absl::Status)>;
   virtual absl::StatusOr<Answer> Accept(absl::AnyInvocable<void(absl::Status)> done) = 0;
   // The state of the store's caches.
   virtual std::shared_ptr<CacheService> caches() const = 0;
-  // Of the node; empty: it has none.
+  // Returns the node's name. Empty for a client or a private store.
   virtual std::string name() const { return {}; }
 
   // Runs `machine` to its end, without the callback thread. `cancel` ends it with kCancelled.
   void Run(StepMachine& machine, const std::stop_token& cancel);
-  // Likewise, but returns at once. If the call is accepted, `ended` runs on the callback thread.
+  // Starts `machine` and returns at once. If the call is accepted, `ended` later runs on the
+  // callback thread.
   AsyncOperation Start(std::shared_ptr<StepMachine> machine, absl::AnyInvocable<void()> ended);
-  // Executes `command`, and blocks. After `cancel` it waits only for a moment, but the
-  // command stays under way.
+  // Executes `command`, and blocks until it completes. Once `cancel` is requested, the call waits
+  // only briefly, but the command stays in flight.
   absl::StatusOr<internal::Outcome> Finish(const internal::Command& command,
                                            const std::stop_token& cancel);
 
-  // Stopped before the listeners of Store::OnClose are called.
+  // A stop is requested when the store closes, before the listeners of Store::OnClose are called.
   std::stop_source closing;
 
  protected:

@@ -16,7 +16,7 @@ import setuptools
 from setuptools.command.build_py import build_py
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-# What every Linux has, by the manylinux policy (PEP 600).
+# The libraries that every Linux provides, according to the manylinux policy (PEP 600).
 OF_THE_SYSTEM = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|pthread|gcc_s|stdc\+\+|z))\.so")
 STATICALLY_LINKED = {"liblua5.1-0-dev", "lua-cjson-dev", "lua-bitop-dev", "libasio-dev", "libxxhash-dev"}
 
@@ -33,7 +33,7 @@ def build_library():
 
 
 def dependencies_of(library):
-    """{name: path} of all that must be bundled."""
+    """Returns {name: path} for each shared library that must be bundled with `library`."""
     found = re.findall(r"^\s*(\S+) => (.*?)(?: \(0x\w+\))?$", output_of("ldd", library), re.M)
     return {name: pathlib.Path(path) for name, path in found if not OF_THE_SYSTEM.match(name)}
 
@@ -43,8 +43,9 @@ def private_name(name):
 
 
 def make_unique_symbols_weak(library):
-    """The dynamic linker shares a unique symbol (STB_GNU_UNIQUE) with every library of the process,
-    so another gRPC's would be taken for ours. A weak one binds only among our own libraries."""
+    """Rewrites STB_GNU_UNIQUE symbols as weak symbols. The dynamic linker shares a unique symbol among all
+    libraries of the process, so another copy of gRPC could replace our symbols. A weak symbol binds only among our
+    libraries."""
     unique, weak, symbol_bytes, info_offset = 10, 2, 24, 4
     table = re.search(r"\.dynsym +DYNSYM +\w+ (\w+) (\w+)", output_of("readelf", "--sections", "--wide", library))
     begin, size = (int(number, 16) for number in table.groups())
@@ -56,7 +57,7 @@ def make_unique_symbols_weak(library):
 
 
 def bundle(library, folder):
-    """Returns the originals of the dependencies."""
+    """Copies `library`, its dependencies and vigil-host to `folder`. Returns the dependencies' original paths."""
     dependencies = dependencies_of(library)
     renamings = [word for name in dependencies for word in ("--replace-needed", name, private_name(name))]
     copies = {private_name(name): path for name, path in dependencies.items()}
@@ -100,7 +101,7 @@ class BuildWithLibraries(build_py):
         copy_licenses(bundle(library, package / "lib"), package / "licenses")
 
 
-# Nothing is left among the sources.
+# Build in a temporary directory, so that no files are left in the source tree.
 with tempfile.TemporaryDirectory() as scratch:
     setuptools.setup(
         version=re.search(r"project\(vigil VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1],

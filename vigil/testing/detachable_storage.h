@@ -1,5 +1,5 @@
-// DetachableStorage: passes every call on to another storage, until Halt() closes
-// that one under the running engine. So a killed node writes nothing more, and its
+// DetachableStorage: forwards every call to a wrapped storage, until Halt() closes the wrapped
+// storage while the engine is still running. So a killed node writes nothing more, and its
 // successor can open the directory while the old node still exists.
 //
 // Thread-safety: as any Storage; Halt() may be called at any time.
@@ -21,7 +21,7 @@ class DetachableStorage final : public Storage {
  public:
   explicit DetachableStorage(std::unique_ptr<Storage> storage) : storage_(std::move(storage)) {}
 
-  // Waits for the calls that are running. Later ones fail, or return zero.
+  // Waits for the running calls, and closes the wrapped storage. Later calls fail or return zero.
   void Halt() override {
     gate_.Close();
     storage_.reset();

@@ -20,7 +20,7 @@
 namespace vigil::testing {
 namespace {
 
-constexpr int kClients = -1;  // in the place of a node's number
+constexpr int kClients = -1;  // The node number that stands for all clients.
 constexpr absl::Duration kPollInterval = absl::Milliseconds(2);
 
 std::string NameOf(int node) {
@@ -39,7 +39,7 @@ std::string MakeDirectory() {
   return path;
 }
 
-// Whether both agree that `replica` follows `master`, and holds its log up to `index`.
+// Returns whether both nodes agree that `replica` follows `master` and holds its log up to `index`.
 bool Follows(const NodeStatus& replica, const NodeStatus& master, uint64_t index) {
   const auto link =
       std::ranges::find(master.replicas, replica.server.node_id, &ReplicaStatus::name);
@@ -61,7 +61,7 @@ struct Group::Parts {
 
   ~Parts() {
     for (Member& each : members) each.clock->SetPaused(false);
-    // First all of them: a callback of one node may call another.
+    // Kill all nodes before destroying any, because a callback of one node may call another node.
     for (Incarnation& each : incarnations) each.Kill();
     clients.clear();
     incarnations.clear();
@@ -75,7 +75,8 @@ struct Group::Parts {
     return members[static_cast<size_t>(node)];
   }
 
-  // `unplugged` is cut off, too.
+  // Applies the configured faults to the network. If `unplugged` is set, that node is also cut off
+  // from everybody.
   void ApplyCuts(std::optional<int> unplugged = {}) {
     for (int a = kClients; a < size(); ++a) {
       for (int b = a + 1; b < size(); ++b) {
@@ -96,17 +97,19 @@ struct Group::Parts {
     if (options.on_start) options.on_start(node, at(node).latest->node());
   }
 
-  // Whether WaitForMaster may return it. A master that is cut off still has the role.
+  // Returns whether WaitForMaster may return `node`. The role alone is not enough, because a master
+  // that is cut off still has the role.
   bool Leads(int node) {
     const Node& candidate = at(node).latest->node();
     if (!at(node).latest->running() || paused.contains(node) ||
         candidate.role().role != NodeRole::kMaster)
       return false;
-    // Replicas never reach the very end of a log that grows all the time.
+    // Fix the target index first, because replicas never reach the very end of a log that keeps
+    // growing.
     const uint64_t index = candidate.status().last_index;
     absl::SleepFor(kPollInterval);
     const NodeStatus status = candidate.status();
-    int margin = 0;  // voters in reach, less the others
+    int margin = 0;  // The reachable voters minus the unreachable voters.
     for (int other = 0; other < size(); ++other) {
       const auto member = std::ranges::find(status.members, NameOf(other), &MemberStatus::name);
       if (member == status.members.end()) continue;
@@ -122,8 +125,8 @@ struct Group::Parts {
   GroupOptions options;
   std::string directory;
   GroupNetwork network;
-  std::set<std::pair<int, int>> cuts;                    // the lower number first
-  std::map<std::pair<int, int>, absl::Duration> delays;  // likewise
+  std::set<std::pair<int, int>> cuts;  // In each pair, the lower node number comes first.
+  std::map<std::pair<int, int>, absl::Duration> delays;  // Keyed like `cuts`.
   std::set<int> paused;
   std::vector<Member> members;
   std::list<Incarnation> incarnations;
@@ -198,7 +201,7 @@ void Group::Kill(int node) {
   parts_->at(node).clock->SetPaused(false);
   parts_->paused.erase(node);
   victim.Kill();
-  parts_->ApplyCuts();  // the host is up, and refuses connections
+  parts_->ApplyCuts();  // Reconnect the node's machine, which now refuses connections.
 }
 
 void Group::Stop(int node) {
@@ -214,7 +217,7 @@ void Group::Restart(int node) {
 
 void Group::Partition(const std::vector<int>& nodes) {
   for (const int node : nodes) {
-    parts_->at(node);  // throws if there is none
+    parts_->at(node);  // Throws if there is no such node.
     for (int other = kClients; other < size(); ++other) {
       if (std::ranges::count(nodes, other) == 0) parts_->cuts.insert(std::minmax(node, other));
     }

@@ -48,7 +48,7 @@ class ForwardCalls final : public ForwardTransport {
 
   void Send(const std::string& address, const ForwardBatch& batch, Listener& listener) override {
     const auto serve = [batch, &listener](const Handlers& node, Respond respond) {
-      // The call ends when the master has nothing more to say.
+      // The call ends when the master destroys the last copy of the answer callback.
       const std::shared_ptr<void> end(
           nullptr, [respond](void*) { HadMemory([&] { respond([] {}, /*last=*/true); }); });
       node.forwarding.Serve(batch, [respond, end, &listener](ForwardAnswer answer) {
@@ -61,7 +61,8 @@ class ForwardCalls final : public ForwardTransport {
       listener.OnBroken(number, fault == Fault::kLost ? ErrorOf(fault) : not_sent);
       if (fault == Fault::kLost) broke_ = true;
     };
-    // This batch may have been made before the listener learnt of a loss.
+    // If an earlier batch was lost, fail this batch too, because it may have been built before the
+    // listener learnt of the loss.
     const bool connected = caller_.IsConnected(address);
     if (broke_.exchange(false) || !connected ||
         caller_.Call(address, absl::InfiniteDuration(), serve, failed) == 0)
@@ -87,7 +88,7 @@ class AdminCalls final : public admin::AdminTransport {
         respond([=] { done({Fate::kAnswered, reply}); }, /*last=*/true);
       });
     };
-    // Later than the node gives up, so that its own error arrives.
+    // Time out later than the node does, so that the node's own error arrives first.
     return caller_.Call(address, timeout + absl::Milliseconds(200), serve, [=](Fault fault) {
       done({fault == Fault::kLost ? Fate::kLost : Fate::kNotSent, ErrorOf(fault)});
     });
@@ -126,7 +127,7 @@ class GroupNetwork::NodeEnd final : public NodeNetwork {
     return absl::OkStatus();
   }
   void Shutdown() override {
-    // Only once: afterwards the address belongs to the next node.
+    // Unlisten only once, because afterwards the address may belong to a restarted node.
     if (!std::exchange(listens_, false)) return;
     network_.questions_.Unlisten(address_);
     network_.writes_.Unlisten(address_);

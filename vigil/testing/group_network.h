@@ -1,4 +1,5 @@
-// GroupNetwork: what the nodes and clients of a testing::Group have in place of gRPC.
+// GroupNetwork: the in-process network that replaces gRPC for the nodes and clients of a
+// testing::Group.
 //
 // Thread-safety: thread-safe. Lifetime: it must outlive what it returns.
 #ifndef VIGIL_TESTING_GROUP_NETWORK_H_
@@ -19,8 +20,8 @@ class GroupNetwork {
   std::unique_ptr<NodeNetwork> ForNode(const std::string& address, const Clock& clock);
   ClientNetwork ForClient(const std::string& address);
   struct Faults {
-    bool cut = false;     // it breaks the connections, and prevents new ones
-    bool paused = false;  // one end is, so whoever began a stream would hang
+    bool cut = false;     // If true, existing connections break and new connections fail.
+    bool paused = false;  // True if either end is paused, so that opening a stream would hang.
     absl::Duration delay = {};
   };
   void SetFaults(const std::string& a, const std::string& b, const Faults& faults);
@@ -29,7 +30,7 @@ class GroupNetwork {
   class NodeEnd;
 
   replication::InProcessNetwork streams_;
-  Switchboard writes_;  // apart, because a procedure must not delay the pings
+  Switchboard writes_;  // Separate from `questions_`, so that a slow procedure cannot delay pings.
   Switchboard questions_;
 };
 

@@ -11,7 +11,7 @@
 namespace vigil::replication {
 namespace {
 
-constexpr size_t kRoom = 8;  // messages in flight in one direction
+constexpr size_t kRoom = 8;  // The maximum number of messages in flight in one direction.
 
 // One direction of a stream.
 class Pipe {
@@ -70,7 +70,8 @@ class Pipe {
  private:
   Mutex mu_;
   CondVar changed_;
-  std::deque<std::pair<MonoTime, Message>> messages_ ABSL_GUARDED_BY(mu_);  // by when each was sent
+  // The messages in flight, each with the time at which it was sent.
+  std::deque<std::pair<MonoTime, Message>> messages_ ABSL_GUARDED_BY(mu_);
   absl::Duration delay_ ABSL_GUARDED_BY(mu_);
   int pushed_ ABSL_GUARDED_BY(mu_) = 0;
   bool cut_ ABSL_GUARDED_BY(mu_) = false;
@@ -123,11 +124,11 @@ class Stream {
 
   const std::string dialler_address;
   const std::string acceptor_address;
-  Pipe up;    // to the acceptor
-  Pipe down;  // to the dialler
+  Pipe up;    // Carries messages to the acceptor.
+  Pipe down;  // Carries messages to the dialler.
 
  private:
-  // Until the stream is cut; then tells the handler `why`.
+  // Delivers messages to `handler` until the stream is cut, and then reports `why` as the cause.
   void Deliver(Pipe& pipe, LinkId link, LinkHandler& handler, const char* why) {
     HadMemory([&] {
       while (auto message = pipe.Pop()) handler.OnMessage(link, *std::move(message));
@@ -236,7 +237,7 @@ std::unique_ptr<Link> InProcessNetwork::Dial(const std::string& from, const std:
   // Hold the lock during the call to the acceptor, so that Unlisten() waits
   // for it.
   MutexLock lock(mu_);
-  // The threads of finished streams have ended, so joining them is quick.
+  // Drop finished streams. Their threads have ended, so joining them under the lock is quick.
   streams_.remove_if([](const auto& each) { return each->done(); });
   if (!acceptors_.contains(to) || refused_[std::minmax(from, to)]) {
     stream->Cut();

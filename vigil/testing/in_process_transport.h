@@ -34,7 +34,7 @@ class InProcessNetwork {
   // and will not be called again.
   void Unlisten(const std::string& address);
 
-  // The transport of the node at `address`.
+  // Returns the transport for the node at `address`.
   std::unique_ptr<Transport> From(const std::string& address);
 
   // Cuts all links between `a` and `b`. Both ends are notified.
@@ -45,14 +45,14 @@ class InProcessNetwork {
   // While `frozen` is true, nothing arrives at this node, and no peer is
   // notified. Senders block once their stream is full.
   void Freeze(const std::string& address, bool frozen);
-  // Each message between `a` and `b` takes so long, from now on.
+  // From now on, delays each message between `a` and `b` by `delay`.
   void Delay(const std::string& a, const std::string& b, absl::Duration delay);
-  // That were sent on the present links, in both directions.
+  // Returns the number of messages sent on the current links, in both directions.
   int messages();
 
  private:
   class Port;
-  using Ends = std::pair<std::string, std::string>;  // the lower first
+  using Ends = std::pair<std::string, std::string>;  // Two addresses, in sorted order.
 
   std::unique_ptr<Link> Dial(const std::string& from, const std::string& to, LinkId link,
                              LinkHandler& handler);

@@ -1,5 +1,6 @@
-// Incarnation: one node of a testing::Group from a start to its end, and its log. It
-// is kept after that end, because the application may still call the node.
+// Incarnation: one run of a testing::Group node, from its start until it is stopped or killed,
+// together with its log output. The object is kept after the run, because the application may still
+// call the node.
 //
 // Thread-safety: one caller at a time.
 #ifndef VIGIL_TESTING_INCARNATION_H_
@@ -29,11 +30,12 @@ class Incarnation {
  public:
   ~Incarnation() { Kill(); }
 
-  // Call it once. Errors: those of Node::Open.
+  // Opens the node, and returns the errors of Node::Open. May be called only once.
   absl::Status Start(Options options, GroupNetwork& network, const Clock& clock) {
     if (absl::Status valid = options.Validate(); !valid.ok()) return valid;
     options.logger = [this, next = options.logger](LogSeverity severity, std::string_view line) {
-      if (detached_) return;  // it would complain about its disk
+      // Drop the disk errors that the node logs once its storage is detached.
+      if (detached_) return;
       Log(line);
       if (next) next(severity, line);
     };
@@ -53,7 +55,7 @@ class Incarnation {
     return absl::OkStatus();
   }
 
-  // Both do nothing unless it is running.
+  // Stop and Kill do nothing unless the node is running.
   void Stop() {
     if (!std::exchange(running_, false)) return;
     node_->Close().IgnoreError();
@@ -93,11 +95,11 @@ class Incarnation {
   std::atomic<bool> detached_{false};
   bool running_ = false;
   std::unique_ptr<Node> node_;
-  engine::Storage* storage_ = nullptr;  // the node's; null: it has none
+  engine::Storage* storage_ = nullptr;  // Owned by the node. Null if the node has no data_dir.
 };
 
-// TestClock: the clocks of one node of a testing::Group. Every thread of a node reads them all
-// the time, so the node stands still while they do not answer.
+// TestClock: the clock of one node of a testing::Group. Reads of a paused clock block. Every thread
+// of a node reads the clock frequently, so pausing the clock suspends the node.
 //
 // Thread-safety: thread-safe.
 class TestClock final : public Clock {

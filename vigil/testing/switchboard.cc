@@ -61,7 +61,8 @@ void Switchboard::Listen(const std::string& address, const NodeNetwork::Handlers
 }
 
 void Switchboard::Unlisten(const std::string& address) {
-  decltype(listeners_)::node_type listener;  // its thread ends under no lock
+  // Declared before the lock, so that the listener's thread is joined after the lock is released.
+  decltype(listeners_)::node_type listener;
   MutexLock lock(mu_);
   listener = listeners_.extract(address);
   Lose([&](const OpenCall& call) { return call.to == address; });
@@ -116,7 +117,7 @@ void Switchboard::Tell(uint64_t call, bool is_fault, bool last, std::function<vo
     caller.untold_faults_ -= is_fault;
     if (--caller.unended_ == 0) ended_.NotifyAll();
   });
-  // Only now, since that may throw.
+  // Update the bookkeeping only after posting the answer, because posting may throw.
   if (last) {
     calls_.erase(call);
   } else {

@@ -5,8 +5,8 @@
 //        └─ a cut, a time-out, the end of either side ──▶ the caller's thread: the fault
 //
 // Thread-safety: thread-safe. Lifetime: it must outlive its callers.
-// Invariants: a call ends exactly once. Requests to one address arrive in order, and
-// calls that fail together are told in order; unless a delay is shortened.
+// Invariants: a call ends exactly once. Unless a delay is shortened, requests to one address arrive
+// in order, and calls that fail together report their faults in order.
 #ifndef VIGIL_TESTING_SWITCHBOARD_H_
 #define VIGIL_TESTING_SWITCHBOARD_H_
 
@@ -28,11 +28,12 @@ namespace vigil {
 class Switchboard {
  public:
   enum class Fault {
-    kRefused,      // not sent: nobody listens there
-    kUnreachable,  // not sent: the way is cut
-    kLost,         // the request may have arrived
+    kRefused,      // The request was not sent, because nobody listens at the address.
+    kUnreachable,  // The request was not sent, because the route is cut.
+    kLost,         // The request may have arrived, but no answer will.
   };
-  // Takes what the caller's thread is to do with an answer. The call ends with the `last` one.
+  // Sends an answer, as a closure that runs on the caller's thread. If `last` is true, the call
+  // ends with this answer.
   using Respond = std::function<void(std::function<void()>, bool last)>;
   using Request = std::function<void(const NodeNetwork::Handlers&, Respond)>;
 
@@ -41,10 +42,11 @@ class Switchboard {
     Caller(Switchboard& board, std::string address) : board_(board), address_(std::move(address)) {}
     ~Caller() { Close(); }
 
-    // Returns the number of the call, or 0 after Close(): then nothing is called.
+    // Starts a call and returns its number. After Close(), returns 0 and runs neither callback.
     uint64_t Call(const std::string& to, absl::Duration timeout, Request request,
                   std::function<void(Fault)> failed);
-    // Whether a call would be sent now, and overtake no fault of an earlier one.
+    // Returns true if a call would be sent now, and the faults of all earlier calls have been
+    // reported.
     bool IsConnected(const std::string& to) const;
     void Cancel(uint64_t call);
     void CancelAllExceptTo(const std::string& to);
@@ -63,7 +65,7 @@ class Switchboard {
     Executor thread_{{.thread = "vigil-net"}};
   };
 
-  // Requests wait while `clock` does not answer.
+  // Serves the requests to `address` with `handlers`. Requests wait while `clock` is paused.
   void Listen(const std::string& address, const NodeNetwork::Handlers& handlers,
               const Clock& clock);
   // Fails the calls to `address`, and waits for the request that is running.
@@ -86,7 +88,7 @@ class Switchboard {
     absl::Duration delay;
   };
 
-  // Has `thread` run `task` when it has travelled from one address to the other.
+  // Runs `task` on `thread` after the delay that is configured between `from` and `to`.
   void Carry(const std::string& from, const std::string& to, Executor& thread,
              std::function<void()> task) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Deliver(uint64_t call, const Request& request, const Listener& listener);
@@ -98,7 +100,7 @@ class Switchboard {
   Mutex mu_;
   CondVar ended_;
   std::map<std::string, std::unique_ptr<Listener>> listeners_ ABSL_GUARDED_BY(mu_);
-  // By its two ends, the lower first.
+  // The faults of each route, keyed by the two addresses in sorted order.
   std::map<std::pair<std::string, std::string>, Way> ways_ ABSL_GUARDED_BY(mu_);
   std::map<uint64_t, OpenCall> calls_ ABSL_GUARDED_BY(mu_);
   uint64_t last_call_ ABSL_GUARDED_BY(mu_) = 0;

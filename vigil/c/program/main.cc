@@ -1,4 +1,5 @@
-// vigil-host. All of its code is in libvigil-c, so that a wheel holds the node only once.
+// The program vigil-host. All its code is in libvigil-c, so that the Python wheel contains only one
+// copy of the node's code.
 #include "vigil/c.h"
 
 int main(int count, char** arguments) { return vigil_host_main(count, arguments); }

@@ -10,8 +10,8 @@
 namespace vigil {
 namespace {
 
-// A Deferred can be copied, and a body cannot. Returns a function that makes one
-// like `function`.
+// Returns a copyable factory of functions that all call the move-only `function`. It is needed
+// because a Deferred can be copied, but the body of a transaction cannot.
 template <typename Function>
 auto Sharing(Function function) {
   return [shared = std::make_shared<Function>(std::move(function))]() -> Function {

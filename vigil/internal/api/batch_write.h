@@ -1,4 +1,4 @@
-// What the writes of a batch have in common in WriteCommands and in Async. Pure.
+// Helpers for writing a Batch that WriteCommands and Async share. Pure.
 #ifndef VIGIL_INTERNAL_API_BATCH_WRITE_H_
 #define VIGIL_INTERNAL_API_BATCH_WRITE_H_
 
@@ -11,11 +11,12 @@
 
 namespace vigil {
 
-// Returns the command that writes `batch`, and refers to it. A batch of LockGuard::Fenced
-// waits for the Ack of its lock, too. REQUIRES: options.ack is resolved.
+// Returns the command that writes `batch`. The command points into `batch`. A batch from
+// LockGuard::Fenced also waits for the Ack of its lock.
+// REQUIRES: options.ack is not Ack::kDefault.
 internal::Command CommandOfBatch(const Batch& batch, WriteOptions options);
 
-// Returns the batch of a SetMany.
+// Returns the batch that implements SetMany for `entries`.
 Batch BatchOf(Items<std::pair<std::string_view, std::string_view>> entries,
               const SetManyOptions& options);
 

@@ -1,4 +1,4 @@
-// Makes a Deferred of a command.
+// Wraps a command in a Deferred, which runs the command asynchronously when it is started.
 #ifndef VIGIL_INTERNAL_API_DEFERRED_H_
 #define VIGIL_INTERNAL_API_DEFERRED_H_
 

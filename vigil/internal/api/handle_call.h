@@ -1,4 +1,5 @@
-// How a method of a handle calls its rule (engine/types/). One body serves both targets:
+// Helpers with which a method of a handle calls its *rule*, the engine function that implements the
+// operation (engine/types/). One method body serves both the blocking and the asynchronous API:
 //
 //   template <typename Target>
 //   ReadOf<Target, uint64_t> HashHandle<Target>::Size() const {
@@ -29,7 +30,7 @@ auto TupleMembers(MemberPage<T>& s) {
   return std::tie(s.items, s.cursor);
 }
 
-// A rule, and the keys that it gets after that of the handle.
+// A rule, and the keys that the rule receives in addition to the handle's own key.
 struct RuleAndKeys {
   consteval RuleAndKeys(const char* name) : id(name) {}  // NOLINT
   RuleAndKeys(internal::RuleId named, absl::Span<const std::string_view> with,
@@ -38,13 +39,14 @@ struct RuleAndKeys {
 
   internal::RuleId id;
   absl::Span<const std::string_view> keys = {};
-  std::optional<int> database = {};  // of `keys`; nullopt: that of the handle
+  std::optional<int> database = {};  // The database of `keys`. Nullopt means the handle's database.
 };
 
-// kNotFound. It does not allocate.
+// Returns a kNotFound error without allocating.
 const absl::Status& NoSuchElement();
 
-// For a rule whose result is an optional T, or a list with one at most.
+// Decodes a result that is an optional T, or a list of at most one T. Returns kNotFound if it is
+// empty.
 template <typename T>
 absl::StatusOr<T> DecodeFound(const internal::Outcome& outcome) {
   internal::TupleReader in(outcome.tuple.view());
@@ -59,8 +61,9 @@ absl::StatusOr<T> DecodeFound(const internal::Outcome& outcome) {
   return result;
 }
 
-// A command that becomes the result which the calling method declares: it is executed for an
-// absl::StatusOr, and copied for a Deferred. Lifetime: the statement that makes it.
+// A command that converts to the return type of the calling method. Converting it to an
+// absl::StatusOr executes the command. Converting it to a Deferred copies the command.
+// Lifetime: a HandleCall must not outlive the statement that creates it.
 class HandleCall {
  public:
   template <typename... Arguments>
@@ -88,7 +91,8 @@ class HandleCall {
     return outcome.AsStatusOr<T>();
   }
 
-  // For a method that returns one element (store.h has the rule).
+  // The result of OrNotFound(), for a method that returns a single element. A missing element
+  // becomes kNotFound, as store.h describes.
   struct Found {
     template <typename T>
     operator Deferred<T>() && {  // NOLINT
@@ -125,7 +129,7 @@ HandleCall ReadCall(const Handle& handle, const RuleAndKeys& rule, const Argumen
   return WaitingReadCall(handle, rule, absl::ZeroDuration(), arguments...);
 }
 
-// Of `options` it takes `ack`, `timeout` and, if there is one, `wait`.
+// Builds the call of a write. Uses options.ack, options.timeout and, if it exists, options.wait.
 template <typename Options, typename... Arguments>
 [[gnu::flatten]] HandleCall WriteCall(const Handle& handle, const RuleAndKeys& rule,
                                       const Options& options, const Arguments&... arguments) {

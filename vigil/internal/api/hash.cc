@@ -7,14 +7,15 @@
 namespace vigil {
 namespace {
 
-// Whether a rule is to list names, and whether values.
+// Arguments that select what a read returns: {include the field names, include the values}.
 constexpr std::pair<bool, bool> kEntries{true, true}, kFields{true, false}, kValues{false, true};
 
 }  // namespace
 
 using HashEntry = HashHandle<>::Entry;
 
-// The usual options take one byte.
+// Returns the form in which the options are serialized into a command. The default options become
+// nullopt, which takes only one byte.
 inline std::optional<std::tuple<bool, bool, internal::ExpiryArgument>> TupleMembers(
     const SetFieldOptions& s) {
   if (!s.only_if_absent && !s.keep_ttl && s.ttl == absl::InfiniteDuration()) return std::nullopt;

@@ -7,7 +7,7 @@
 namespace vigil {
 namespace {
 
-// Whether it reads other keys.
+// Returns true if the sort reads other keys, because a `by` or `get` pattern contains '*'.
 bool Joins(const SortOptions& how) {
   const auto has_star = [](const std::string& pattern) {
     return pattern.find('*') != std::string::npos;

@@ -10,7 +10,7 @@ namespace vigil {
 namespace {
 
 ScanOptions ScanOfPrefix(std::string_view prefix, int database) {
-  // The most that a client gets in one round trip.
+  // Ask for 1000 keys per page, the most that a client can get in one round trip.
   return {.prefix = std::string(prefix), .count = 1000, .database = database};
 }
 
@@ -37,15 +37,18 @@ absl::StatusOr<DeleteManyResult> Store::DeletePrefix(std::string_view prefix,
   if (options.database == kProtectedDatabase) {
     return absl::InvalidArgumentError("keys of the protected database are deleted only by name");
   }
-  // A master of version 0.4 must not store what its GetOrLoad is loading, and no scan finds those keys.
+  // Revoke the cache loads of keys with this prefix that a master of version 0.4 may be running
+  // (its GetOrLoad). The scan below cannot find those keys yet, so their values would otherwise be
+  // stored after the delete.
   const auto revoked = internal::Access::Execute<Receipt>(
       *this, internal::Request({.kind = internal::Command::Kind::kRevokePrefix,
                                 .key = {prefix, {options.database}},
                                 .timeout = options.timeout}));
   if (!revoked.ok()) return revoked.status();
 
-  // A replica that is behind would not find the newest keys. So learn the end of the
-  // master's log, and wait for it with a read that finds nothing.
+  // Catch up with the master before scanning, because a lagging replica would miss the newest keys.
+  // An empty delete returns the end of the master's log, and a read of a nonexistent key then waits
+  // until this node has reached that position.
   absl::StatusOr<DeleteManyResult> last = DeleteMany({}, options);
   if (!last.ok()) return last;
   const absl::Status fresh =

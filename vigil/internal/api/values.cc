@@ -1,4 +1,4 @@
-// The methods of the plain values of the API.
+// Implements the methods of the API's value types Values and LogPosition.
 #include "vigil/values.h"
 
 #include <algorithm>
@@ -10,7 +10,8 @@
 namespace vigil {
 
 void Values::Put(size_t i, const ValueView& found) {
-  // Each further block is as large as all blocks before it.
+  // Values are copied into blocks. A new block is at least as large as all earlier blocks together,
+  // so that few allocations are needed.
   constexpr size_t kFirstBlockBytes = 4096;
   const std::string_view bytes = found.data;
   if (bytes.size() > free_) {

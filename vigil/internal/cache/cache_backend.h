@@ -1,8 +1,12 @@
-// CacheBackend: all that the caches of a store need from it. A node and a client each implement
-// it, and so does the simulation, without threads.
+// CacheBackend: the interface through which caches use their store. A node and a client each
+// implement this interface. The simulation has an implementation without threads.
 //
-// Thread-safety: thread-safe. Unless a method says otherwise, it does not wait for a message or for
-// the disk. Each `done` is called exactly once, under no lock, perhaps before the method returns.
+// A "fill" is the write that stores a loaded value. A "claim" is one process' exclusive right to
+// load a key (CacheOptions::once_per_group).
+//
+// Thread-safety: thread-safe. No method waits for a message or for the disk, unless its comment
+// says so. Each `done` is called exactly once, with no lock held, possibly before the method
+// returns.
 #ifndef VIGIL_INTERNAL_CACHE_CACHE_BACKEND_H_
 #define VIGIL_INTERNAL_CACHE_CACHE_BACKEND_H_
 
@@ -32,30 +36,37 @@ class CacheBackend {
   virtual const Clock& clock() const = 0;
   virtual CacheLimits limits() const = 0;
   virtual void Warn(const std::string& text) = 0;
-  // Has `task` run on the callback thread, unless the store ends first. It is called under a lock.
+  // Runs `task` on the callback thread after `delay`, unless the store closes first. The caller of
+  // Post() may hold a lock.
   virtual void Post(absl::Duration delay, std::function<void()> task) = 0;
 
-  // --- The stored data. A client has none of its own, so these two return null and nullopt.
+  // --- The stored data. A client stores no data, so its data() returns null and its log_end()
+  // returns nullopt.
   virtual const engine::CacheReader* data() const = 0;
   virtual std::optional<LogEnd> log_end() const = 0;
-  // For a hit in data(), so that the master does not evict the entry.
+  // Reports a hit in data(), so that the master does not evict the entry.
   virtual void NoteHit(std::string_view key) = 0;
-  // Tells clients that keep copies of entries about an invalidation that the data do not show yet.
+  // Notifies clients that keep copies of entries of an invalidation that has not reached the stored
+  // data yet.
   virtual void NoteLocalInvalidation(std::string_view /*key*/) {}
-  // Calls `done` with one observation for each query, on any thread. A node reads data() at once.
-  // A client asks the master, and waits if `may_block`. It cannot fail: without an answer, a client
-  // has no position and no marks.
+  // Calls `done` with one observation for each query, on any thread. A node reads data()
+  // immediately. A client asks the master, and waits for the answer if `may_block` is true. Never
+  // fails: if the master does not answer, the observations have no log position and no information
+  // about invalidations.
   virtual void Observe(absl::Span<const CacheQuery> queries, bool may_block, Observed done);
 
   // --- The group.
-  // Whether it is worth sending fills and claims.
+  // Returns true if the master seems reachable, so that fills and claims are worth sending.
   virtual bool reaches_master() const = 0;
-  // Not OK: the group is known not to take an invalidation, not even after a failover.
+  // Returns an error if the group is known to be unable to accept an invalidation, even after a
+  // failover.
   virtual absl::Status CheckDeliverable() const = 0;
   virtual bool keeps_quorum_acks() const = 0;
-  // For fills and claims: takes no permit, and waits for no Ack. `done` runs on any thread.
+  // Sends a fill or a claim, without waiting for an Ack. The command does not count towards the
+  // limit on asynchronous operations. `done` runs on any thread.
   virtual void Send(const Command& command, Done<Outcome> done) = 0;
-  // As HookedAsync::Execute: if it is accepted, `done` runs on the callback thread.
+  // Starts `command` like HookedAsync::Execute. If the command is accepted, `done` runs on the
+  // callback thread.
   virtual AsyncOperation Begin(const Command& command, Done<Outcome> done) = 0;
 
  protected:

@@ -12,7 +12,7 @@
 namespace vigil {
 namespace {
 
-// How often a process looks for the value while another one is loading it.
+// The interval at which a process polls for a value that another process is loading.
 constexpr absl::Duration kClaimPause = absl::Milliseconds(20);
 
 absl::Status StoreIsClosing() { return absl::CancelledError("the store is closing"); }
@@ -46,7 +46,7 @@ absl::Status CacheCall::AddKey(size_t index, std::string_view key) {
   return absl::OkStatus();
 }
 
-// --- The two ways to run it
+// --- Blocking and asynchronous execution
 
 absl::Status CacheCall::Run() {
   const auto woken = std::make_shared<Signal>();
@@ -66,7 +66,8 @@ void CacheCall::Begin(std::function<void(absl::Status)> done) {
     service.WithBackend(
         [&](CacheBackend& backend) { backend.Post({}, [self] { self->Resume(); }); });
   };
-  // The service owns the call until End(). If it stops, it wakes the call before.
+  // Register the call and schedule its first step. `post` keeps the call alive until End(). The
+  // call cannot leak, because the service wakes all its calls before it stops.
   const absl::Status posted = CatchOutOfMemory([&] {
     if (!service.AddCall(number_, post)) return StoreIsClosing();
     service.Wake(number_);
@@ -89,7 +90,7 @@ void CacheCall::Resume() {
     result = absl::UnknownError("the codec threw an exception");
   }
   End();
-  request_ = {};  // what the loader holds ends before the answer
+  request_ = {};  // Destroy the loader's captures before reporting the result.
   std::exchange(done_, nullptr)(*std::move(result));
 }
 
@@ -118,7 +119,8 @@ std::optional<absl::Status> CacheCall::Advance() {
         !ref_->service->WithBackend([&](CacheBackend& backend) { has_changed = Step(backend); }))
       return StoreIsClosing();
     if (has_changed) continue;
-    // All keys that this call loads go into one call of the loader.
+    // Start loading only when no key still waits for a lookup or for the right to load, so that all
+    // missing keys go into one call of the loader.
     if (!Any(State::kToLoad) || Any(State::kObserving) || Any(State::kClaiming))
       return std::nullopt;
     LoadAll();
@@ -226,7 +228,9 @@ void CacheCall::Decide(Key& key, Observation seen, CacheBackend& backend) {
                        });
 }
 
-// While it pauses, the call keeps its load. So the other callers of this process do not ask, too.
+// Handles the master's answer to the request for the exclusive right to load the key. If another
+// process has that right, the call pauses but keeps its load. Other callers in this process then
+// join that load instead of asking the master themselves.
 void CacheCall::TakeClaim(Key& key) {
   const bool is_answered = key.claim->is_ready;
   if (!is_answered && time_.now < key.until) return;
@@ -294,7 +298,8 @@ bool CacheCall::Serve(Key& key, const engine::CacheEntry& entry, NamedCache::Ans
   return true;
 }
 
-// The stale value has passed all tests when the call began, but its time may be over by now.
+// Makes the key's stale value its result. Returns false if there is no such value, if the value
+// cannot be parsed, or if it has become too old since the call looked it up.
 bool CacheCall::ServeStale(Key& key) {
   const SharedEntry stale = key.decision.entry;
   WallTime now = engine::CacheEntry::kNever;
@@ -314,7 +319,8 @@ void CacheCall::Conclude(Key& key, const absl::Status& status, NamedCache::Answe
 void CacheCall::Leave(Key& key) {
   const std::shared_ptr<Load> load = std::exchange(key.decision.load, nullptr);
   if (load == nullptr) return;
-  // A key may occur twice in a call. Then the call must still be woken for the other occurrence.
+  // Stay registered with the load if the same key occurs twice in this call, and the other
+  // occurrence still waits for the load.
   const bool is_still_awaited =
       std::ranges::any_of(keys_, [&](const Key& other) { return other.decision.load == load; });
   if (key.owns_load && key.state != State::kWaiting) {

@@ -1,16 +1,20 @@
 // CacheCall: one Get, GetIfPresent or GetMany, from its first miss to its result. Blocking and
-// asynchronous calls differ only in the thread that calls Advance(). Each key goes its own way:
+// asynchronous calls differ only in the thread that calls Advance().
 //
-//        ┌─────────────── the load was abandoned, or its tags need a test ───────────────┐
-//        ▼                                                                               │
-//   to observe ─▶ observing ─┬─ another caller is loading ─────────────────────────▶ waiting ─▶ done
-//        ▲                   ├─ nobody is ───────────────────────────▶ to load ──────────▲        ▲
-//        │                   ├─ nobody is, once_per_group ─▶ claiming ─┬──▲                       │
-//        │                   └─ a value, or a miss without a loader ───│──────────────────────────┘
-//        └──────────────── pausing ◀─ another process is loading ──────┘
+// Each key has its own state. To "observe" a key is to look it up in the stored data. To "claim" a
+// key is to ask the master for the exclusive right to load it.
+//
+//       ┌────── the load was abandoned, or its tags may have been invalidated ──────────┐
+//       ▼                                                                               │
+//  to observe ─▶ observing ─┬─ another caller is loading ─────────────────────────▶ waiting ─▶ done
+//       ▲                   ├─ nobody is ───────────────────────────▶ to load ──────────▲        ▲
+//       │                   ├─ nobody is, once_per_group ─▶ claiming ─┬──▲                       │
+//       │                   └─ a value, or a miss without a loader ───│──────────────────────────┘
+//       └──────────────── pausing ◀─ another process is loading ──────┘
 //
 // Thread-safety: Advance() has one caller at a time. Cancel() is thread-safe.
-// Lifetime: owned by a shared_ptr. When it ends, it abandons the loads that it has not begun.
+// Lifetime: owned by a shared_ptr. A call that ends abandons any of its loads whose loader has not
+// started.
 #ifndef VIGIL_INTERNAL_CACHE_CACHE_CALL_H_
 #define VIGIL_INTERNAL_CACHE_CACHE_CALL_H_
 
@@ -37,19 +41,21 @@ class CacheCall final : public Cancellable, public std::enable_shared_from_this<
  public:
   struct Request {
     std::function<internal::UntypedCache::Parse> parse;
-    internal::CacheLoader loader;  // empty: it does not load
-    bool many = false;             // kNotFound is no error
+    internal::CacheLoader loader;  // Empty if the call does not load missing keys.
+    bool many = false;             // If true, kNotFound for a key does not fail the call.
   };
 
   CacheCall(std::shared_ptr<const CacheRef> ref, Request request)
       : ref_(std::move(ref)), request_(std::move(request)) {}
 
-  // `index` is for Request::parse. kFailedPrecondition: this thread is in the loader of the key.
+  // Adds `key` to the call. Request::parse receives `index` with the key's value. Returns
+  // kFailedPrecondition if this thread is running the loader of the same key.
   absl::Status AddKey(size_t index, std::string_view key);
 
-  // Call one of these two, once. Run() runs the loader on this thread.
+  // Blocks until the call has a result, and runs the loader on this thread. Call either Run() or
+  // Begin(), once.
   absl::Status Run();
-  // `done` is called exactly once, on any thread.
+  // Starts the call asynchronously. `done` is called exactly once, on any thread.
   void Begin(std::function<void(absl::Status)> done);
   void Cancel(uint64_t) override;
 
@@ -63,7 +69,7 @@ class CacheCall final : public Cancellable, public std::enable_shared_from_this<
     kWaiting,
     kDone,
   };
-  // An answer that another thread may bring.
+  // A result that may be filled in by another thread.
   template <typename T>
   struct Reply {
     T value = {};
@@ -75,14 +81,15 @@ class CacheCall final : public Cancellable, public std::enable_shared_from_this<
     State state = State::kToObserve;
     CacheDecision decision = {};
     bool owns_load = false;
-    bool has_waited = false;  // so it counts as a miss
+    bool has_waited = false;  // True if the key waited for a load, and so counts as a miss.
     std::shared_ptr<Reply<bool>> claim = nullptr;
-    MonoTime until = {};  // of kClaiming and kPausing
+    MonoTime until = {};  // The deadline of the states kClaiming and kPausing.
   };
 
-  // Does all that can be done now. Returns the call's result, or sets time_.wake_at.
+  // Makes as much progress as possible. Returns the call's result, or returns nullopt and sets
+  // time_.wake_at if the call must wait.
   std::optional<absl::Status> Advance();
-  // Returns whether anything has changed.
+  // Returns true if the state of any key has changed.
   bool Step(CacheBackend& backend);
   void Observe(CacheBackend& backend);
   void Decide(Key& key, Observation seen, CacheBackend& backend);
@@ -91,12 +98,12 @@ class CacheCall final : public Cancellable, public std::enable_shared_from_this<
   void TakeResult(Key& key);
   void TimeOut(Key& key);
 
-  // Returns false if the entry does not parse.
+  // Makes `entry` the result for `key`. Returns false if the entry's value cannot be parsed.
   bool Serve(Key& key, const engine::CacheEntry& entry, NamedCache::Answer counted_as);
   bool ServeStale(Key& key);
   void Fail(Key& key, const absl::Status& why) { Conclude(key, why, NamedCache::kMiss); }
   void Conclude(Key& key, const absl::Status& status, NamedCache::Answer counted_as);
-  // Ends the key's part in its load.
+  // Detaches `key` from its load. Abandons the load if this call owns it and has not started it.
   void Leave(Key& key);
   void Resume();
   void End();
@@ -107,10 +114,10 @@ class CacheCall final : public Cancellable, public std::enable_shared_from_this<
   std::vector<Key> keys_;
   absl::Status status_;
   const uint64_t number_ = ref_->service->NewCallNumber();
-  std::function<void(absl::Status)> done_;  // empty in a blocking call
+  std::function<void(absl::Status)> done_;  // Empty in a blocking call.
   std::shared_ptr<Reply<std::vector<Observation>>> observations_;
   std::atomic<bool> cancelled_{false};
-  // As of the last step. The time-out counts only the time in which the call waits.
+  // The times as of the last Step(). Only time spent waiting counts towards the deadline.
   struct {
     MonoTime now;
     WallTime wall;
@@ -119,7 +126,7 @@ class CacheCall final : public Cancellable, public std::enable_shared_from_this<
   } time_;
 };
 
-// Calls `parse`. A codec that throws counts as one that cannot parse the bytes.
+// Returns the result of `parse`, or false if the codec throws. std::bad_alloc is rethrown.
 bool ParsesAsValue(absl::FunctionRef<internal::UntypedCache::Parse> parse, size_t index,
                    std::string& bytes);
 

@@ -10,21 +10,23 @@ namespace {
 
 using engine::CacheEntry;
 
-// A key that changes during this many observations in a row is loaded without them.
+// If a key changes during this many consecutive observations, the read treats the key as missing.
 constexpr int kRepeatsMax = 8;
-// As CacheOptions::stale_if_error says.
+// The range of the delay after a failed load, as documented at CacheOptions::stale_if_error.
 constexpr absl::Duration kBackoffMin = absl::Milliseconds(100);
 constexpr absl::Duration kBackoffMax = absl::Seconds(10);
-// About 1 MB. To forget a back-off only makes the next load come sooner.
+// Limits the back-offs to about 1 MB. Dropping a back-off only makes the next load start sooner.
 constexpr size_t kBackoffsMax = 16384;
 constexpr size_t kEncodedFillOverheadBytes = 32;
-// After a batch of fills has failed.
+// The delay before a failed batch of fills is resent. A fill is the write that stores a loaded
+// value.
 constexpr absl::Duration kFillPause = absl::Milliseconds(100);
 
 uint64_t HashOfCacheKey(std::string_view key) { return engine::MarkId::Of(key).hash; }
 
-// Another process may keep replacing the value with others that do not parse. The read then ignores
-// all values, so that it ends.
+// Returns true if `read` has already failed to parse the value of `entry`. After kRepeatsMax
+// failures, returns true for every entry, so that the read terminates even if another process keeps
+// storing new unparsable values.
 bool IsUnparsable(const KeyRead& read, const CacheEntry& entry) {
   return std::ssize(read.unparsable) >= kRepeatsMax ||
          std::ranges::any_of(read.unparsable, [&](const SharedEntry& failed) {
@@ -35,8 +37,9 @@ bool IsUnparsable(const KeyRead& read, const CacheEntry& entry) {
 }  // namespace
 
 CacheLimits CacheLimits::OfNode(const engine::WriteLimits& limits, size_t max_memory) {
-  // A node that does not know its group's protocol has no position either. So its fills are
-  // never sent, and are of no use once it has one.
+  // Treat caches as shared while the group's protocol is still unknown (0). This is safe because
+  // the node then has no log position either. Its fills are never sent, and become invalid once the
+  // node has a position.
   return {.is_shared = limits.formats.group_protocol == 0 ||
                        limits.formats.Allows(engine::kProtocolWithCaches),
           .pending_bytes_max =
@@ -78,7 +81,8 @@ CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, M
   if (!is_outdated) decision = FindEntry(read, hash, seen, now);
   if (decision.kind == CacheDecision::kFresh || !read.may_load) return decision;
 
-  // A load that began after the call is good for it, whatever was invalidated since.
+  // Join a running load of the key unless that load is considered hung. A load that began before
+  // this read is joined only if the key has not been invalidated since the load began.
   const auto running = loads_.find(read.query.key);
   const Load* const load = running == loads_.end() ? nullptr : running->second.get();
   const bool may_join = load != nullptr && mono < load->hung_at &&
@@ -96,7 +100,7 @@ CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, M
     }
   }
   decision.kind = may_join ? CacheDecision::kWait : CacheDecision::kLoad;
-  // Rule 2.
+  // A new load records the end of the log before the loader runs (rule 2 in README.md).
   decision.load =
       may_join ? running->second
                : std::make_shared<Load>(
@@ -111,13 +115,14 @@ CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, M
   return decision;
 }
 
-// Returns kFresh; or kMiss, with a stale value if this caller may serve one.
+// Returns kFresh with the entry, or kMiss. A kMiss includes a stale entry if this caller may serve
+// one.
 CacheDecision CacheCore::FindEntry(const KeyRead& read, uint64_t hash, Observation& seen,
                                    WallTime now) {
   CacheDecision found;
-  const auto is_hidden = [&](uint64_t mark) {  // rule 6
-    return invalidations_.IsMissingAt(mark, seen.end);
-  };
+  // A local invalidation hides stored entries until this node's log has its record (rule 6 in
+  // README.md).
+  const auto is_hidden = [&](uint64_t mark) { return invalidations_.IsMissingAt(mark, seen.end); };
   if (seen.stored && !IsUnparsable(read, *seen.stored) &&
       !Marks{hash, read.cache.hash, seen.stored->tags}.AnyOf(is_hidden))
     found.entry = std::make_shared<CacheEntry>(*std::move(seen.stored));
@@ -146,7 +151,9 @@ bool CacheCore::HasChangedSince(const Marks& marks, uint64_t sequence) const {
       [&](uint64_t hash) { return changed_at_[hash % changed_at_.size()] > sequence; });
 }
 
-// Rules 4 and 6. REQUIRES: the tags, if there are any, are those of the observation's query.
+// Returns true if neither a stored nor a local invalidation is later than the load with `stamp`
+// (rules 4 and 6 in README.md).
+// REQUIRES: marks.tags is empty, or equals the tags of the query that produced `seen`.
 bool CacheCore::IsCurrent(const LoadStamp& stamp, const Marks& marks,
                           const Observation& seen) const {
   const uint64_t last_mark = std::max(seen.last_mark, marks.tags.empty() ? 0 : seen.last_tag_mark);
@@ -155,7 +162,9 @@ bool CacheCore::IsCurrent(const LoadStamp& stamp, const Marks& marks,
   });
 }
 
-// The caller has tested an older load when it joined, but could not test the load's tags.
+// Rejects a result with tags if the load began before the read. When the read joined the load, it
+// checked for invalidations of the key and the cache, but could not check the tags, which were not
+// known yet.
 bool CacheCore::MayTake(const KeyRead& read, const Load& load) {
   if (!load.result) return false;
   return !load.result->ok() || (**load.result)->tags.empty() || load.stamp.sequence > read.began;
@@ -197,7 +206,8 @@ void CacheCore::AddFill(const Load& load, SharedEntry entry, const CacheLimits& 
   const bool is_too_large = entry->encoded_bytes() > limits.max_value_bytes;
   load.cache.status.dropped_fills += is_too_large;
   if (is_too_large || entry->expires_at <= now) {
-    // The source has something newer, so the stale value must not be served any more.
+    // The new value cannot be cached. Store a tombstone instead if a stale value must stop being
+    // served, or if the load's exclusive right to load the key (its claim) must be released.
     if (load.stale_until <= now && load.claim == 0) return;
     entry = std::make_shared<const CacheEntry>(
         CacheEntry{.kind = CacheEntry::Kind::kTombstone,
@@ -242,7 +252,8 @@ std::vector<Fill> CacheCore::TakeFills(size_t bytes_max, const std::optional<Log
   std::vector<uint64_t> sequences;
   size_t bytes = 0;
   pending_.VisitUnsent([&](const Fill& fill) {
-    // The invalidation would remove the entry again, or hide it from this node until then.
+    // Do not send a fill that an outstanding invalidation covers. The invalidation would remove the
+    // stored entry again, and would hide the entry from this node in the meantime.
     const auto is_invalidated = [&](uint64_t hash) {
       return invalidations_.IsMissingAt(hash, end.value_or(LogEnd{}));
     };
@@ -273,7 +284,8 @@ void CacheCore::OnFillsAnswered(absl::Span<const FillResult> results, uint64_t r
   }
 }
 
-// The same index in another epoch is another record. But then the fill is of no use either.
+// A fill counts as arrived when the log reaches its record's index, in whatever epoch. In another
+// epoch that index denotes a different record, but the fill is then unusable anyway.
 void CacheCore::RemoveArrivedFills(const std::optional<LogEnd>& end) {
   if (end && !end->epoch) return;
   pending_.RemoveUpTo(end ? end->index : UINT64_MAX,
@@ -297,8 +309,8 @@ void CacheCore::OnInvalidationAnswered(const Invalidation& invalidation,
 void CacheCore::Sweep(const std::optional<LogEnd>& end, WallTime now) {
   RemoveArrivedFills(end);
   if (end) invalidations_.OnLogEnd(*end, [this](uint64_t hash) { NoteChange(hash); });
-  // A later epoch of the same lineage never gives way to an earlier one. `end` may be older than
-  // the newest fills, so any other difference proves nothing.
+  // Remove expired fills, and fills from an earlier epoch, which can never become valid again. Keep
+  // fills from a later epoch than `end`, because `end` may have been read before they were added.
   pending_.RemoveWhile([&](const Fill& fill) {
     return fill.entry->expires_at <= now || (end && fill.stamp.end.epoch < end->epoch);
   });

@@ -1,13 +1,13 @@
-// CacheCore: decides what each read of a cache gets, and what is sent to the master. There is one
-// for all caches of a node or client. README.md has the rules, and the comments refer to them by
-// number.
+// CacheCore: decides the result of each cache read, and what is sent to the master. One CacheCore
+// serves all caches of a node or client. README.md lists the consistency rules, which comments cite
+// by number. A "fill" is the write that stores a loaded value.
 //
 //   a read           Prepare ─▶ the caller observes the stored data ─▶ Decide
 //   a load           Decide ─▶ the caller runs the loader ─▶ Finish or Abandon
-//   its fill         TakeFills ─▶ the master ─▶ OnFillsAnswered ─▶ OnLogEnd
-//   an invalidation  Invalidate ─▶ the master ─▶ OnInvalidationAnswered ─▶ OnLogEnd
+//   its fill         TakeFills ─▶ the master ─▶ OnFillsAnswered ─▶ RemoveArrivedFills
+//   an invalidation  Invalidate ─▶ the master ─▶ OnInvalidationAnswered ─▶ Sweep
 //
-// An optional LogEnd is the end of this node's log. A client has none.
+// Each optional LogEnd parameter is the end of this node's log. A client passes nullopt.
 //
 // Pure: no thread, lock or clock. Time: passed by the caller. Thread-safety: thread-compatible.
 // Lifetime: a NamedCache outlives its reads, loads, fills and invalidations.
@@ -36,36 +36,38 @@
 
 namespace vigil {
 
-// What the group and the options allow at present.
+// The limits that currently apply to caches, given the options and the group's protocol.
 struct CacheLimits {
-  // A batch of fills delays the application's forwarded writes, so it is small.
+  // Batches of fills are kept small, because they delay the application's forwarded writes.
   static constexpr size_t kBatchBytesMax = 256 << 10;
 
   static CacheLimits OfNode(const engine::WriteLimits& limits, size_t max_memory);
-  // `key` is one of kCacheDatabase.
+  // Returns an error if `key`, a full key in kCacheDatabase, is too long.
   absl::Status CheckKey(std::string_view key) const;
 
-  // False while the group has the protocol of version 0.4. Then nothing is sent, no other node can
-  // invalidate a value, and each lives for CacheCore::kUnsharedTtlMax at most.
+  // False while the group uses the protocol of version 0.4. In that case no fills are sent, and
+  // other nodes cannot invalidate a value. Each value therefore lives for at most
+  // CacheCore::kUnsharedTtlMax.
   bool is_shared = true;
   size_t pending_bytes_max = 16 << 20;
-  size_t batch_bytes_max = kBatchBytesMax;  // a larger fill goes alone
+  size_t batch_bytes_max = kBatchBytesMax;  // A larger fill is sent in a batch of its own.
   size_t max_key_bytes = engine::WriteLimits().max_key_bytes;
   size_t max_value_bytes = engine::WriteLimits().max_value_bytes;
 };
 
-// One key of a call.
+// The state of the read of one key in a CacheCall.
 struct KeyRead {
   NamedCache& cache;
   const CacheOptions& options;
   CacheQuery query;
-  uint64_t caller = 0;  // for Load::callers
+  uint64_t caller = 0;  // The number of the call, which is added to Load::callers.
   bool may_load = true;
   // The entries whose values the caller could not parse. The read treats these values as missing.
   std::vector<SharedEntry> unparsable = {};
 
-  // These belong to the core: its sequence at the first Prepare and at the last one, and how often
-  // it has asked for another observation.
+  // The remaining fields are maintained by CacheCore. `began` and `prepared` are its sequence
+  // numbers at the first and the latest Prepare(). `repeats` counts consecutive kObserveAgain
+  // decisions.
   uint64_t began = 0;
   uint64_t prepared = 0;
   int repeats = 0;
@@ -74,16 +76,16 @@ struct KeyRead {
 struct CacheDecision {
   enum Kind {
     kObserveAgain,
-    kFresh,  // serve `entry`
-    kStale,  // likewise
-    kMiss,   // and the caller may not load
-    kLoad,   // the caller must run `load`, and end it
-    kWait,   // for `load`
+    kFresh,  // Serve `entry`, which is fresh.
+    kStale,  // Serve `entry`, although it is stale.
+    kMiss,   // There is no fresh value, and the caller may not load one.
+    kLoad,   // The caller must run `load`, and then call Finish() or Abandon().
+    kWait,   // Wait for `load`, which another caller is running.
   };
   Kind kind = kMiss;
   // With kLoad and kWait: the stale value to serve if the load fails, or null.
   SharedEntry entry = nullptr;
-  bool is_pending = false;  // otherwise `entry` is stored
+  bool is_pending = false;  // True if `entry` comes from a pending fill, not from the stored data.
   std::shared_ptr<Load> load = nullptr;
 };
 
@@ -100,48 +102,57 @@ class CacheCore {
   // REQUIRES: the load has ended.
   static bool MayTake(const KeyRead& read, const Load& load);
 
-  // --- Loads. The caller then wakes Load::callers. Both do nothing if the load has ended.
+  // --- Loads. Finish() and Abandon() end a load, and do nothing if it has already ended. The
+  // caller must then wake Load::callers.
   void Finish(Load& load, absl::StatusOr<engine::CacheEntry> loaded, const CacheLimits& limits,
               WallTime now, MonoTime mono);
   void Abandon(Load& load);
-  // Another process is loading the key, so a stale value is served without a load for a moment.
+  // Briefly lets reads serve the key's stale value without starting a load. Call this when another
+  // process is loading the key.
   void PostponeReload(const Load& load, MonoTime mono);
-  // The running loads that have a claim, and do not count as hung.
+  // Returns the running loads that hold the group-wide right to load their key (Load::claim),
+  // except loads that are considered hung.
   std::vector<std::shared_ptr<Load>> ClaimedLoads(MonoTime mono) const;
 
   // --- Fills. One batch is in flight at a time.
-  // Returns the next batch, whose loads began in one epoch. Unless it is empty, call OnFillsAnswered.
+  // Returns the next batch. All its loads began in the same epoch. If the batch is not empty, the
+  // caller must later call OnFillsAnswered().
   std::vector<Fill> TakeFills(size_t bytes_max, const std::optional<LogEnd>& end, MonoTime mono);
   bool HasFillsToSend(MonoTime mono) const {
     return pending_.has_unsent() && fills_in_flight_.empty() && mono >= fills_paused_until_;
   }
-  // `results` may be fewer than the fills. The others are sent again after a pause.
+  // Records the master's answer to the batch in flight. `record` is the log index in that answer.
+  // `results` may be shorter than the batch. Fills without a result are resent after a pause.
   void OnFillsAnswered(absl::Span<const FillResult> results, uint64_t record, MonoTime mono);
 
   // --- Invalidations.
   Invalidation Invalidate(NamedCache& cache, std::string key);
-  // `record` is nullopt after an error.
+  // `record` is the log position of the invalidation, or nullopt if the write failed.
   void OnInvalidationAnswered(const Invalidation& invalidation, std::optional<Position> record,
                               const std::optional<LogEnd>& end);
   bool has_invalidations() const { return !invalidations_.empty(); }
-  // Returns some of those that must be sent again. Call OnInvalidationAnswered for each.
+  // Returns a batch of invalidations that must be resent. The caller must later call
+  // OnInvalidationAnswered() for each.
   std::vector<Invalidation> TakeUndelivered(size_t bytes_max) {
     return invalidations_.TakeUndelivered(bytes_max);
   }
 
-  // Removes the fills whose records have arrived. Call it after OnFillsAnswered.
+  // Removes the fills whose records have reached this node's log. Call this after
+  // OnFillsAnswered().
   void RemoveArrivedFills(const std::optional<LogEnd>& end);
-  // Removes all that is no longer needed. Call it regularly, unless idle().
+  // Removes fills and invalidations that are no longer needed. Call this regularly unless idle() is
+  // true.
   void Sweep(const std::optional<LogEnd>& end, WallTime now);
   bool idle() const { return pending_.empty() && invalidations_.empty() && loads_.empty(); }
 
  private:
-  // After failures of a key's loader, while there is a stale value.
+  // Delays reloading a key whose loader has failed, as long as a stale value can be served.
   struct Backoff {
     int failures = 0;
     MonoTime until;
   };
-  // The marks that concern an entry: those of its key, its cache and its tags.
+  // The hashes that identify the invalidation marks of an entry's key, cache and tags. A mark holds
+  // the log index of the latest invalidation.
   struct Marks {
     bool AnyOf(absl::FunctionRef<bool(uint64_t hash)> test) const;
 
@@ -157,15 +168,17 @@ class CacheCore {
   Backoff& BackoffOf(uint64_t hash);
   void AddFill(const Load& load, SharedEntry entry, const CacheLimits& limits, WallTime now);
 
-  uint64_t sequence_ = 1;  // orders loads, invalidations and changes
+  uint64_t sequence_ = 1;  // A counter that orders loads, invalidations and changes.
   PendingFills pending_;
   LocalInvalidations invalidations_;
-  std::map<std::string, std::shared_ptr<Load>, std::less<>> loads_;  // the newest of each key
-  std::map<uint64_t, Backoff> backoffs_;                             // by the hash of the key
-  // By hash: when a fill came or went, or an invalidation went. An observation from before that
-  // time may lack what the core no longer has, or the tags of a new fill.
+  // The newest running load of each key.
+  std::map<std::string, std::shared_ptr<Load>, std::less<>> loads_;
+  std::map<uint64_t, Backoff> backoffs_;  // Indexed by the hash of the key.
+  // For each hash bucket, the sequence number at which a fill was last added or removed, or an
+  // invalidation was last removed. An earlier observation of the stored data must be repeated: it
+  // may miss the effect of the removed item, or the tags of the new fill.
   std::array<uint64_t, 1024> changed_at_ = {};
-  std::vector<uint64_t> fills_in_flight_;  // their sequences
+  std::vector<uint64_t> fills_in_flight_;  // The sequence numbers of the fills in flight.
   MonoTime fills_paused_until_;
 };
 

@@ -10,12 +10,13 @@
 namespace vigil {
 namespace {
 
-// A client asks again for the rest.
+// The size limit of one reply of ObserveForClient(). The client resends the unanswered queries.
 constexpr size_t kObservedBytesMax = 4 << 20;
 constexpr absl::Duration kSweepPeriod = absl::Milliseconds(100);
-// Of what is sent in the background. A store that closes waits for it.
+// The timeout of background writes. Closing the store may wait this long for such a write.
 constexpr absl::Duration kBackgroundTimeout = absl::Seconds(1);
-// A claim survives three lost renewals.
+// A claim (the exclusive right to load a key) lasts for four renewal periods, so that it survives
+// lost renewals.
 constexpr absl::Duration kClaimLength = absl::Seconds(2);
 constexpr absl::Duration kRenewalPeriod = absl::Milliseconds(500);
 
@@ -40,7 +41,9 @@ absl::StatusOr<std::shared_ptr<NamedCache>> CacheService::Register(std::string_v
   const MutexLock lock(mu_);
   if (const auto known = caches_.find(name); known != caches_.end()) return known->second;
   if (caches_.size() == kCachesMax) {
-    // The core refers to a cache by its fills and invalidations. Each load has a caller or a loader.
+    // Make room by dropping unused caches. A cache with pending fills (loaded values that are not
+    // stored yet) or invalidations is kept, because those hold raw pointers to it. A running load
+    // shows in use_count(), because its caller or loader holds a shared_ptr.
     std::erase_if(caches_, [](const auto& each) {
       const std::shared_ptr<NamedCache>& cache = each.second;
       return cache.use_count() == 1 && cache->status.pending_fills == 0 &&
@@ -86,7 +89,8 @@ absl::Status CacheService::ObserveForClient(const Command& read, Outcome& outcom
     if (!status.ok()) return;
     const LogEnd end = backend.log_end().value();
     const WallTime now = backend.clock().Wall();
-    // One at a time, so that a client cannot make this node hold many copies of a large value.
+    // Handle one query at a time, so that a client cannot make this node hold many copies of a
+    // large value.
     for (const CacheQuery& query : *queries) {
       const Observation seen = Observe(*backend.data(), end, query, now);
       const size_t bytes = outcome.tuple.size();
@@ -107,7 +111,8 @@ bool CacheService::AddCall(uint64_t call, std::function<void()> wake) {
 }
 
 void CacheService::RemoveCall(uint64_t call) {
-  std::function<void()> wake;  // it may own the call, so it ends after the lock
+  // `wake` may own the call, so it must be destroyed after the lock is released.
+  std::function<void()> wake;
   const MutexLock lock(mu_);
   const auto found = calls_.find(call);
   if (found == calls_.end()) return;
@@ -179,7 +184,8 @@ void CacheService::Finish(absl::Span<const std::shared_ptr<Load>> loads,
   };
   if (guard_.forked()) return;
   const bool finished = HadMemory([&] {
-    // A caller that blocks gets the value of its own loader, even if the store has ended meanwhile.
+    // If the store has closed, finish the loads without it, so that a blocking caller still gets
+    // the value that its own loader returned.
     if (!WithBackend(finish)) end_all({}, SystemClock());
   });
   for (size_t i = 0; !finished && i < loads.size(); ++i) Abandon(*loads[i]);
@@ -190,7 +196,8 @@ void CacheService::FinishOne(Load& load, const CacheOptions& options, internal::
   const WallTime now = clock.Wall();
   const MonoTime mono = clock.Mono();
   absl::StatusOr<engine::CacheEntry> entry = MakeEntry(load.cache, options, std::move(loaded), now);
-  // Otherwise the fill ends the claim, so that nobody loads before the value is there.
+  // Only a failed load releases its claim here. After a successful load, the fill releases the
+  // claim, so that no other process starts loading before the value is stored.
   uint64_t unused_claim = 0;
   {
     const MutexLock lock(mu_);
@@ -209,7 +216,7 @@ void CacheService::Abandon(Load& load) {
     if (!load.ended) unused_claim = std::exchange(load.claim, 0);
     core_.Abandon(load);
   }
-  // Without memory, the callers wait for their time-outs.
+  // If memory runs out here, the callers wait until they time out.
   HadMemory([&] {
     WakeCallersOf(load);
     if (unused_claim != 0) SendClaim(load, unused_claim, {}, false, nullptr);
@@ -256,11 +263,13 @@ void CacheService::SendClaim(const Load& load, uint64_t owner, absl::Duration le
 
 // --- Fills
 
-// On a master the answer comes at once. Then the caller has done its share, and the fills that
-// have gathered meanwhile go with the next load, or else with a tick in a moment.
+// Sends the next batch of fills to the master, if one is due. On the master itself, Send() answers
+// synchronously, and the answer calls this function again. `is_sending` stops that recursion, and
+// leaves further fills to the next load or timer tick.
 void CacheService::SendFills() {
   static constinit thread_local bool is_sending = false;
-  // The body of a transaction may end a load, and holds locks that a fill needs.
+  // Do not send from the body of a transaction (guard_.refuses()), which may hold locks that a fill
+  // needs.
   if (is_sending || guard_.refuses() || !backend_.reaches_master()) return;
   const std::optional<LogEnd> end = backend_.log_end();
   const MonoTime mono = backend_.clock().Mono();
@@ -298,7 +307,7 @@ void CacheService::OnFillsAnswered(size_t count, const absl::StatusOr<Outcome>& 
   std::vector<FillResult> results;
   HadMemory([&] {
     if (outcome.ok()) results = outcome->As<std::vector<FillResult>>();
-    // It would be in vain to send them again, and they would hold up the others.
+    // Give up on the fills after a permanent error. Resending them would only delay other fills.
     if (absl::IsInvalidArgument(outcome.status()) || absl::IsPermissionDenied(outcome.status()) ||
         absl::IsFailedPrecondition(outcome.status()))
       results.assign(count, FillResult::kRefused);
@@ -371,7 +380,8 @@ void CacheService::Redeliver() {
 void CacheService::ScheduleTick(MonoTime time) {
   const MutexLock lock(mu_);
   if (stopped_ || time >= timer_.at) return;
-  // Under the lock, so that a failed allocation leaves no timer that never fires.
+  // Post under the lock and before updating timer_, so that a failed allocation cannot leave timer_
+  // describing a timer that never fires.
   backend_.Post(time - backend_.clock().Mono(),
                 [weak = weak_from_this(), timer = timer_.number + 1] {
                   if (const auto self = weak.lock())
@@ -388,7 +398,7 @@ void CacheService::Tick(uint64_t timer) {
     if (timer != timer_.number) return;
     timer_.at = MonoTime::InfiniteFuture();
   }
-  // The next tick repeats what this one has no memory for.
+  // If memory runs out, the next tick retries this work.
   HadMemory([&] {
     while (const uint64_t call = TakeDueCall(now)) Wake(call);
     Sweep(now);

@@ -1,12 +1,12 @@
-// CacheService: the caches of one node or client. It is the shell of CacheCore: it has the core's
-// lock, wakes the calls that wait, and sends fills and invalidations.
+// CacheService: the caches of one node or client. It wraps the pure CacheCore with a lock, wakes
+// waiting calls, and sends invalidations and fills (the writes that store loaded values).
 //
-// It has no thread. Whoever ends a load sends the next batch of fills, unless one is in flight, and so
-// does whoever brings the answer to a batch. A timer on the callback thread does the rest, for as
-// long as the core has anything.
+// The service has no thread of its own. The thread that finishes a load, or that delivers the
+// answer to a batch, sends the next batch of fills unless one is in flight. A timer on the callback
+// thread does the remaining work until the core is idle.
 //
-// Thread-safety: thread-safe. The lock is held during no loader, and during no call of the backend
-// but Post.
+// Thread-safety: thread-safe. The lock is never held while a loader runs. Post() is the only
+// backend operation that is started under the lock.
 // Lifetime: owned by shared_ptrs, because a load may outlive the store. The backend must live
 // until Stop() has returned.
 #ifndef VIGIL_INTERNAL_CACHE_CACHE_SERVICE_H_
@@ -37,19 +37,19 @@ namespace vigil {
 
 class CacheService : public std::enable_shared_from_this<CacheService> {
  public:
-  static constexpr size_t kCachesMax = 1024;  // each takes 8 KB
-  // How long a miss waits for the answer to its claim.
+  static constexpr size_t kCachesMax = 1024;  // Each cache takes 8 KB.
+  // How long a miss waits for the answer to Claim().
   static constexpr absl::Duration kClaimTimeout = absl::Milliseconds(250);
 
-  // `seed` must be secret.
+  // `seed` must be secret, because it seeds the hash of keys that an attacker may choose.
   CacheService(CacheBackend& backend, uint64_t seed)
       : backend_(backend), core_(seed), random_(seed) {}
 
-  // Wakes all calls, which then end with kCancelled, and waits for those that are using the
+  // Wakes all calls, which then fail with kCancelled, and waits until no thread is using the
   // backend. Idempotent.
   void Stop();
   bool stopped() const { return stopped_; }
-  // Calls use(backend), unless the service has stopped. Returns whether it did.
+  // Calls use(backend) and returns true. Returns false if the service has stopped.
   template <typename Use>
   bool WithBackend(Use use) {
     bool passed = false;
@@ -60,26 +60,27 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
     return passed;
   }
   const CallGuard& guard() const { return guard_; }
-  // For a caller that knows the store to be alive.
+  // REQUIRES: the store is still alive. Use WithBackend() if that is not certain.
   CacheBackend& backend() const { return backend_; }
 
-  // If there are too many names, it forgets those that are not in use, with their statistics.
-  // kInvalidArgument: the name is not valid, or all are in use.
+  // Returns the cache called `name`, creating it if necessary. If there are already kCachesMax
+  // caches, first drops the unused caches and their statistics. Returns kInvalidArgument if the
+  // name is invalid or all kCachesMax caches are in use.
   absl::StatusOr<std::shared_ptr<NamedCache>> Register(std::string_view name);
   CacheStatus StatusOf(const NamedCache& cache) const;
   std::vector<CacheStatus> status() const;
-  // A node's answer to a read that names kObserveRule. kUnimplemented: the group does not share
-  // caches yet, or the client is of a later version.
+  // Answers a client's kObserveRule read from this node's data. Returns kUnimplemented if the group
+  // does not share caches yet, or if the client uses the format of a later version.
   absl::Status ObserveForClient(const Command& read, Outcome& outcome);
 
   // --- For CacheCall.
   uint64_t NewCallNumber() { return ++last_call_; }
-  // Returns false if the service has stopped. `wake` is called on any thread, under no lock, whenever
-  // the call may be able to go on.
+  // Registers a call. Returns false if the service has stopped. `wake` is called on any thread,
+  // with no lock held, whenever the call may be able to continue.
   bool AddCall(uint64_t call, std::function<void()> wake);
   void RemoveCall(uint64_t call);
   void Wake(uint64_t call);
-  // Replaces the time of an earlier request.
+  // Wakes `call` at `time`. Overrides any earlier WakeAt() for the same call.
   void WakeAt(uint64_t call, MonoTime time);
   // Returns use(core), under the lock.
   template <typename Use>
@@ -87,15 +88,16 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
     const MutexLock lock(mu_);
     return use(core_);
   }
-  // Asks the master for the claim on the key of `load`. `done` gets false if another process has it,
-  // and true in all other cases.
+  // Asks the master for the exclusive right to load the key of `load`. `done` receives false if
+  // another process has that right, and true in all other cases, including errors.
   void Claim(const std::shared_ptr<Load>& load, std::function<void(bool)> done);
-  // These end the loads, and wake their callers. They do not throw.
+  // Finish() and Abandon() end loads and wake their callers. Neither throws.
   void Finish(absl::Span<const std::shared_ptr<Load>> loads, const CacheOptions& options,
               absl::StatusOr<internal::LoadedEntries> loaded);
   void Abandon(Load& load);
 
-  // --- Invalidations. The caller sends the write between the first two calls.
+  // --- Invalidations. The caller sends the write between BeginInvalidation() and
+  // EndInvalidation().
   Invalidation BeginInvalidation(NamedCache& cache, std::string key);
   void EndInvalidation(const Invalidation& invalidation, const absl::StatusOr<Outcome>& outcome);
   absl::StatusOr<engine::CacheEntry> MakeEntry(const NamedCache& cache, const CacheOptions& options,
@@ -110,7 +112,7 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
   void FinishOne(Load& load, const CacheOptions& options, internal::LoadedEntry loaded,
                  const CacheLimits& limits, const Clock& clock);
   void WakeCallersOf(Load& load);
-  uint64_t NextCallAfter(uint64_t call) const;  // 0: none
+  uint64_t NextCallAfter(uint64_t call) const;  // Returns 0 if there is no later call.
   void SendClaim(const Load& load, uint64_t owner, absl::Duration length, bool renews,
                  Done<Outcome> done);
   void SendFills();
@@ -118,15 +120,15 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
   void Redeliver();
   void ScheduleTick(MonoTime time);
   void Tick(uint64_t timer);
-  uint64_t TakeDueCall(MonoTime now);  // 0: none
+  uint64_t TakeDueCall(MonoTime now);  // Returns 0 if no call is due.
   void Sweep(MonoTime now);
 
   CacheBackend& backend_;
   const CallGuard guard_;
-  CallbackGate gate_;  // before the backend
+  CallbackGate gate_;  // Prevents the use of backend_ after Stop().
   std::atomic<bool> has_warned_{false};
   std::atomic<uint64_t> last_call_{0};
-  std::atomic<bool> stopped_{false};  // set under mu_
+  std::atomic<bool> stopped_{false};  // Written only while mu_ is held.
 
   mutable Mutex mu_;
   std::map<std::string, std::shared_ptr<NamedCache>, std::less<>> caches_ ABSL_GUARDED_BY(mu_);
@@ -134,7 +136,7 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
   Random random_ ABSL_GUARDED_BY(mu_);
   std::map<uint64_t, Call> calls_ ABSL_GUARDED_BY(mu_);
   std::set<std::pair<MonoTime, uint64_t>> wake_times_ ABSL_GUARDED_BY(mu_);
-  // The timer that counts. Earlier ones cannot be cancelled, and do nothing.
+  // The current timer. Superseded timers cannot be cancelled, so they do nothing when they fire.
   struct {
     uint64_t number = 0;
     MonoTime at = MonoTime::InfiniteFuture();

@@ -1,5 +1,6 @@
-// InvalidatingWrite: a Set or an invalidation, from the moment at which it takes effect in this
-// process to the answer of the group. If it ends without that answer, it is kept for later delivery.
+// InvalidatingWrite: tracks a Set or an invalidation from the moment it takes effect in this
+// process until the group answers. If the object is destroyed before the answer, the invalidation
+// is kept and resent later.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_INTERNAL_CACHE_INVALIDATING_WRITE_H_
@@ -16,14 +17,14 @@ namespace vigil {
 
 class InvalidatingWrite {
  public:
-  // `key` is one of kCacheDatabase.
+  // Invalidates `key`, a full key in kCacheDatabase, in this process.
   InvalidatingWrite(const CacheRef& ref, std::string_view key)
       : service_(ref.service),
         invalidation_(service_->BeginInvalidation(*ref.cache, std::string(key))) {}
   ~InvalidatingWrite();
   InvalidatingWrite(const InvalidatingWrite&) = delete;
 
-  // Returns the result for the application. Call it at most once.
+  // Records the group's answer, and returns the result for the application. Call at most once.
   absl::StatusOr<Receipt> End(const absl::StatusOr<Outcome>& outcome);
 
  private:

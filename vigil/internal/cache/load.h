@@ -1,7 +1,7 @@
-// Load: one run of a loader for one key, which the callers that miss the key share ("single
-// flight"). MakeEntry turns what the loader has returned into an entry.
+// Load: one run of a loader for one key. All callers that miss the key share the load ("single
+// flight"). MakeEntry() converts the loader's result into a cache entry.
 //
-// Pure.
+// The code is pure: it uses no thread, lock or clock.
 #ifndef VIGIL_INTERNAL_CACHE_LOAD_H_
 #define VIGIL_INTERNAL_CACHE_LOAD_H_
 
@@ -24,7 +24,8 @@ namespace vigil {
 
 using SharedEntry = std::shared_ptr<const engine::CacheEntry>;
 
-// When a load began: in the group's log, and among the events of this process.
+// The moment at which a load began, as a position in the group's log and as a sequence number of
+// this process.
 struct LoadStamp {
   LogEnd end;
   uint64_t sequence = 0;
@@ -32,33 +33,37 @@ struct LoadStamp {
 
 struct Load {
   NamedCache& cache;
-  const std::string key;  // in kCacheDatabase
+  const std::string key;  // The full key in kCacheDatabase.
   const LoadStamp stamp;
   const MonoTime began_at;
-  const MonoTime hung_at;      // from then on no caller joins it
-  const WallTime stale_until;  // when the value that it replaces expires; zero: there is none
+  const MonoTime hung_at;      // From this time on, no caller joins the load.
+  const WallTime stale_until;  // The expiry of the stale value, or zero if there is none.
 
-  // The rest belongs to CacheCore.
-  uint64_t claim = 0;  // unless 0, the owner of its claim (CacheOptions::once_per_group)
+  // The remaining fields are mutable state, protected by the same lock as CacheCore.
+  // The owner ID under which the load has asked for the group-wide exclusive right to load its key
+  // (CacheOptions::once_per_group), or 0.
+  uint64_t claim = 0;
   std::set<uint64_t> callers = {};
   bool ended = false;
-  // Set when it ends, unless it was abandoned. Then its callers look for the key again.
+  // Set when the load finishes. An abandoned load has no result, and its callers read the key
+  // again.
   std::optional<absl::StatusOr<SharedEntry>> result = {};
 };
 
-// The errors are kInvalidArgument, and name what is out of range.
+// These functions return kInvalidArgument with a message that names the invalid value.
 absl::Status CheckCacheName(std::string_view name);
 absl::Status CheckCacheOptions(const CacheOptions& options);
 absl::Status CheckEntryOptions(const CacheEntryOptions& options);
 
-// Returns `now` + `period`, or CacheEntry::kNever.
+// Returns `now` + `period`, or CacheEntry::kNever on overflow.
 WallTime After(WallTime now, absl::Duration period);
 
 // Returns the time up to which a caller with these options may get `entry` as a stale value.
 WallTime StaleUntil(const engine::CacheEntry& entry, const CacheOptions& options);
 
-// Returns the entry for a value or a kNotFound, without its position; or else the error of the
-// loader. An entry that is not to be cached expires `now`. `random` is uniform in [0, 1).
+// Returns the entry for a loaded value or a kNotFound result, with `position` unset. Returns any
+// other error of the loader unchanged. An entry that must not be cached expires at `now`. `random`
+// determines the TTL jitter, and must be uniform in [0, 1).
 absl::StatusOr<engine::CacheEntry> MakeEntry(const NamedCache& cache, const CacheOptions& options,
                                              internal::LoadedEntry loaded, WallTime now,
                                              double random);

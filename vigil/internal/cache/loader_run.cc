@@ -24,9 +24,10 @@ struct LoaderRun {
 
   std::shared_ptr<const CacheRef> ref;
   std::vector<std::shared_ptr<Load>> loads;
-  std::vector<std::string> keys;  // as the application has named them
+  std::vector<std::string> keys;  // The application's keys, without the cache's prefix.
   std::atomic<bool> has_ended{false};
-  const LoaderRun* outer = nullptr;  // a loader may read other keys
+  // The enclosing run on this thread. Runs nest when a loader reads other keys.
+  const LoaderRun* outer = nullptr;
 };
 
 constinit thread_local const LoaderRun* innermost_loader = nullptr;
@@ -53,7 +54,7 @@ void RunLoader(const internal::CacheLoader& loader, std::shared_ptr<const CacheR
   try {
     loader(run->keys, std::move(loaded));
   } catch (const abi::__forced_unwind&) {
-    throw;  // the thread was cancelled, and the process aborts unless this goes on
+    throw;  // The thread was cancelled. The process aborts unless unwinding continues.
   } catch (const std::exception& exception) {
     run->End(LoaderThrew(exception.what()));
   } catch (...) {

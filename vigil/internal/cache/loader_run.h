@@ -1,7 +1,9 @@
-// One call of the application's loader, for one or more loads. It ends those loads exactly
-// once: with what the loader returns or throws, or as abandoned if the loader drops its callback.
+// Runs the application's loader for one or more loads. Each load ends exactly once: with the
+// loader's result or exception, or as abandoned if the loader destroys its callback without calling
+// it.
 //
-// Thread-safety: the callback may be called on any thread. Lifetime: the callback shares it.
+// Thread-safety: the loader may call its callback on any thread.
+// Lifetime: the callback keeps the loads and their cache alive.
 #ifndef VIGIL_INTERNAL_CACHE_LOADER_RUN_H_
 #define VIGIL_INTERNAL_CACHE_LOADER_RUN_H_
 
@@ -14,18 +16,18 @@
 
 namespace vigil {
 
-// A cache with its options. It is what a Cache object keeps.
+// A cache with its service and options. Each Cache object holds a CacheRef.
 struct CacheRef {
   std::shared_ptr<CacheService> service;
   std::shared_ptr<NamedCache> cache;
   CacheOptions options;
 };
 
-// Calls `loader` on this thread. What the loader throws becomes the error of the loads.
+// Calls `loader` on this thread. An exception from the loader becomes the error of all `loads`.
 void RunLoader(const internal::CacheLoader& loader, std::shared_ptr<const CacheRef> ref,
                std::vector<std::shared_ptr<Load>> loads);
 
-// Whether this thread is in a loader of `key`, which is a key of kCacheDatabase.
+// Returns true if this thread is running a loader for `key`, a full key in kCacheDatabase.
 bool IsInLoaderOf(const NamedCache& cache, std::string_view key);
 
 }  // namespace vigil

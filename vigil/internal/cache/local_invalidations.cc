@@ -5,9 +5,9 @@
 namespace vigil {
 namespace {
 
-// About what an invalidation takes besides its key.
+// The approximate memory use of an invalidation, excluding its key.
 constexpr size_t kInvalidationOverheadBytes = 176;
-// Of the effect that stores its mark.
+// The most that one invalidation adds to a log record, excluding its key.
 constexpr size_t kMarkBucketBytesMax = 320;
 
 }  // namespace
@@ -41,15 +41,17 @@ void LocalInvalidations::OnAnswer(const Invalidation& invalidation, std::optiona
       Remove(it);
       return;
     }
-    // A later master may answer with the record of an earlier one.
+    // If this node has not reached the record's epoch yet, remember its current epoch, so that
+    // OnLogEnd() does not mistake that epoch for a failover. The node may also be past the record's
+    // epoch, because a new master may answer with an earlier master's record.
     item.followed = end->epoch < record->epoch ? end->epoch : Epoch{};
   }
   Keep(it, record ? State::kDelivered : State::kUndelivered);
   if (kept_bytes_ > kKeptBytesMax) Collapse();
 }
 
-// This node does not know which epoch has written each record of another epoch's log. It is
-// simpler to invalidate once more.
+// Removes the invalidations that this node's log now contains. If the epoch has changed, marks the
+// other delivered invalidations for resending, because the failover may have lost them.
 void LocalInvalidations::OnLogEnd(const LogEnd& end, Removed removed) {
   for (auto it = items_.begin(); it != items_.end();) {
     const Item& item = it->second;
@@ -76,7 +78,7 @@ std::vector<Invalidation> LocalInvalidations::TakeUndelivered(size_t bytes_max) 
     taken.push_back({name.second, item.sequence});
     items.push_back(&item);
   }
-  // Only now, when no allocation can fail any more.
+  // Change the states last, so that a failed allocation above leaves them untouched.
   for (Item* item : items) item->state = State::kSending;
   return taken;
 }
@@ -115,7 +117,9 @@ LocalInvalidations::Items::iterator LocalInvalidations::Remove(Items::iterator i
   return items_.erase(it);
 }
 
-// Each invalidation goes only after the Clear that covers it is there.
+// Saves memory by replacing the invalidations that have outlived their calls (`is_kept`) with one
+// invalidation of each whole cache. That invalidation is added before those that it covers are
+// removed.
 void LocalInvalidations::Collapse() {
   for (auto it = items_.begin(); it != items_.end();) {
     NamedCache& cache = *it->second.cache;

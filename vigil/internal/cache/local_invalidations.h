@@ -1,13 +1,15 @@
-// LocalInvalidations: the invalidations of this process that its stored data may not show yet, the
-// latest one for each key, tag or cache. A Set is an invalidation of its key.
+// LocalInvalidations: the invalidations made by this process that may not have reached its stored
+// data yet. Only the latest invalidation of each key, tag or cache is kept. A Set counts as an
+// invalidation of its key.
 //
 //   Add ─▶ sending ─ acknowledged ─▶ delivered ─ this node's log has the record ─▶ removed
 //           │   ▲                        │
 //     error ▼   │ TakeUndelivered        │ this node follows another epoch
 //         undelivered ◀──────────────────┘
 //
-// Once one is removed, its mark in the stored data has the same effect. Those that have outlived
-// their call are bounded: when they take too much memory, they become one Clear for each cache.
+// Once an invalidation is removed, the mark (log index) that it left in the stored data has the
+// same effect. If the invalidations that have outlived their calls take too much memory, they are
+// collapsed into one Clear for each cache.
 //
 // Pure. Thread-safety: thread-compatible.
 #ifndef VIGIL_INTERNAL_CACHE_LOCAL_INVALIDATIONS_H_
@@ -27,32 +29,33 @@
 
 namespace vigil {
 
-// Names one of them.
+// Identifies one local invalidation.
 struct Invalidation {
-  std::string key;  // in kCacheDatabase
+  std::string key;  // The full key in kCacheDatabase.
   uint64_t sequence = 0;
 };
 
 class LocalInvalidations {
  public:
-  // Enough for some 5,000 short keys.
+  // The memory limit for invalidations that have outlived their calls: about 5,000 short keys.
   static constexpr size_t kKeptBytesMax = 1 << 20;
-  // Gets the MarkId::hash of each invalidation that is removed.
+  // A callback that receives the MarkId::hash of each removed invalidation.
   using Removed = absl::FunctionRef<void(uint64_t hash)>;
 
   void Add(NamedCache& cache, const Invalidation& invalidation);
-  // `record` is that of the write, if it has reached its Ack. `end` is the end of this node's log;
-  // a client has none, and reads from the master. Does nothing if a later one has replaced it.
+  // Records the group's answer. `record` is the position of the write, or nullopt if the write did
+  // not reach its Ack. `end` is the end of this node's log, or nullopt in a client, which reads
+  // from the master. Does nothing if a later invalidation has replaced `invalidation`.
   void OnAnswer(const Invalidation& invalidation, std::optional<Position> record,
                 const std::optional<LogEnd>& end, Removed removed);
   void OnLogEnd(const LogEnd& end, Removed removed);
-  // Returns as many as fit into a record of `bytes_max`, but at least one if there is any. Call
-  // OnAnswer() for each.
+  // Returns as many undelivered invalidations as fit into a record of `bytes_max`, but at least one
+  // if there are any. The caller must later call OnAnswer() for each.
   std::vector<Invalidation> TakeUndelivered(size_t bytes_max);
 
-  // Whether an invalidation of `hash` is later than the load with this sequence.
+  // Returns true if `hash` was invalidated after the load with this sequence number began.
   bool IsLaterThan(uint64_t hash, uint64_t sequence) const;
-  // Whether data that end at `end` may lack an invalidation of `hash`.
+  // Returns true if a log that ends at `end` may lack an invalidation of `hash`.
   bool IsMissingAt(uint64_t hash, const LogEnd& end) const;
   bool empty() const { return items_.empty(); }
 
@@ -66,12 +69,13 @@ class LocalInvalidations {
     NamedCache* cache = nullptr;
     uint64_t sequence = 0;
     State state = State::kSending;
-    bool is_kept = false;  // it has outlived its call
+    bool is_kept = false;  // True if the invalidation has outlived its call.
     bool has_failed = false;
-    Position record = {};  // if kDelivered
-    Epoch followed = {};   // likewise: the earlier epoch that this node was still in
+    Position record = {};  // In kDelivered, the position of the write.
+    // In kDelivered, this node's epoch at the time of the answer, if earlier than record.epoch.
+    Epoch followed = {};
   };
-  // By hash and key.
+  // Indexed by the key's hash, and then by the key.
   using Items = std::map<std::pair<uint64_t, std::string>, Item>;
 
   Items::iterator Put(NamedCache& cache, const Invalidation& invalidation);

@@ -1,4 +1,4 @@
-// NamedCache: what a store keeps for each name of a cache.
+// NamedCache: the state that a store keeps for each cache name.
 #ifndef VIGIL_INTERNAL_CACHE_NAMED_CACHE_H_
 #define VIGIL_INTERNAL_CACHE_NAMED_CACHE_H_
 
@@ -14,7 +14,8 @@
 
 namespace vigil {
 
-// Thread-safety: `status` belongs to CacheCore. Any thread may use the rest.
+// Thread-safety: `status` is protected by the same lock as CacheCore. Any thread may use the other
+// fields.
 struct NamedCache {
   enum Answer : size_t { kHit, kStaleHit, kMiss };
 
@@ -26,12 +27,13 @@ struct NamedCache {
 
   std::string_view name() const { return engine::CacheNameIn(entry_prefix); }
 
-  const std::string entry_prefix;  // of its keys in kCacheDatabase
+  const std::string entry_prefix;  // The prefix of the cache's keys in kCacheDatabase.
   const std::string clear_key;
-  const uint64_t hash;  // of the mark of a Clear
-  // How many LocalInvalidations it has. While there are none, a hit needs no lock of the core.
+  const uint64_t hash;  // Identifies the invalidations of the whole cache (Clear).
+  // The number of this cache's items in LocalInvalidations. While the number is zero, a hit does
+  // not need CacheCore's lock.
   std::atomic<size_t> local_invalidations{0};
-  CacheStatus status;  // without the three counts of `answers`
+  CacheStatus status;  // Excludes hits, stale hits and misses, which `answers` counts.
   StripedCounters<3> answers;
 };
 

@@ -1,5 +1,8 @@
-// Observation: what the stored data say about one key of a cache. A node reads its own data. A
-// client sends its queries to the master, in a read that names kObserveRule.
+// Observation: the result of looking up one cache key in the stored data. It consists of the entry
+// and the marks that apply to it. A mark is the log index of the latest invalidation of a key, tag
+// or cache.
+//
+// A node reads its own data. A client sends its queries to the master as a kObserveRule read.
 //
 // Thread-safety: the functions are thread-safe.
 #ifndef VIGIL_INTERNAL_CACHE_OBSERVATION_H_
@@ -23,37 +26,40 @@ namespace vigil {
 struct CacheQuery {
   static auto Members(auto& self) { return std::tie(self.key, self.tags); }
 
-  std::string key;                  // in kCacheDatabase
-  std::vector<uint64_t> tags = {};  // of the key's pending fill
+  std::string key;                  // The full key in kCacheDatabase.
+  std::vector<uint64_t> tags = {};  // The tags of the key's loaded but not yet stored value.
 };
 
 struct Observation {
   static constexpr uint64_t kUnknownMark = engine::CacheReader::kUnknownMark;
 
-  // Returns whether no invalidation in these data is later than a load that began at `began`.
-  // `mark` is the last one that concerns the load.
+  // Returns true if the observed data have no invalidation later than a load that began at `began`.
+  // `mark` is the latest mark that applies to the load.
   bool Allows(const LogEnd& began, uint64_t mark) const {
     if (!end.epoch || mark == kUnknownMark) return began == end;
     return began.SameEpochAs(end) && mark <= began.index;
   }
 
-  // Read before the rest. Without an epoch the node has no position, and `index` is any number that
-  // changes whenever the data may have changed.
+  // The end of the log, read before the other fields. If it has no epoch, the node has no position,
+  // and `index` is an arbitrary number that changes whenever the data may have changed.
   LogEnd end;
-  uint64_t last_mark = kUnknownMark;      // of the key and of its cache
-  uint64_t last_tag_mark = kUnknownMark;  // of the query's tags
+  uint64_t last_mark = kUnknownMark;      // The later of the key's and the cache's marks.
+  uint64_t last_tag_mark = kUnknownMark;  // The latest mark of any of the query's tags.
   std::optional<engine::CacheEntry> stored = {};
 };
 
-// `end` must have been read before this call.
+// Looks up `query` in `data`. `end` is the end of the log, and must have been read before this
+// call.
 Observation Observe(const engine::CacheReader& data, const LogEnd& end, const CacheQuery& query,
                     WallTime now);
 
-// The engine has no such rule. So a master of version 0.4 answers with kInvalidArgument.
+// The name of the read that carries a client's queries. The engine has no operation of this name,
+// so a master of version 0.4 answers with kInvalidArgument.
 inline constexpr internal::RuleId kObserveRule = "cache.observe";
 
-// The `value` of that read, and its result, which may answer only the first queries. The decoders return kUnimplemented for bytes of
-// another format.
+// These functions encode and decode the `value` of a kObserveRule read and its result. The result
+// may answer only a prefix of the queries. The decoders return kUnimplemented for an unknown
+// format.
 std::string EncodeQueries(absl::Span<const CacheQuery> queries);
 absl::StatusOr<std::vector<CacheQuery>> DecodeQueries(std::string_view bytes);
 void EncodeObservation(const Observation& seen, internal::ByteBuffer& result);

@@ -3,7 +3,7 @@
 namespace vigil {
 namespace {
 
-// About what a fill takes besides its key and its entry: six allocations.
+// The approximate memory use of a fill's six allocations, excluding its key and its entry.
 constexpr size_t kFillOverheadBytes = 400;
 
 }  // namespace
@@ -27,7 +27,8 @@ void PendingFills::Add(Fill fill, bool is_local, size_t bytes_max) {
   while (!slots_.empty() && bytes_ + bytes > bytes_max)
     Remove(slots_.begin(), /*counts_as_dropped=*/true);
 
-  // In this order, a failed allocation leaves no slot without its index.
+  // The slot joins slots_ only after it is in by_key_, so a failed allocation leaves the two
+  // consistent.
   Slots added;
   const auto slot = added.insert(added.end(), {std::move(fill), bytes});
   by_key_.emplace(slot->fill.key, slot);

@@ -1,6 +1,7 @@
-// The path of a hit in a node's stored data. Every read tries it before it makes a CacheCall.
+// The fast path for a hit in a node's stored data. Every read tries this path before creating a
+// CacheCall.
 //
-// Thread-safety: thread-safe. It takes no lock of the core.
+// Thread-safety: thread-safe. Does not take CacheCore's lock.
 #ifndef VIGIL_INTERNAL_CACHE_STORED_HIT_H_
 #define VIGIL_INTERNAL_CACHE_STORED_HIT_H_
 
@@ -13,13 +14,15 @@
 
 namespace vigil {
 
-// Returns whether `key` has a fresh value in `data`, and `parse` has taken that value with `index`.
-// `data` is CacheBackend::data().
+// Returns true if `key` has a fresh value in `data` and parse(index, value) succeeds. `data` is
+// CacheBackend::data().
 [[gnu::always_inline]] inline bool TryStoredHit(
     const CacheRef& ref, const engine::CacheReader* data, std::string_view key, size_t index,
     absl::FunctionRef<internal::UntypedCache::Parse> parse) {
   NamedCache& cache = *ref.cache;
-  // Asked first: an invalidation goes from the core only after the data have it.
+  // Skip the fast path while this process has invalidations that may not have reached the stored
+  // data. Checking this before reading the data cannot miss an invalidation, because CacheCore
+  // stops counting one only after the data reflect it.
   if (data == nullptr || cache.local_invalidations != 0) return false;
   internal::SmallBuffer<128> stored_key(cache.entry_prefix);
   stored_key.append(key);

@@ -10,21 +10,23 @@
 
 namespace vigil {
 
-// What the copies of a Cache share.
+// The state shared by all copies of a Cache object.
 struct CacheHandle {
   absl::Status Check() const { return guard.refuses() ? guard.Refusal() : valid; }
   bool TryHit(std::string_view key, size_t index,
               absl::FunctionRef<internal::UntypedCache::Parse> parse) const;
-  // Returns the call for the keys that are no such hits; null if all are.
+  // Tries TryHit() on each key, and returns a call for the keys that missed. Returns null if every
+  // key was a hit.
   absl::StatusOr<std::shared_ptr<CacheCall>> CallFor(absl::Span<const std::string_view> keys,
                                                      CacheCall::Request request) const;
   absl::Status Miss(std::string_view key, CacheCall::Request request) const;
 
   Ack ResolveAck() const;
-  // The command of a Set. kInvalidArgument: the entry cannot be stored.
+  // Returns the command for a Set, or kInvalidArgument if the entry cannot be stored.
   absl::StatusOr<SharedCommand> SetCommand(const KeyName& key, internal::LoadedEntry loaded) const;
   SharedCommand InvalidateCommand(const KeyName& key) const;
-  // Both invalidate `key` in this process, and then send the command, if there is one.
+  // Write() and BeginWrite() invalidate `key` in this process, and then send `command` unless it is
+  // an error.
   absl::StatusOr<Receipt> Write(const KeyName& key, absl::StatusOr<SharedCommand> command) const;
   AsyncOperation BeginWrite(const KeyName& key, absl::StatusOr<SharedCommand> command,
                             Done<Receipt> done) const;
@@ -33,9 +35,9 @@ struct CacheHandle {
   const std::string name;
   const CallGuard guard;
   absl::Status valid = {};
-  // These are set if it is valid.
+  // `ref` and `data` are set only if `valid` is OK.
   std::shared_ptr<const CacheRef> ref = nullptr;
-  const engine::CacheReader* data = nullptr;  // null in a client
+  const engine::CacheReader* data = nullptr;  // Null in a client.
 };
 
 namespace {
@@ -173,7 +175,7 @@ UntypedCache::UntypedCache(Store& store, std::string_view name, const CacheOptio
   const auto handle =
       std::make_shared<CacheHandle>(CacheHandle{store, std::string(name), service->guard()});
   handle_ = handle;
-  // In a forked child the service's lock may be held for good.
+  // A forked child must not call the service, whose lock may stay held forever there.
   handle->valid = handle->guard.forked() ? handle->guard.Refusal() : CheckCacheOptions(options);
   if (!handle->valid.ok()) return;
   const absl::StatusOr<std::shared_ptr<NamedCache>> cache = service->Register(name);
@@ -271,7 +273,8 @@ absl::StatusOr<UntypedCache::Peeked> UntypedCache::Peek(std::string_view key) co
   if (found.kind != CacheDecision::kFresh || found.entry->kind != engine::CacheEntry::Kind::kValue)
     return absl::NotFoundError("");
   backend.NoteHit(read.query.key);
-  // A pending fill can become invalid without any change of a stored entry.
+  // Report a TTL of zero for a value that is not stored yet, because such a value can become
+  // invalid without any change to a stored entry.
   return Peeked{found.entry->value,
                 absl::Milliseconds(found.is_pending ? 0 : found.entry->fresh_until.ms - now.ms)};
 }
@@ -296,7 +299,8 @@ Deferred<UntypedCache::Updated> UntypedCache::DeferUpdate(std::string_view key, 
     if (kind == static_cast<int64_t>(engine::CacheUpdateKind::kDelete))
       deletion = std::make_shared<InvalidatingWrite>(*handle.ref, name.name);
     if (absl::Status s = backend.CheckDeliverable(); !s.ok()) return OperationOf(s);
-    // The master would decide by a value that this node knows to be invalid.
+    // Refuse the update while this node has invalidations that the master has not received. The
+    // master might otherwise base the update on an invalidated value.
     if (!deletion && cache.status().undelivered_invalidations > 0)
       return OperationOf(
           absl::UnavailableError("this node has yet to deliver invalidations of the cache"));
@@ -319,7 +323,8 @@ Deferred<UntypedCache::Updated> UntypedCache::DeferUpdate(std::string_view key, 
 
 const std::string& UntypedCache::name() const { return handle_->name; }
 
-// An invalid cache must not let a transaction go on with a weaker Ack.
+// If the cache's name or options are invalid, or in a forked child, returns kQuorum. A transaction
+// that invalidates entries of the cache then does not fall back to a weaker Ack.
 Ack UntypedCache::ack() const {
   return handle_->valid.ok() && !handle_->guard.forked() ? handle_->ResolveAck() : Ack::kQuorum;
 }

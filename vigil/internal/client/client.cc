@@ -20,8 +20,8 @@ namespace {
 
 using MembersChange = admin::ChangeMembersRequest::Kind;
 
-// Converts between the API and the requests, and ties the parts to the process that
-// made them, as NodeImpl does.
+// Implements Client by converting API calls to requests. Like NodeImpl, it refuses calls in a
+// forked child and halts its parts at exit().
 class ClientImpl final : public Client {
  public:
   ClientImpl(std::unique_ptr<ClientParts> parts, const ClientOptions& options)
@@ -32,7 +32,9 @@ class ClientImpl final : public Client {
   ~ClientImpl() override {
     if (guard_.forked()) return;
     exit_hook_.Preempt([this] {
-      // A callback has called exit(), which destroys a static owner of the client.
+      // On the callback thread, close the parts without deleting them, because the thread cannot
+      // wait for itself. This happens if a callback calls exit(), and a static object owns the
+      // client.
       if (parts_->callbacks().executor().IsCurrentThread()) return parts_->Close();
       parts_->async().closing.request_stop();
       parts_->callbacks().closing().Publish();
@@ -109,7 +111,8 @@ class ClientImpl final : public Client {
     if (guard_.refuses()) return guard_.Refusal();
     return parts_->Update(keys, body, options);
   }
-  // A poll that does not wait checks the options, and says when "now" is.
+  // First sends a poll that returns at once. The master validates the options, and returns the
+  // position at which the watch begins.
   absl::StatusOr<Subscription> Watch(const WatchOptions& options,
                                      std::function<void(const ChangeBatch&)> callback) override {
     const auto reply = Call({}, admin::ChangesRequest{.watches = {options}},
@@ -121,7 +124,8 @@ class ClientImpl final : public Client {
   absl::StatusOr<Subscription> Subscribe(std::string_view channel,
                                          std::function<void(std::string_view)> callback) override {
     const std::string name(channel);
-    // The callback may end its subscription in the middle of a batch.
+    // `ended` stops the delivery of a batch's remaining messages if the callback cancels its
+    // subscription in the middle of that batch.
     const auto ended = std::make_shared<std::atomic<bool>>(false);
     absl::StatusOr<Subscription> watch =
         Watch({.prefix = name, .kinds = static_cast<uint32_t>(ChangeKind::kPublished)},
@@ -160,7 +164,8 @@ class ClientImpl final : public Client {
     return Ask({node}, admin::ListDroppedRequest{}, &admin::ListDroppedReply::files);
   }
   Admin& admin(const std::string& node) override {
-    // In a child the lock may be held for good, and every Admin refuses alike.
+    // In a forked child, return master_admin_ without taking mutex_, which may stay locked forever
+    // there. Every Admin refuses calls in the child anyway.
     if (node.empty() || guard_.forked()) return master_admin_;
     MutexLock lock(mutex_);
     return admins_.try_emplace(node, *this, node).first->second;
@@ -245,7 +250,7 @@ class ClientImpl final : public Client {
     return std::get<typename Request::Reply>(*std::move(reply));
   }
 
-  // One member of the reply, within the client's time-out.
+  // Sends `request` with the client's default timeout, and returns the field `member` of the reply.
   template <typename Request, typename T, typename Reply>
   absl::StatusOr<T> Ask(const CallTarget& target, const Request& request, T Reply::*member) const {
     auto reply = Call(target, request, timeout_);
@@ -253,7 +258,7 @@ class ClientImpl final : public Client {
     return std::move((*reply).*member);
   }
 
-  ClientParts* const parts_;  // owned, but freed neither in a child nor at exit
+  ClientParts* const parts_;  // Owned, but not freed in a forked child or during exit().
   const absl::Duration timeout_;
   const CallGuard guard_;
   RemoteAdmin master_admin_{*this, {}};

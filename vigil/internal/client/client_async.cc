@@ -34,7 +34,7 @@ AsyncOperation ClientAsync::Post(
   const absl::Status posted = pool_.TryPost([=, call = std::move(call)]() mutable {
     absl::StatusOr<Result> result = WaitCancelled();
     if (!state->cancelled) result = call(state->cancelled);
-    call = nullptr;  // what it holds ends before the answer
+    call = nullptr;  // Destroy the captures of `call` before the result is delivered.
     answer(std::move(result));
   });
   if (!posted.ok()) answer(posted);

@@ -1,7 +1,7 @@
-// ClientAsync: implements Client::async(). Writes and waits need no thread. Reads and
-// transactions are the blocking calls, on a few threads of their own.
+// ClientAsync: implements Client::async(). Writes and waits do not occupy a thread. Reads and
+// transactions run as blocking calls on a small thread pool.
 //
-// Thread-safety: thread-safe. Lifetime: it is one of the `parts`.
+// Thread-safety: thread-safe. Lifetime: owned by the ClientParts passed to the constructor.
 #ifndef VIGIL_INTERNAL_CLIENT_CLIENT_ASYNC_H_
 #define VIGIL_INTERNAL_CLIENT_CLIENT_ASYNC_H_
 
@@ -36,10 +36,10 @@ class ClientAsync final : public HookedAsync {
     return OnlyOnANode();
   }
 
-  // For a task that blocks. Errors: as Executor::TryPost.
+  // Runs a blocking task on the thread pool. Returns the errors of Executor::TryPost.
   absl::Status RunOnPool(std::function<void()> task) { return pool_.TryPost(std::move(task)); }
 
-  // Returns when every call has been answered. REQUIRES: the parts are closed.
+  // Returns when every call has been answered. REQUIRES: ClientParts::Close() has been called.
   void Stop() { answers_.Stop(); }
   bool idle() const { return answers_.outstanding() == 0; }
 
@@ -48,7 +48,8 @@ class ClientAsync final : public HookedAsync {
     return OperationOf(absl::UnimplementedError(
         "a client has this call only in its blocking form; a node has both"));
   }
-  // Runs call(whether it was cancelled) on a thread of the pool.
+  // Runs `call` on the thread pool, and passes its result to `done`. The argument of `call` becomes
+  // true when the operation is cancelled.
   template <typename Result>
   AsyncOperation Post(std::function<absl::StatusOr<Result>(const std::atomic<bool>&)> call,
                       Done<Result> done, AckDelivery delivery);

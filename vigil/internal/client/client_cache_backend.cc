@@ -11,14 +11,16 @@
 namespace vigil {
 namespace {
 
-// As cache.h says. It is also the pause after a read without an answer.
+// The timeout of a cache read from the master, as documented in cache.h. It is also the pause after
+// a read that got no answer.
 constexpr absl::Duration kObserveTimeout = absl::Seconds(1);
-// Of the queries in one request.
+// The approximate limit on the total size of the queries in one request.
 constexpr size_t kQueriesBytesMax = 256 << 10;
 
 }  // namespace
 
-// The master refuses what exceeds its own limits.
+// Estimates the master's limits from the size of the largest write that the group accepts. If the
+// estimate is too high, the master refuses the value.
 CacheLimits ClientCacheBackend::limits() const {
   CacheLimits limits{.is_shared = is_shared_};
   if (const uint64_t most = parts_.poller().command_bytes_max(); most != 0) {
@@ -50,7 +52,7 @@ void ClientCacheBackend::Observe(absl::Span<const CacheQuery> queries, bool may_
   const auto task = std::make_shared<Task>();
   task->queries.assign(queries.begin(), queries.end());
   task->done = std::move(done);
-  // Other reads may keep the threads of the pool busy for longer.
+  // Enforce the timeout with a timer, because other reads may keep the thread pool busy for longer.
   Post(kObserveTimeout, [this, task] {
     HadMemory([&] { task->Answer({task->queries.size(), WithoutMaster()}); });
   });
@@ -66,7 +68,8 @@ std::vector<Observation> ClientCacheBackend::AskMaster(absl::Span<const CacheQue
   absl::Status asked;
   while (asked.ok() && seen.size() < queries.size())
     asked = AskOnce(queries.subspan(seen.size()), seen);
-  // A master of version 0.4 answers with kInvalidArgument.
+  // Record whether the group supports shared caches. If it does not, the master answers with
+  // kUnimplemented, or with kInvalidArgument if it runs version 0.4.
   if (asked.ok() || absl::IsInvalidArgument(asked) || absl::IsUnimplemented(asked))
     is_shared_ = asked.ok();
   if (!asked.ok()) ask_again_ns_ = (clock_.Mono() + kObserveTimeout).ns;

@@ -1,9 +1,10 @@
-// ClientCacheBackend: the CacheBackend of a client, which observes the data of the master.
+// ClientCacheBackend: the CacheBackend of a client. It reads cache entries from the master.
 //
-// Without an answer the client is like a node that is cut off: it has no position, and caches for
-// itself. It then asks only now and then, so that its calls do not wait again and again.
+// If the master does not answer, the client behaves like a node that is cut off from its group. It
+// has no log position, and caches values only locally. It then retries the master only
+// occasionally, so that not every call waits for a timeout.
 //
-// Thread-safety: thread-safe. Lifetime: it is one of the `parts`.
+// Thread-safety: thread-safe. Lifetime: owned by the ClientParts passed to the constructor.
 #ifndef VIGIL_INTERNAL_CLIENT_CLIENT_CACHE_BACKEND_H_
 #define VIGIL_INTERNAL_CLIENT_CLIENT_CACHE_BACKEND_H_
 
@@ -37,24 +38,28 @@ class ClientCacheBackend final : public CacheBackend {
   void Send(const Command& command, Done<Outcome> done) override;
   AsyncOperation Begin(const Command& command, Done<Outcome> done) override;
 
-  // Call it when the master has confirmed a write that names a key of a cache.
+  // Invalidates the values that were loaded while the master was unreachable. Call this after each
+  // successful write to a cache key.
   void OnInvalidated() { ++contacts_; }
 
  private:
-  // Blocks.
+  // Sends `queries` to the master, and blocks until the answers arrive or time out.
   std::vector<Observation> AskMaster(absl::Span<const CacheQuery> queries);
   absl::Status AskOnce(absl::Span<const CacheQuery> queries, std::vector<Observation>& seen);
-  // Whether this caller may wait for the master.
+  // Returns true if this call may contact the master. While the client is cut off, only one call
+  // per retry interval may do so.
   bool MayAsk();
   Observation WithoutMaster() const { return {.end = {.index = contacts_}}; }
 
   ClientParts& parts_;
   const SystemClock clock_;
-  // How often the master has answered a read or an invalidation. The client may have learned of an invalidation each time,
-  // so a load without a position is good only until this changes.
+  // The number of reads and invalidations that the master has answered. Each answer may have
+  // revealed an invalidation. A value loaded without a log position is therefore valid only until
+  // this count changes.
   std::atomic<uint64_t> contacts_{0};
   std::atomic<bool> is_cut_off_{false};
-  std::atomic<int64_t> ask_again_ns_{0};  // while it is cut off
+  // While the client is cut off, the monotonic time at which it may contact the master again.
+  std::atomic<int64_t> ask_again_ns_{0};
   std::atomic<bool> is_shared_{true};
 };
 

@@ -1,5 +1,5 @@
-// ClientCallbacks: takes the topology and the events to the application, on a
-// thread that the client does not wait for.
+// ClientCallbacks: delivers topology changes and events to the application. The callbacks run on a
+// separate thread, so that they cannot block the client.
 //
 // Thread-safety: thread-safe. No method blocks, except closing().Publish() and Stop().
 #ifndef VIGIL_INTERNAL_CLIENT_CLIENT_CALLBACKS_H_
@@ -27,7 +27,7 @@ namespace vigil {
 
 class ClientCallbacks {
  public:
-  // `shared`: an executor with one thread, in place of its own.
+  // If `shared` is set, it must have one thread, and is used in place of a private executor.
   explicit ClientCallbacks(const ClientOptions& options, std::shared_ptr<Executor> shared = nullptr)
       : on_topology_(options.on_topology),
         on_event_(options.on_event),
@@ -38,7 +38,8 @@ class ClientCallbacks {
                                ExecutorOptions{.exceptions = reporter_.exceptions()})) {}
   ~ClientCallbacks() { gate_->Close(); }
 
-  // Each may repeat what was passed before; only what is new is delivered.
+  // OnTopology() and OnEvents() may be given the same information repeatedly. They deliver only
+  // what is new.
   void OnTopology(Topology topology) {
     MutexLock lock(mu_);
     if (!on_topology_ || !Differs(topology_, topology)) return;
@@ -59,7 +60,7 @@ class ClientCallbacks {
     if (!on_event_) return;
     MutexLock lock(mu_);
     const std::string& node = reply.report.name;
-    // What happened before a node's first answer is history.
+    // Events from before a node's first answer are not delivered.
     Cursor& cursor = cursors_.try_emplace(node, Cursor{reply.run, reply.next_event}).first->second;
     if (cursor.run != reply.run) cursor = {reply.run, 0};
     uint64_t number = reply.next_event - reply.events.size();
@@ -71,16 +72,19 @@ class ClientCallbacks {
     }
   }
 
-  // As those of Executor, but Stop() ends these tasks, even if the executor goes on.
+  // Like Executor::Post and PostAfter, except that Stop() cancels the tasks even if the executor is
+  // shared and keeps running.
   void Post(std::function<void()> task) {
     executor_->Post(CallbackGate::Guard(gate_, std::move(task)));
   }
   void PostAfter(absl::Duration delay, std::function<void()> task) {
     executor_->PostAfter(delay, CallbackGate::Guard(gate_, std::move(task)));
   }
-  // Whoever posts to it directly must wait for those tasks.
+  // Stop() does not cover tasks that are posted directly to this executor. The caller must wait for
+  // such tasks itself.
   Executor& executor() { return *executor_; }
-  // How a task of the executor calls the application. `name` is for the log.
+  // Calls the application from a task of the executor, and catches exceptions. `name` identifies
+  // the callback in the log.
   void Run(const char* name, absl::FunctionRef<void()> call) {
     if (!muted_) executor_->exceptions().Run(name, call);
   }
@@ -90,9 +94,10 @@ class ClientCallbacks {
 
   CloseFeed& closing() { return closing_; }
 
-  // Begins no more callbacks, and does not wait for the one that runs.
+  // Suppresses further callbacks. Does not wait for a running callback.
   void Mute() { muted_ = true; }
-  // As those of Executor.
+  // Retry() tries again to start the callback and logger threads, if starting them has failed
+  // before. Stop() ends all callbacks, and waits for a running callback.
   void Retry() {
     executor_->Retry();
     reporter_.Retry();
@@ -104,12 +109,13 @@ class ClientCallbacks {
   }
 
  private:
-  // Enough for a logger that keeps up, even on a busy machine.
+  // How long Stop() waits for the logger. This is enough for a logger that keeps up with its
+  // messages, even on a busy machine.
   static constexpr absl::Duration kLoggerGrace = absl::Milliseconds(500);
 
   struct Cursor {
     uint64_t run = 0;
-    uint64_t next_event = 0;  // the first that has not been delivered
+    uint64_t next_event = 0;  // The number of the first event that has not been delivered.
   };
 
   const decltype(ClientOptions::on_topology) on_topology_;
@@ -119,12 +125,13 @@ class ClientCallbacks {
   CloseFeed closing_{reporter_.exceptions()};
   Mutex mu_;
   Topology topology_ ABSL_GUARDED_BY(mu_);
-  bool posted_ ABSL_GUARDED_BY(mu_) = false;  // a delivery of it has not begun yet
-  // By name: a node may answer at two addresses.
+  // True while a task that delivers topology_ is queued and has not begun.
+  bool posted_ ABSL_GUARDED_BY(mu_) = false;
+  // Keyed by node name, because one node may answer at two addresses.
   std::map<std::string, Cursor> cursors_ ABSL_GUARDED_BY(mu_);
   const std::shared_ptr<CallbackGate> gate_ = std::make_shared<CallbackGate>();
   const bool is_shared_;
-  // Last: it uses the rest.
+  // Declared last, because its tasks use the other members.
   const std::shared_ptr<Executor> executor_;
 };
 

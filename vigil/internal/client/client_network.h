@@ -1,4 +1,5 @@
-// ClientNetwork: the transports through which a client reaches the nodes, and the threads that use them.
+// ClientNetwork: the transports through which a client reaches the nodes, and the threads that use
+// those transports.
 #ifndef VIGIL_INTERNAL_CLIENT_CLIENT_NETWORK_H_
 #define VIGIL_INTERNAL_CLIENT_CLIENT_NETWORK_H_
 
@@ -15,11 +16,11 @@
 namespace vigil {
 
 struct ClientNetwork {
-  std::shared_ptr<void> carrier;  // what must outlive the two
+  std::shared_ptr<void> carrier;  // Owns the objects that must outlive the two transports.
   std::unique_ptr<admin::AdminTransport> to_nodes;
   std::unique_ptr<ForwardTransport> to_master;
   std::shared_ptr<Scheduler> scheduler;
-  std::shared_ptr<Executor> callbacks = nullptr;  // null: the client has its own
+  std::shared_ptr<Executor> callbacks = nullptr;  // If null, the client creates its own executor.
 };
 
 // Implements Client::Connect, with any network. REQUIRES: the options are valid.

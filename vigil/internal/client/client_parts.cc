@@ -21,7 +21,7 @@ namespace {
 using Fate = admin::RpcResult::Fate;
 
 constexpr absl::Duration kRetryPause = absl::Milliseconds(20);
-constexpr size_t kWritesBytesMax = 64 << 20;  // that are under way
+constexpr size_t kWritesBytesMax = 64 << 20;  // The maximum total size of the writes in flight.
 
 absl::Status CheckTimeout(absl::Duration timeout) {
   if (timeout <= absl::ZeroDuration()) {
@@ -35,7 +35,8 @@ ForwarderOptions MakeForwarderOptions() {
   return {.session = {RandomFromSystem(), RandomFromSystem()},
           .seed = RandomFromSystem(),
           .command_bytes_max = [] { return CommandBytesMax({}); },
-          // No answer comes with a log.
+          // Never ask the master to repeat an answer. Only replicas need that, because their
+          // answers travel on the replication stream and may be lost there.
           .core = {.bytes_max = kWritesBytesMax, .repeat_after = absl::InfiniteDuration()}};
 }
 
@@ -74,7 +75,9 @@ ClientParts::ClientParts(const ClientOptions& options, ClientNetwork network)
 
 ClientParts::~ClientParts() {
   forwarder_->Drain(clock_.Mono() + absl::Seconds(1));
-  Close();  // a callback may be waiting in a call
+  // Close before waiting for the callbacks, because a callback may be blocked in a call that
+  // Close() cancels.
+  Close();
   async_.Stop();
   callbacks_.Stop();
 }
@@ -86,7 +89,7 @@ void ClientParts::Close() {
   waits_->Stop();
   network_.to_nodes->Close();
   network_.to_master->Close();
-  caches_->Stop();  // last: it waits for the reads that have just been cancelled
+  caches_->Stop();  // Comes last, because it waits for the reads that were just cancelled.
 }
 
 void ClientParts::Halt() {
@@ -165,7 +168,9 @@ absl::StatusOr<Receipt> ClientParts::Update(Items<KeyName> keys, Transaction::Bo
   const auto call = [&](const admin::Request& request) {
     return Call({}, request, deadline - clock_.Mono());
   };
-  bool confirmed = false;  // by its steps: a reader needs no more
+  // True if the transaction is read-only and can skip the commit. The master has then already
+  // verified, at the transaction's last request, that nothing it read has changed.
+  bool confirmed = false;
   return ProposeUntilAccepted(
       [&](int) {
         auto proposal = RemoteTransaction(keys, options, call).Run(body);
@@ -189,7 +194,7 @@ absl::StatusOr<admin::Reply> ClientParts::Call(const CallTarget& target,
     if (result.reply.ok()) return std::move(result.reply);
     const Fate fate = result.fate;
     absl::Status error = result.reply.status();
-    // kCancelled: the node is closing.
+    // Treat kCancelled, which a closing node returns, like a lost answer.
     const bool lost = fate == Fate::kLost || absl::IsCancelled(error);
     if (lost && changes) {
       return absl::DeadlineExceededError(absl::StrCat(
@@ -204,8 +209,8 @@ absl::StatusOr<admin::Reply> ClientParts::Call(const CallTarget& target,
   }
 }
 
-// A frozen node keeps its connections, so only the polls can tell that a wait for
-// it is in vain.
+// Sends `request` once, and cancels it if the poller finds that the node has failed. A frozen node
+// keeps its connections open, so only the polls can detect that no answer will come.
 admin::RpcResult ClientParts::CallOnce(const CallTarget& target, const std::string& address,
                                        const admin::Request& request, MonoTime deadline) {
   const auto result = std::make_shared<OneShot<admin::RpcResult>>();
@@ -213,7 +218,8 @@ admin::RpcResult ClientParts::CallOnce(const CallTarget& target, const std::stri
       network_.to_nodes->Call(address, request, deadline - clock_.Mono(),
                               [result](admin::RpcResult ended) { result->Set(std::move(ended)); });
   if (call == 0) return {Fate::kNotSent, absl::UnavailableError("the client is closing")};
-  // A read follows a failover. A change may be what causes it.
+  // A read is cancelled when the master changes, so that it can go to the new master. An admin
+  // request is not cancelled, because it may itself have caused the failover.
   const bool follows = admin::MethodOf(request).access != admin::Access::kAdmin;
   while (!result->Await(Limit::In(kRetryPause))) {
     const auto now = poller_.AwaitAddress(target, MonoTime{});

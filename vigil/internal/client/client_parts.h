@@ -46,17 +46,17 @@ class ClientParts {
   // Cancels all calls, and ends all use of gRPC. The parts may still be called.
   // Idempotent.
   void Close();
-  // For a process that exits: Close(), and waits for the callbacks of the calls that this ends.
+  // Called at exit(). Calls Close(), and waits for the callbacks of the cancelled calls.
   void Halt();
 
   absl::StatusOr<Outcome> Execute(const Command& command);
   absl::StatusOr<Outcome> Read(const Command& command);
-  // Calls `done` exactly once, on any thread.
+  // Forwards a write to the master. Calls `done` exactly once, on any thread.
   AsyncOperation BeginWrite(const Command& command, Forwarder::Done done);
   absl::StatusOr<Receipt> Update(Items<KeyName> keys, Transaction::Body body,
                                  TransactOptions options);
-  // Sends the request again while that is safe and may help: a change only if it is
-  // certain that nothing was changed.
+  // Sends `request` and waits for the reply. Retries as long as a retry is safe and may help. A
+  // request that changes something is retried only if the previous attempt certainly had no effect.
   absl::StatusOr<admin::Reply> Call(const CallTarget& target, const admin::Request& request,
                                     absl::Duration timeout);
 
@@ -75,7 +75,7 @@ class ClientParts {
   const absl::Duration timeout_;
   const SystemClock clock_;
   const ClientNetwork network_;
-  // Shared with the handles of asynchronous operations.
+  // The next two objects are shared with the AsyncOperation handles that can cancel an operation.
   const std::shared_ptr<Forwarder> forwarder_;
   const std::shared_ptr<ClientWaits> waits_ =
       std::make_shared<ClientWaits>(*network_.to_nodes, timeout_);

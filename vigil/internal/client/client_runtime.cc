@@ -10,7 +10,8 @@ absl::StatusOr<std::shared_ptr<ClientRuntime>> ClientRuntime::OrNew(
     std::shared_ptr<ClientRuntime> given, const std::vector<std::string>& addresses) {
   if (given && given->origin.forked()) return OpenedBeforeFork();
   if (given) return given;
-  // No more than a node without a disk needs.
+  // Reuse the resource check of a node without a disk, because a client needs no more than such a
+  // node.
   if (absl::Status s = CheckHeadroomToOpen({.join = addresses}); !s.ok()) return s;
   return std::shared_ptr<ClientRuntime>(new ClientRuntime, [](ClientRuntime* own) {
     if (!own->origin.forked()) delete own;

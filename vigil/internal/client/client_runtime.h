@@ -1,7 +1,9 @@
-// ClientRuntime: the threads on which clients and witnesses run. Each has one of its own, unless
-// its caller gives it a shared one (hooks.h).
+// ClientRuntime: the threads on which clients and witnesses run. Each client or witness has its own
+// runtime, unless its creator passes a shared runtime (hooks.h).
 //
-// Thread-safety: thread-safe. Lifetime: those who run on it share it. A forked child leaves it alone.
+// Thread-safety: thread-safe.
+// Lifetime: the clients and witnesses that use a runtime share its ownership. A forked child never
+// destroys the runtime.
 #ifndef VIGIL_INTERNAL_CLIENT_CLIENT_RUNTIME_H_
 #define VIGIL_INTERNAL_CLIENT_CLIENT_RUNTIME_H_
 
@@ -18,16 +20,18 @@
 namespace vigil {
 
 struct ClientRuntime {
-  // `given`, or if that is null a new one that is fit to call `addresses`.
-  // Errors as for CheckHeadroomToOpen.
+  // Returns `given`, or a new runtime if `given` is null. For a new runtime, checks that the
+  // process has the resources to connect to `addresses`, and returns the errors of
+  // CheckHeadroomToOpen.
   static absl::StatusOr<std::shared_ptr<ClientRuntime>> OrNew(
       std::shared_ptr<ClientRuntime> given, const std::vector<std::string>& addresses);
 
   const ForkDetector origin;
-  replication::GrpcServer network;  // only its loop: it does not listen
-  // Steps the witnesses and the pollers, none of which waits.
+  replication::GrpcServer network;  // Only the event loop is used. The server does not listen.
+  // Runs the steps of witnesses and GroupPollers. One thread is enough, because no step blocks.
   Scheduler scheduler{"vigil-client", 1};
-  // Null unless the runtime is shared: a client's own reports exceptions to that client's logger.
+  // The callback thread of a shared runtime. Null otherwise, because the client then creates its
+  // own executor, which reports exceptions to that client's logger.
   std::shared_ptr<Executor> callbacks;
 };
 

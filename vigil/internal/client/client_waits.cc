@@ -10,8 +10,8 @@
 namespace vigil {
 namespace {
 
-// A connection carries few calls at once (GrpcServer), and the others need room. Further
-// callers that wait ask at intervals.
+// GrpcServer limits the number of concurrent calls on a connection, and long polls must leave room
+// for other calls. Waits beyond this limit send a short poll every kShortPollPause.
 constexpr int kLongPollsMax = 24;
 constexpr absl::Duration kShortPollPause = absl::Milliseconds(100);
 
@@ -52,7 +52,8 @@ void ClientWaits::Stop() {
 void ClientWaits::SetMaster(const std::string& address) {
   const MutexLock lock(mu_);
   if (std::exchange(master_, address) == address) return;
-  // A frozen master keeps its connections.
+  // Cancel the polls to the old master. If it is frozen, its connections stay open and no error
+  // comes.
   for (const auto& [number, wait] : waits_) {
     if (wait.call != 0) transport_.Cancel(wait.call);
   }

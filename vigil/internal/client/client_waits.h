@@ -1,7 +1,9 @@
-// ClientWaits: the TurnWaiter of a client. It asks the master's by long polls.
+// ClientWaits: notifies a client's waiting call, such as a blocking pop, when another attempt is
+// likely to succeed. It sends long polls to the master's TurnWaiter.
 //
-// Thread-safety: thread-safe. Lifetime: the transport must be closed before this ends, and
-// outlive Stop(). Cancel() may be called even later.
+// Thread-safety: thread-safe.
+// Lifetime: the transport must outlive Stop(), and must be closed before this object is destroyed.
+// Cancel() may be called even after the transport is gone.
 #ifndef VIGIL_INTERNAL_CLIENT_CLIENT_WAITS_H_
 #define VIGIL_INTERNAL_CLIENT_CLIENT_WAITS_H_
 
@@ -22,22 +24,24 @@ class ClientWaits final : public Cancellable {
  public:
   using Done = std::function<void(absl::StatusOr<bool>)>;
 
-  // `timeout`: how much longer than its wait a poll may take.
+  // `timeout` is the time that a poll may take in addition to its wait on the master.
   ClientWaits(admin::AdminTransport& transport, absl::Duration timeout)
       : transport_(transport), timeout_(timeout) {}
 
-  // These three are as those of TurnWaiter.
+  // Begin() starts a wait and returns its number. `done` receives true when the caller should try
+  // again, false if step.until passes first, or an error. Cancel() ends one wait with kCancelled,
+  // and Stop() ends all waits in the same way.
   uint64_t Begin(const CallStep& step, Done done);
   void Cancel(uint64_t number) override;
   void Stop();
-  void SetMaster(const std::string& address);  // empty: none is known
+  void SetMaster(const std::string& address);  // `address` is empty if no master is known.
 
  private:
   struct Wait {
     CallStep step;
     Done done;
     MonoTime due = {};
-    uint64_t call = 0;  // under way
+    uint64_t call = 0;  // The poll that is in flight, or 0.
     std::optional<absl::StatusOr<bool>> answer = {};
   };
 
@@ -53,7 +57,8 @@ class ClientWaits final : public Cancellable {
   uint64_t numbers_ ABSL_GUARDED_BY(mu_) = 0;
   int long_polls_ ABSL_GUARDED_BY(mu_) = 0;
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
-  // Held by each wait. Last: it uses the rest.
+  // Each wait keeps this thread alive with Hold(). Declared last, because the thread uses the other
+  // members.
   Worker worker_{"vigil-wait", [this] { return Run(); }};
 };
 

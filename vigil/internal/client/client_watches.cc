@@ -11,16 +11,17 @@
 namespace vigil {
 namespace {
 
-// Beyond the wait of a poll: enough for a large batch on a slow link.
+// The time that a poll may take in addition to its wait. It allows for a large batch on a slow
+// link.
 constexpr absl::Duration kChangesTransferMax = absl::Seconds(30);
 constexpr absl::Duration kChangesRetryPause = absl::Milliseconds(20);
 
 }  // namespace
 
 struct ClientWatches::Watcher {
-  WatchOptions next;  // what its next poll asks for; guarded by mu_
+  WatchOptions next;  // The options for this watcher's next poll. Guarded by mu_.
   bool reloads = false;
-  // Its subscription owns the callback, so what that holds is never destroyed under mu_.
+  // The Subscription owns the callback, so the callback's captures are never destroyed under mu_.
   Listeners<const ChangeBatch&> listener;
   std::atomic<bool> failed{false};
 
@@ -60,8 +61,9 @@ void ClientWatches::SetMaster(const std::string& address) {
   BeginPolls();
 }
 
-// The poll after a cancelled one is brief, and is left alone. Otherwise a steady flow of new
-// watches would starve the old ones.
+// Cancels the current poll, so that the next poll includes a new watch. That next poll has a short
+// wait and is never cancelled here. Otherwise a steady flow of new watches would starve the old
+// ones.
 void ClientWatches::OnNewFollower() {
   following_.outdated = following_.call != 0;
   if (!following_.brief) transport_.Cancel(following_.call);
@@ -102,7 +104,8 @@ void ClientWatches::OnAnswer(Poll& poll, const Watchers& asked,
                              const absl::StatusOr<admin::Reply>& reply) {
   const auto deliver = [&](size_t i, const ChangeBatch& batch) {
     if (!Advance(asked[i], batch)) return;
-    // The callback of a Subscribe cannot be told.
+    // Log the error that ends a watch. The application may not see it otherwise, because the
+    // callback of Client::Subscribe() receives no status.
     if (!batch.status.ok())
       callbacks_.Warn("a watch or subscription has ended: " + batch.status.ToString());
     callbacks_.Run("Watch", [&] { asked[i]->listener.Call(batch); });
@@ -143,7 +146,7 @@ bool ClientWatches::Advance(const std::shared_ptr<Watcher>& watcher, const Chang
     if (std::erase(watchers_, watcher) != 0) watchers_.push_back(watcher);
     return true;
   }
-  // As on a node, the position alone is told now and then.
+  // As on a node, an empty batch is delivered occasionally to report the new position.
   constexpr uint64_t kEvery = ChangeReader::kSilentRecordsMax;
   return before / kEvery != batch.position.index / kEvery;
 }

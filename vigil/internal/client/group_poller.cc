@@ -8,9 +8,10 @@
 namespace vigil {
 namespace {
 
-// Beyond the wait of a poll: enough for a handshake on a busy machine.
+// The time that a poll may take in addition to the time that the node waits for news. It allows for
+// a handshake on a busy machine.
 constexpr absl::Duration kAnswerTimeMax = absl::Seconds(2);
-// After a failure; it doubles with each further one.
+// The bounds of the pause after a failed poll. The pause doubles with each further failure.
 constexpr absl::Duration kPauseMin = absl::Milliseconds(5);
 constexpr absl::Duration kPauseMax = absl::Milliseconds(250);
 

@@ -1,10 +1,11 @@
-// GroupPoller: polls every node of a group (rpc/long_polls.h), and tells the
-// client and its application what it learns. The shell of GroupView.
+// GroupPoller: polls every node of a group (rpc/long_polls.h), and reports the results to the
+// client and the application. GroupView makes the decisions, and this class adds the locking and
+// I/O.
 //
 // Time: the machine's monotonic clock.
-// Thread-safety: thread-safe. `on_route` is called under its lock.
-// Lifetime: `transport`, `scheduler` and `callbacks` must outlive it. Before it is destroyed, call
-// Stop() and close the transport.
+// Thread-safety: thread-safe. `on_route` is called with the poller's lock held.
+// Lifetime: `transport`, `scheduler` and `callbacks` must outlive the poller. Call Stop() and close
+// the transport before destroying the poller.
 #ifndef VIGIL_INTERNAL_CLIENT_GROUP_POLLER_H_
 #define VIGIL_INTERNAL_CLIENT_GROUP_POLLER_H_
 
@@ -32,19 +33,21 @@ class GroupPoller {
   GroupPoller(const ClientOptions& options, admin::AdminTransport& transport, Scheduler& scheduler,
               ClientCallbacks& callbacks, OnRoute on_route);
 
-  // kResourceExhausted: there is no thread.
+  // Starts polling. Returns kResourceExhausted if no thread can be started.
   absl::Status Start() { return job_.Start(); }
-  // Begins no more polls, and ends the waits below with kCancelled. Idempotent.
+  // Stops polling, and makes AwaitAnswer() and AwaitAddress() return kCancelled. Idempotent.
   void Stop();
 
   // Waits until a node has answered, or all addresses have failed.
   absl::Status AwaitAnswer(MonoTime deadline);
-  // The address of `target`; waits for one if that is of any use.
+  // Returns the address of `target`. If the target is not reachable but may become so, waits until
+  // `deadline`.
   absl::StatusOr<std::string> AwaitAddress(const CallTarget& target, MonoTime deadline);
-  bool HasFailed(const std::string& address) const;  // at its last poll
+  // Returns true if the last poll of `address` failed, or no poll of it has been answered yet.
+  bool HasFailed(const std::string& address) const;
   Topology topology() const;
   uint64_t command_bytes_max() const;
-  // See GroupView for these two.
+  // These two methods call the GroupView methods of the same names.
   bool refuses_quorum_acks() const;
   bool lacks_quorum() const;
 
@@ -53,7 +56,7 @@ class GroupPoller {
     admin::PollRequest request;
     bool under_way = false;
     MonoTime due;
-    absl::Duration pause;  // before `due`
+    absl::Duration pause;  // The current back-off, from which `due` was computed.
   };
 
   MonoTime BeginPolls();
@@ -65,9 +68,9 @@ class GroupPoller {
   mutable Mutex mu_;
   CondVar changed_;
   GroupView view_ ABSL_GUARDED_BY(mu_);
-  std::map<std::string, Poll> polls_ ABSL_GUARDED_BY(mu_);  // by address
+  std::map<std::string, Poll> polls_ ABSL_GUARDED_BY(mu_);  // Keyed by address.
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
-  // Last: it uses the rest.
+  // Declared last, because the job uses the other members.
   Scheduler::Job job_;
 };
 

@@ -70,7 +70,7 @@ void GroupView::ChooseBest() {
 
   std::set<std::string> wanted = seeds_;
   for (const MemberStatus& node : Nodes()) wanted.insert(node.address);
-  // The best report stays, or the view would go back to the one before it.
+  // Keep the peer with the best report. Otherwise the view would fall back to an older report.
   std::erase_if(peers_, [&](const auto& each) {
     return !wanted.contains(each.first) && &each.second != best;
   });
@@ -98,7 +98,9 @@ std::vector<MemberStatus> GroupView::Nodes() const {
     if (!name.empty() && std::ranges::count(nodes, name, &MemberStatus::name) == 0)
       nodes.push_back({.name = name, .address = address, .kind = MemberKind::kNewcomer});
   };
-  add(best_.master, best_.master_address);  // a node that joins knows it first
+  // Add the master even if it is not listed as a member. The report may come from a joining node,
+  // which learns of the master before it learns the list of members.
+  add(best_.master, best_.master_address);
   for (const auto& [address, peer] : peers_) {
     if (peer.reachable.ok() && seeds_.contains(address))
       add(peer.report->name, peer.report->address);
@@ -159,7 +161,8 @@ bool GroupView::lacks_quorum() const {
   if (!asked_all()) return false;
   const absl::StatusOr<std::string> master = Choose({}).address;
   if (refuses_quorum_acks()) return !master.ok();
-  // The master may reach members that this client cannot reach, as through a tunnel.
+  // Trust a master that reports itself available. It may reach members that this client cannot
+  // reach, for example if the client connects through a tunnel.
   if (master.ok() && peers_.at(*master).report->unavailable_reason.empty()) return false;
   int voters = 0;
   int answering = 0;
@@ -168,7 +171,8 @@ bool GroupView::lacks_quorum() const {
     ++voters;
     answering += Choose({member.name}).address.ok();
   }
-  // No node has answered yet, or only one that is joining and knows no members.
+  // If the members are unknown, report a missing quorum only if no node answers at all. A joining
+  // node may answer without knowing any members.
   if (voters == 0) return !NobodyAnswers().ok();
   return 2 * answering <= voters;
 }
@@ -188,7 +192,8 @@ Topology GroupView::topology() const {
     if (!choice.address.ok()) continue;
     const admin::NodeReport& report = *peers_.at(*choice.address).report;
     answering.push_back(&report);
-    // A node may be ready in a group of its own, or under a former master.
+    // Count a node as ready only if it is in the current master's epoch. It could otherwise be
+    // ready in a group of its own, or under a former master.
     to.nodes.back().ready =
         report.ready && report.epoch == best_.epoch && report.epoch_leader == best_.epoch_leader;
   }
@@ -211,7 +216,8 @@ GroupView::Choice GroupView::Choose(const CallTarget& target) const {
   const auto it = Find(name);
   const bool answers =
       it != peers_.end() && it->second.reachable.ok() && it->second.report->name == name;
-  // Replicas go on naming a master that has restarted, perhaps without its data.
+  // Use a node as the master only if the node itself says that it is master. Replicas continue to
+  // name a master that has restarted, perhaps without its data.
   if (answers && (named || it->second.report->leads)) return {it->first};
   if (const auto any = BestInReach(); target.or_any && any != peers_.end()) return {any->first};
   if (answers) {
@@ -235,7 +241,8 @@ GroupView::Choice GroupView::Choose(const CallTarget& target) const {
   return {absl::NotFoundError(absl::StrCat("the group has no node '", name, "'"))};
 }
 
-// OK if somebody does. A refusal says more than silence, so it comes first.
+// Returns OK if any node answers, and otherwise the error of one node. A refusal is preferred to a
+// missing answer, because it is more informative.
 absl::Status GroupView::NobodyAnswers() const {
   const Peers::value_type* first = nullptr;
   const auto silent = [](const Peers::value_type& each) {
@@ -246,7 +253,8 @@ absl::Status GroupView::NobodyAnswers() const {
     if (first == nullptr || (silent(*first) && !silent(each))) first = &each;
   }
   const absl::Status& why = first->second.reachable;
-  if (absl::IsUnauthenticated(why) || absl::IsUnimplemented(why)) return why;  // has the address
+  // Return these errors unchanged, because their messages already contain the address.
+  if (absl::IsUnauthenticated(why) || absl::IsUnimplemented(why)) return why;
   return {why.code(), absl::StrCat(peers_.size() > 1 ? "no node is in reach; " : "", first->first,
                                    ": ", why.message())};
 }

@@ -1,10 +1,11 @@
-// GroupView: what a client makes of the nodes' reports: which addresses to ask, who
-// is master, and where a call goes.
+// GroupView: a client's view of its group, built from the nodes' reports. It decides which
+// addresses to poll, which node is master, and where a call goes.
 //
-// The master of the highest epoch counts, and a node's last report stays when it
-// stops answering. So an old master that is cut off together with this client does
-// not come back. But a group that was restored, or lost all its memory, begins with
-// low epochs again. So a master that a majority of its members name now comes first.
+// Normally the master with the highest epoch wins, and a node's last report is kept when the node
+// stops answering. The client therefore does not return to an old master that is on its side of a
+// partition. However, a group that was restored from a backup, or has lost all its data, starts
+// again with low epochs. A master that a majority of its members currently name therefore takes
+// precedence over a higher epoch.
 //
 // A wrong guess is harmless: a write is applied only in the epoch for which it was
 // sent, and only by that epoch's master.
@@ -30,40 +31,45 @@ namespace vigil {
 
 // The node to which a call goes.
 struct CallTarget {
-  std::string name = {};  // empty: the master
-  bool or_any = false;    // any node, while the master does not answer
+  std::string name = {};  // The node's name. Empty means the master.
+  bool or_any = false;    // If true, any node may be used while the master does not answer.
 };
 
 class GroupView {
  public:
   struct Choice {
     absl::StatusOr<std::string> address;
-    bool worth_waiting = false;  // of an error
+    bool worth_waiting = false;  // True if `address` is an error that may go away soon.
   };
 
-  // `group` is as in ClientOptions.
+  // `group` is the expected name of the group. If it is empty, the first report decides the name.
   GroupView(const std::vector<std::string>& seeds, std::string group);
 
-  // False: the report is of another group, and counts as a failure.
+  // Records a node's report. Returns false if the report is not accepted. A report from another
+  // group, or with an incompatible protocol, counts as a failure.
   bool OnReport(const std::string& address, admin::NodeReport report);
-  // `tentative`: as in admin::RpcResult.
+  // Records a failed poll. If `tentative` is true (see admin::RpcResult), the address does not yet
+  // count as tried.
   void OnFailure(const std::string& address, absl::Status why, bool tentative = false);
 
-  // The seeds, and the addresses of the present members.
+  // Returns the addresses to poll: the seeds and the current members.
   std::vector<std::string> addresses() const;
   Topology topology() const;
   std::optional<ForwardRoute> route() const;
   Choice Choose(const CallTarget& target) const;
   bool HasFailed(const std::string& address) const;
-  // Whether every address has been tried.
+  // Returns true if every address has been tried.
   bool asked_all() const;
-  uint64_t command_bytes_max() const;  // 0: not known
-  // Whether the group's mode has no quorum Acks. The master's last report decides, or another
-  // node's report until the master has answered. Returns false before any node has answered.
+  // Returns the size of the largest write that the group accepts, or 0 if it is not known yet.
+  uint64_t command_bytes_max() const;
+  // Returns true if the group's failover mode does not allow quorum Acks. The master's last report
+  // decides, or another node's report until the master has answered. Returns false before any node
+  // has answered.
   bool refuses_quorum_acks() const;
-  // Whether this client knows that its writes cannot reach a quorum, now or after a failover: it
-  // has tried every address, no majority of the voting members answers, and no master says that it
-  // has a quorum. In a group that refuses quorum Acks, it means that the master does not answer.
+  // Returns true if this client knows that its writes cannot reach a quorum, now or after a
+  // failover: the client has tried every address, no majority of the voting members answers, and no
+  // master reports a quorum. In a group that refuses quorum Acks, true means that the master does
+  // not answer.
   bool lacks_quorum() const;
 
  private:
@@ -76,20 +82,24 @@ class GroupView {
 
   void ChooseBest();
   bool HasMajority(const admin::NodeReport& report) const;
-  // The address at which a node answers, which need not be its own; or else its own.
+  // Returns the peer at whose address the node `name` answers. That need not be the node's
+  // advertised address. If the node does not answer anywhere, returns the peer at the advertised
+  // address.
   Peers::const_iterator Find(const std::string& name) const;
-  // Of the nodes that answer, one that has the group's data, if any has.
+  // Returns a node that answers, preferably one that has the group's data. Returns end() if none
+  // answers.
   Peers::const_iterator BestInReach() const;
   std::vector<MemberStatus> Nodes() const;
   absl::Status NobodyAnswers() const;
 
   const std::set<std::string> seeds_;
   std::string group_;
-  Peers peers_;             // by address
-  admin::NodeReport best_;  // the one that counts
+  Peers peers_;             // Keyed by address.
+  admin::NodeReport best_;  // The most trustworthy report, as selected by ChooseBest().
 };
 
-// Whether a listener needs to hear of `b` after `a`. Words of errors do not count.
+// Returns true if a listener that has seen `a` must be notified of `b`. Differences in the text of
+// errors are ignored.
 bool Differs(const Topology& a, const Topology& b);
 
 }  // namespace vigil

@@ -17,7 +17,8 @@ RemoteTransaction::RemoteTransaction(Items<KeyName> keys, const TransactOptions&
 }
 
 absl::StatusOr<Proposal> RemoteTransaction::Run(Body body) && {
-  // The body rarely reads a recipe's key, and must not depend on it.
+  // Do not prefetch the keys of recipes (locks, queues and so on) or caches. The body rarely reads
+  // them, and fetching them would make the transaction conflict with every change to them.
   std::vector<admin::NamedKey> reads = keys_;
   std::erase_if(reads, [](auto& key) {
     return key.database == kProtectedDatabase || key.database == engine::kCacheDatabase;
@@ -44,7 +45,8 @@ absl::StatusOr<admin::DryRunReply> RemoteTransaction::Ask(const admin::DryRunReq
   auto& reply = std::get<admin::DryRunReply>(*answer);
   if (reply.found.size() != request.reads.size())
     return absl::InternalError("the master's answer is incomplete");
-  // After a failover or a swap, equal versions prove nothing.
+  // Abort if there was a failover or a swap of databases since the previous request. An equal
+  // version then no longer proves that a key is unchanged.
   if (request.now &&
       (EpochOf(reply.point) != EpochOf(last_.point) || reply.point.index < last_.point.index ||
        reply.swapped_at != last_.swapped_at)) {
@@ -99,7 +101,7 @@ absl::Status RemoteTransaction::ExecuteCommand(const Command& command, Outcome& 
         Reason::kReadOnly,
         absl::FailedPreconditionError("the transaction is read_only; nothing was applied"));
   }
-  // What it writes comes back with it, so that no later read of that can fail.
+  // Fetch the written keys in the same step, so that a later read of those keys cannot fail.
   admin::DryRunRequest request{.step = CopyCommand(command)};
   ForEachKey(command, [&](const KeyName& key) {
     if (writes && !RunsOnMaster(command))

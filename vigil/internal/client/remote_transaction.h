@@ -1,5 +1,5 @@
-// RemoteTransaction: one run of the body of a client's Update. A client has neither the data
-// nor the rules of the types, so the master makes a dry run of each step (rpc/dry_run.h).
+// RemoteTransaction: one run of the body of a client's Update. A client has no data and cannot
+// execute commands, so the master makes a dry run of each step (rpc/dry_run.h).
 //
 //   Run ─▶ fetches the declared keys
 //     body: Get ─────────────▶   what was fetched
@@ -7,11 +7,11 @@
 //                             ◀─ its result, and the keys that it has written
 //   ◀─ the Proposal (write/proposal.h)
 //
-// Each step checks all that the run has read, so the body sees the keys of one moment. When
-// a step has failed, reads keep returning what was fetched: they have no way to report an
-// error, and the body may rely on a key's existence.
+// Each step checks that nothing the run has read has changed, so the body sees a consistent
+// snapshot. After a step has failed, reads keep returning the fetched values. A read has no way to
+// report an error, and the body may rely on a key's existence.
 //
-// Thread-safety: for one thread.
+// Thread-safety: an object may be used only by the thread that created it.
 #ifndef VIGIL_INTERNAL_CLIENT_REMOTE_TRANSACTION_H_
 #define VIGIL_INTERNAL_CLIENT_REMOTE_TRANSACTION_H_
 
@@ -56,12 +56,12 @@ class RemoteTransaction final : public RunningTransaction {
  private:
   struct Fetched {
     admin::FoundKey key;
-    std::string viewed;  // what Find has last returned
+    std::string viewed;  // Owns the bytes of the view that Find() returned last.
   };
 
   absl::Status ExecuteCommand(const Command& command, Outcome& outcome) override;
   Fetched& Fetch(std::string_view key, const ReadOptions& options);
-  // Returns false if the run has failed, now or before.
+  // Sends one step to the master. Returns false if this step or an earlier step has failed.
   bool Step(admin::DryRunRequest request);
   absl::StatusOr<admin::DryRunReply> Ask(const admin::DryRunRequest& request);
   template <typename Result>
@@ -75,7 +75,7 @@ class RemoteTransaction final : public RunningTransaction {
   std::vector<admin::NamedKey> keys_;
   std::map<admin::NamedKey, Fetched> fetched_;
   admin::DryRunReply last_;
-  absl::Status failure_;  // of a step
+  absl::Status failure_;  // The error of the first step that failed.
 };
 
 }  // namespace vigil

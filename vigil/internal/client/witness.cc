@@ -61,7 +61,7 @@ struct WitnessParts {
   sentinel::WitnessLoop loop;
 };
 
-// Ties the parts to the process that made them.
+// Implements Witness. It does not use its parts in a forked child, and closes them at exit().
 class WitnessImpl final : public Witness {
  public:
   explicit WitnessImpl(std::unique_ptr<WitnessParts> parts)
@@ -99,7 +99,7 @@ class WitnessImpl final : public Witness {
     if (!origin_.forked()) parts_->loop.Put(std::move(event));
   }
 
-  WitnessParts* const parts_;  // owned, but freed neither in a child nor at exit
+  WitnessParts* const parts_;  // Owned, but not freed in a forked child or during exit().
   const ForkDetector origin_;
   ExitHook exit_hook_;
 };

@@ -19,7 +19,7 @@
 namespace vigil {
 namespace {
 
-// What every node has. Its threads are listed in vigil/README.md.
+// The resources that every node needs. The threads are listed in vigil/README.md.
 constexpr Footprint kNodeFootprint = {.descriptors = 1, .threads = 3, .heap_bytes = 16 << 20};
 
 bool UsesNetwork(const Options& options) {
@@ -29,9 +29,9 @@ bool UsesNetwork(const Options& options) {
 Footprint NetworkFootprint(const Options& options) {
   const size_t nodes = std::max(options.members.size(), options.join.size());
   const size_t grpc_threads = 4 + std::clamp<size_t>(Thread::Cores(), 4, 32);
-  // Pollers, the resolver and listening sockets; three connections to each node
-  // and three from it. Eight threads for the network, the sentinel and
-  // forwarded writes, and one that feeds each replica.
+  // Descriptors: ten for pollers, the resolver and listening sockets, plus three connections to
+  // each node and three from each node. Threads: eight for the network, the sentinel and forwarded
+  // writes, plus one that sends the log to each replica.
   return {
       .descriptors = 10 + 6 * nodes, .threads = grpc_threads + 8 + nodes, .heap_bytes = 32 << 20};
 }
@@ -42,18 +42,19 @@ void operator+=(Footprint& sum, const Footprint& more) {
   sum.heap_bytes += more.heap_bytes;
 }
 
-// glibc's malloc reserves 64 MiB for each thread, up to eight times the cores.
-// It takes them as long as they fit, and so leaves no room for later stacks.
+// Returns the address space that malloc's arenas take. glibc reserves a 64 MiB arena for each
+// thread, up to eight arenas per core. It creates arenas as long as they fit, which can leave no
+// room for the stacks of later threads.
 size_t ArenaBytes(size_t threads) {
   size_t arenas = 0;
   const char* const chosen = std::getenv("MALLOC_ARENA_MAX");
   if (chosen == nullptr || !absl::SimpleAtoi(chosen, &arenas) || arenas == 0)
     arenas = 8 * Thread::Cores();
-  // The first one is the main thread's, and reserves nothing.
+  // Subtract the main thread's arena, which reserves no address space.
   return std::min(threads, arenas - 1) * (size_t{64} << 20);
 }
 
-// The memory is not touched, so this costs none.
+// Returns true if `bytes` can be mapped. The pages are never touched, so the test uses no RAM.
 bool CanMap(size_t bytes, int protection) {
   void* const memory =
       mmap(nullptr, bytes, protection, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
@@ -68,9 +69,9 @@ absl::Status Lacks(const Words&... words) {
       absl::StrCat("nothing was begun, because it needs ", words...));
 }
 
-// gRPC's threads and pollers belong to the whole process, and may outlive the
-// last node. A child has their state but not the threads, and shares the pollers
-// with its parent.
+// Records that this process uses gRPC, or returns an error if its parent did so before fork().
+// gRPC's threads and pollers belong to the whole process, and may outlive the last node. A forked
+// child inherits their state but not the threads, and shares the pollers with its parent.
 absl::Status ClaimGrpc() {
   static const ForkDetector first_use;
   if (!first_use.forked()) return absl::OkStatus();
@@ -85,7 +86,7 @@ uint64_t CgroupMemoryLimit(const std::string& root) {
   uint64_t lowest = UINT64_MAX;
   const std::string lines = ReadWholeFile(root + "/proc/self/cgroup").value_or("");
   for (const absl::string_view line : absl::StrSplit(lines, '\n')) {
-    // "0::/path" in version 2, and "7:memory:/path" in version 1.
+    // The line is "0::/path" with cgroup v2, and "7:memory:/path" with cgroup v1.
     const std::vector<std::string> parts = absl::StrSplit(line, absl::MaxSplits(':', 2));
     if (parts.size() != 3 || (!parts[1].empty() && parts[1] != "memory")) continue;
     const char* const file = parts[1].empty() ? "memory.max" : "memory.limit_in_bytes";
@@ -134,8 +135,9 @@ absl::Status CheckHeadroomToOpen(const Options& options) {
 
 std::string WarningOfSmallContainer(const Options& options, const std::string& root) {
   if (options.is_private() || !options.data_dir.empty() || options.max_memory == 0) return "";
-  // In MiB, which cannot overflow. Each data set has its log, and the present one has up to a
-  // quarter of holes. The rest is for the code and the network's buffers.
+  // Estimate the peak memory of a full sync, in MiB to avoid overflow. The node then holds the old
+  // and the new data set, each with its own log. Fragmentation adds up to a quarter to the old data
+  // set. The last 32 MiB are for code and network buffers.
   const uint64_t data = options.max_memory >> 20;
   const uint64_t needed = 2 * (data + (LogMemoryBytes(options) >> 20)) + data / 4 + 32;
   const uint64_t limit = CgroupMemoryLimit(root);

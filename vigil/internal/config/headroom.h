@@ -1,8 +1,8 @@
-// Headroom: whether this process can bear a node, asked before anything begins.
+// Checks that this process has enough file descriptors, threads and memory to start a node.
 //
-// gRPC aborts the process if it gets no descriptor or no thread, and RocksDB
-// throws through code that cannot be unwound. Neither can be caught afterwards.
-// Nothing is reserved: the application may use up the room a moment later.
+// The check must come first, because a shortage cannot be handled later. gRPC aborts the process if
+// it gets no descriptor or no thread, and RocksDB throws through code that cannot be unwound. The
+// check reserves nothing, so the application may still use up the resources a moment later.
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_INTERNAL_CONFIG_HEADROOM_H_
@@ -16,28 +16,29 @@
 
 namespace vigil {
 
-// What it takes to start, without the data. Upper bounds.
+// Upper bounds on the resources that a component needs to start, not counting the stored data.
 struct Footprint {
   size_t descriptors = 0;
   size_t threads = 0;
   size_t heap_bytes = 0;
 };
 
-// RocksDB's files, memtables and threads, and the threads that feed it.
+// Covers RocksDB's files, memtables and threads, and the engine's threads that write to RocksDB.
 inline constexpr Footprint kStorageFootprint = {
     .descriptors = 16, .threads = 7, .heap_bytes = 64 << 20};
 
-// kResourceExhausted says what is short, and which limit to raise.
+// Returns OK if the `needed` resources are available. Otherwise returns kResourceExhausted, with a
+// message that names the resource and the limit to raise.
 absl::Status CheckHeadroom(const Footprint& needed);
 
-// The same for a node with these options, which it expects to be opened next.
-// kFailedPrecondition: it needs gRPC, and this process is a fork of one in which
-// a node had started gRPC.
+// Calls CheckHeadroom() for a node that is about to be opened with `options`. Also returns
+// kFailedPrecondition if the node needs gRPC and this process was forked from a process in which a
+// node had started gRPC.
 absl::Status CheckHeadroomToOpen(const Options& options);
 
-// A member without a data_dir holds two data sets during a full sync. Returns a warning if the
-// memory limit of this process' cgroup is too low for that, and otherwise an empty string.
-// Tests give a `root` that has proc/ and sys/.
+// Returns a warning if the memory limit of this process' cgroup is too low for a full sync, during
+// which a member without a data_dir holds two data sets. Otherwise returns an empty string. `root`
+// is prepended to the paths /proc and /sys, for tests.
 std::string WarningOfSmallContainer(const Options& options, const std::string& root = "");
 
 }  // namespace vigil

@@ -33,21 +33,23 @@ size_t LogMemoryBytes(const Options& options) {
   if (options.log_memory_bytes != 0) return options.log_memory_bytes;
   const size_t most = std::max<size_t>(64 << 20, 2 * options.max_value_bytes);
   if (options.max_memory == 0) return most;
-  // The process may exceed max_memory by a quarter; most of that is for holes.
-  // With a disk, RocksDB's buffers take their share, and a replica that is further behind is served
-  // from there.
+  // Give the log only a small fraction of max_memory. The process may exceed max_memory by a
+  // quarter, and fragmentation takes most of that margin. With a disk the fraction is halved,
+  // because RocksDB's buffers need memory too, and a lagging replica can be served from the disk.
   const size_t share = options.data_dir.empty() ? 16 : 32;
   return std::clamp<size_t>(options.max_memory / share, 4 << 20, most);
 }
 
-// For the replicas' sake, which have the same limit.
+// Returns the size of the replication send window. It scales with max_memory, because the replicas
+// must buffer the window and have the same memory limit.
 size_t SendWindowBytes(const Options& options) {
   using replication::SendWindow;
   if (options.max_memory == 0) return SendWindow::kBytesMax;
   return std::clamp(options.max_memory / 256, SendWindow::kBytesMin, SendWindow::kBytesMax);
 }
 
-// Writes beyond it are refused, so a small log must not make it small.
+// Allow at least two values of the maximum size, even if the log is small, because a write that
+// exceeds this limit is refused.
 size_t ForwardedBytesMax(const Options& options) {
   return std::max(LogMemoryBytes(options), 2 * options.max_value_bytes);
 }
@@ -75,7 +77,7 @@ replication::Options MakeReplicationOptions(const Options& options) {
   to.address = AddressOf(options, options.node_id);
   to.priority = options.priority;
   to.replicate_from = options.replicate_from;
-  // Without a data_dir there is no disk to sync to.
+  // Fsync::kAlways counts only with a data_dir, because otherwise nothing is synced.
   to.all_synced = options.fsync == Fsync::kAlways && !options.data_dir.empty();
   to.memory_only = options.data_dir.empty();
   to.listed = ToConfiguration(options).members;

@@ -21,10 +21,10 @@
 
 namespace vigil {
 
-// The address of the member `name`; empty if there is none.
+// Returns the address of the member `name`, or an empty string if there is no such member.
 std::string AddressOf(const Options& options, std::string_view name);
 
-// The port of an address: "host:port", or "unix:/path", which has none.
+// Returns the port of a "host:port" address. Returns nullopt for "unix:/path" or an invalid port.
 inline std::optional<int> PortOf(std::string_view address) {
   const size_t colon = address.rfind(':');
   if (colon == std::string_view::npos || address.starts_with("unix:")) return std::nullopt;
@@ -35,45 +35,44 @@ inline std::optional<int> PortOf(std::string_view address) {
   return port;
 }
 
-// REQUIRES: the address has a port.
+// Returns `address` with its port replaced by `port`. REQUIRES: the address has a port.
 inline std::string WithPort(const std::string& address, int port) {
   return address.substr(0, address.rfind(':') + 1) + std::to_string(port);
 }
 
-// The members that the options name; none if the node joins a group.
+// Returns the members that the options name. The result is empty if Options::join is set.
 replication::Configuration ToConfiguration(const Options& options);
-// The limits that the options ask for.
+// Returns the limits on databases, key size and value size that the options ask for.
 replication::GroupLimits ToLimits(const Options& options);
 inline LimitsInForce ToLimitsInForce(const engine::WriteLimits& limits) {
   return {limits.databases, limits.max_key_bytes, limits.max_value_bytes};
 }
 
-// Options::log_memory_bytes, or its default.
+// Returns Options::log_memory_bytes, or the default if that option is 0.
 size_t LogMemoryBytes(const Options& options);
-// How many bytes of writes a node may be forwarding at a time.
+// Returns the maximum total size of the writes that a node may be forwarding at a time.
 size_t ForwardedBytesMax(const Options& options);
 
 engine::EngineOptions MakeEngineOptions(const Options& options);
 replication::Options MakeReplicationOptions(const Options& options);
-// `member` knows the identity of this node, and the present members of the
-// group.
+// Returns the options of this node's sentinel. The node's ID is read from `member`.
 sentinel::Options MakeSentinelOptions(const Options& options,
                                       const replication::MemberPort& member);
 
-// The named value of the engine that stores the sentinel's vote beside the
-// data.
+// The engine's metadata key under which the sentinel's vote is stored.
 inline constexpr char kSentinelMeta[] = "sentinel";
 
-// A message of a stream may be this much larger than its records. It holds at
-// least one record, however large.
+// A replication message may be this much larger than its records. A message holds at least one
+// record, however large that record is.
 inline constexpr size_t kMessageOverhead = 64 << 10;
-// The largest message that a node's port takes, which strangers reach, too.
+// Returns the largest message that a node's port accepts. Unauthenticated clients can send messages
+// of this size too.
 size_t MessageBytesMax(const Options& options);
-// The largest write that can be forwarded. It is sent in parts.
+// Returns the size of the largest write that can be forwarded. A large write is sent in parts.
 size_t CommandBytesMax(const engine::WriteLimits& limits);
 
-// The largest message of a master. It does not depend on max_key_bytes and
-// max_value_bytes, because the data may be from a time when they were higher.
+// Returns the largest message that a master may send. The size does not depend on max_key_bytes and
+// max_value_bytes, because the data may have been written when those limits were higher.
 size_t MastersMessageBytesMax();
 
 }  // namespace vigil

@@ -14,7 +14,8 @@
 namespace vigil {
 namespace {
 
-// Does not check the contents. kInvalidArgument names the option, after `prefix`.
+// Reads the files that `tls` names, without checking their contents. If a file cannot be read,
+// returns kInvalidArgument with `prefix` and the name of the option.
 absl::StatusOr<replication::TlsMaterial> ReadTlsFiles(const TlsOptions& tls,
                                                       const std::string& prefix) {
   replication::TlsMaterial material{tls.certificate_pem, tls.key_pem, tls.ca_pem};
@@ -30,7 +31,9 @@ absl::StatusOr<replication::TlsMaterial> ReadTlsFiles(const TlsOptions& tls,
       return absl::InvalidArgumentError(
           absl::StrCat(prefix, option, " is '", file, "', which cannot be read"));
   }
-  std::error_code error;  // as for OpenSSL, a missing folder is an empty one
+  // Append the CA certificates in ca_directory, which have the names that `openssl rehash` gives
+  // them. As in OpenSSL, a missing directory counts as empty.
+  std::error_code error;
   for (std::filesystem::directory_iterator each(tls.ca_directory, error), end; each != end;
        each.increment(error)) {
     if (fnmatch("????????.[0-9]", each->path().filename().c_str(), 0) == 0)
@@ -45,7 +48,8 @@ std::string AbsolutePath(const std::string& path) {
   if (path.empty()) return path;
   std::error_code error;
   const std::filesystem::path absolute = std::filesystem::absolute(path, error);
-  // The working directory was removed: the first use of the path reports that.
+  // Keep the relative path after an error, which means that the working directory was removed. The
+  // first use of the path will report the problem.
   return error ? path : absolute.string();
 }
 
@@ -58,7 +62,7 @@ SecurityOptions WithAbsolutePaths(SecurityOptions security) {
   return security;
 }
 
-// Those of Unix sockets are valid only if they are absolute.
+// The paths of Unix sockets need no conversion, because only absolute socket paths are valid.
 Options WithAbsolutePaths(Options options) {
   options.data_dir = AbsolutePath(options.data_dir);
   options.security = WithAbsolutePaths(std::move(options.security));

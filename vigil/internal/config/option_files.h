@@ -1,4 +1,4 @@
-// The files that the options of a node or a client name.
+// Resolves and reads the files that the options of a node or a client name.
 #ifndef VIGIL_INTERNAL_CONFIG_OPTION_FILES_H_
 #define VIGIL_INTERNAL_CONFIG_OPTION_FILES_H_
 
@@ -12,19 +12,19 @@
 
 namespace vigil {
 
-// A relative path means what it meant at the call that brought it, wherever the
-// process goes later with chdir(). So call these on the caller's thread.
-// An empty path stays empty. Follows no links: a link to certificates may be
-// pointed to new ones later.
+// These functions make paths absolute, so that a later chdir() does not change their meaning. Call
+// them on the application's thread, during the call that supplies the path. An empty path stays
+// empty. Symbolic links are not resolved, because a link to certificates may later point to new
+// files.
 std::string AbsolutePath(const std::string& path);
 SecurityOptions WithAbsolutePaths(SecurityOptions security);
 Options WithAbsolutePaths(Options options);
 
-// How a node, or a client or witness, proves itself. kInvalidArgument: the
-// certificates cannot be read, or do not fit together.
+// Returns the credentials with which a node, a client or a witness authenticates itself. Returns
+// kInvalidArgument if the certificates and keys cannot be read or do not match.
 absl::StatusOr<replication::Security> SecurityOf(const SecurityOptions& options);
 absl::StatusOr<replication::Security> SecurityOf(const ClientOptions& options);
-// Of a node's, only the certificates.
+// Reads and checks only the TLS certificates and keys of a node.
 absl::StatusOr<replication::TlsMaterial> CertificatesOf(const TlsOptions& tls);
 
 }  // namespace vigil

@@ -17,7 +17,8 @@ Options Options::ForCache(size_t max_memory) {
   options.fsync = Fsync::kNever;
   options.max_memory = max_memory;
   options.eviction = Eviction::kS3Fifo;
-  // Enough for a process to be restarted.
+  // Wait only five seconds for a missing member that may have newer data, and then elect a master
+  // without it. That is long enough for a crashed process to be restarted.
   options.sentinel.unclean_election_after = absl::Seconds(5);
   return options;
 }
@@ -36,7 +37,7 @@ Options WithChanges(Options options, OptionChanges changes) {
 }
 
 OptionTexts FormatOptions(const Options& options) {
-  Options shown = options;  // with the defaults that hold
+  Options shown = options;  // In this copy, unset options are replaced by their effective defaults.
   shown.eviction = options.eviction_policy();
   shown.isolation_timeout = MakeReplicationOptions(options).isolation_timeout;
   for (auto* never : {&shown.sentinel.unclean_election_after, &shown.sentinel.takeover_after})

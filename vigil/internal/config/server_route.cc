@@ -29,7 +29,8 @@ NodeFacts ToNodeFacts(const replication::MemberView& view) {
     if (const replication::Member* master = group.Find(view.master))
       facts.master_address = master->address;
   }
-  // The first record of a log is an epoch record, and the second names the members.
+  // Leave the group's fields unset until the log has two records. The first record only begins an
+  // epoch, and the second names the members.
   if (view.position.index < 2) return facts;
   facts.lineage = view.lineage.value;
   facts.origin = OriginOf(view.lineage);
@@ -46,7 +47,8 @@ NodeFacts ToNodeFacts(const replication::MemberView& view) {
 NodeFacts ToNodeFacts(const replication::ReplicatorStatus& member,
                       const sentinel::Status& sentinel) {
   NodeFacts facts = ToNodeFacts(member.view);
-  // The address that the node dials may begin a tunnel.
+  // Report the master's address as this node dials it. It differs from the master's own address if
+  // the connection goes through a tunnel or proxy.
   if (facts.has_master()) facts.master_address = member.master_address;
   facts.syncing = member.syncing;
   facts.chained = !member.view.relay.empty();
@@ -73,7 +75,8 @@ void ApplyRoute(const NodeRoute& route, sentinel::Options& options) {
 
 uint64_t LineageTagOf(const NodeRoute& route, bool restored) {
   if (route.seeds.empty()) return static_cast<uint64_t>(route.origin);
-  // A restored directory founds a group whatever the route says.
+  // A node that has seeds (addresses to join) needs no tag, unless it was restored from a backup. A
+  // restored node founds a new group despite its seeds.
   return restored ? static_cast<uint64_t>(Origin::kBackup) : 0;
 }
 

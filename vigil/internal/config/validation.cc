@@ -28,10 +28,10 @@ constexpr size_t kClientSecretsMax = 16;
 constexpr size_t kSecretBytesMin = 16;
 constexpr size_t kSecretBytesMax = 1024;
 constexpr std::string_view kUnix = "unix:";
-constexpr size_t kUnixPathMax = 107;  // sockaddr_un has 108, with a zero
+constexpr size_t kUnixPathMax = 107;  // sockaddr_un has 108 bytes, including the terminating zero.
 
 bool IsSocketPath(std::string_view path) {
-  if (path.starts_with("//")) path.remove_prefix(2);  // unix:///path
+  if (path.starts_with("//")) path.remove_prefix(2);  // Also accept the form unix:///path.
   return path.size() > 1 && path.front() == '/' && path.back() != '/' &&
          path.size() <= kUnixPathMax && std::ranges::all_of(path, absl::ascii_isgraph) &&
          path.find_first_of("?#%") == std::string_view::npos;
@@ -46,8 +46,8 @@ bool IsHostAndPort(std::string_view address, int port_min) {
          !digits.starts_with('-') && port >= port_min && port <= 65535;
 }
 
-// Keeps the first error of a series of checks. The later checks run all the same, so none
-// may rely on an earlier one.
+// Keeps the first error of a series of checks. Later checks still run after an error, so no check
+// may assume that an earlier check has passed.
 class OptionCheck {
  public:
   void That(bool holds, const std::string& option, const std::string& value,
@@ -81,7 +81,7 @@ class OptionCheck {
     }
   }
 
-  // The error must not contain the secret.
+  // Checks the length of `secret`. The error shows only the length, never the secret.
   void Secret(const std::string& option, const std::string& secret) {
     That(secret.size() >= kSecretBytesMin && secret.size() <= kSecretBytesMax, option,
          absl::StrCat(secret.size(), " bytes"), "16 to 1024 bytes");
@@ -97,7 +97,8 @@ void CheckMembers(const Options& options, OptionCheck& check) {
   const int count = static_cast<int>(options.members.size());
   check.That(count >= 1 && count <= kMembersMax, "members", absl::StrCat(count, " members"),
              "1 to 7 members");
-  // Other members could not know which port was chosen.
+  // Port 0 is allowed only for a single member, because other members could not know the chosen
+  // port.
   const bool any_port = count == 1 && (options.listen.empty() || PortOf(options.listen));
   std::set<std::string> names;
   std::set<std::string> addresses;
@@ -174,7 +175,7 @@ void CheckTls(const TlsOptions& tls, OptionCheck& check) {
   for (const auto& part : parts) {
     const bool file = !part.file.empty();
     const bool pem = !part.pem.empty();
-    // The error must not contain the key itself.
+    // Show the word "PEM" in the error in place of the PEM text, which may be a private key.
     check.That(file == files && pem != file,
                absl::StrCat("security.tls.", part.name, "_file and _pem"),
                absl::StrCat(part.file, file && pem ? " and " : "", pem ? "PEM" : ""),
@@ -191,7 +192,8 @@ void CheckSecurity(const SecurityOptions& security, OptionCheck& check) {
   const auto& secrets = security.secrets;
   if (security.tls) {
     CheckTls(*security.tls, check);
-    // Otherwise it would look secure, and let anybody in.
+    // Refuse mandatory TLS that has neither client certificates nor secrets. It would look secure,
+    // but would let anybody connect.
     check.That(security.tls->client_certificates || security.tls->optional || !secrets.empty(),
                "security.tls.client_certificates", "false",
                "true, or false together with security.secrets");
@@ -217,7 +219,7 @@ void CheckSecurity(const SecurityOptions& security, OptionCheck& check) {
   }
 }
 
-// The most members that the group has without a further change of members.
+// Returns the largest number of members that the group can have without a manual membership change.
 int MembersMax(const Options& options, int present) {
   if (!options.join.empty() || options.autopilot) return kMembersMax;
   return std::max(static_cast<int>(options.members.size()), present);

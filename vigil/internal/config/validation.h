@@ -10,14 +10,14 @@
 
 namespace vigil {
 
-// For a node whose group has `members` now, which may be more than the options
-// name.
+// Validates `options` for a node whose group now has `members` members. That may be more members
+// than the options name.
 absl::Status ValidateInGroupOf(int members, Options options);
 
-// The options that a witness does not have in common with a client.
+// Validates the options that are specific to a witness. ClientOptions::Validate checks the others.
 absl::Status ValidateWitness(const WitnessOptions& options);
 
-// For the address of a member. The error names it `what`.
+// Validates the address of a member. `what` is the name of the argument in the error message.
 absl::Status ValidateAddress(const std::string& what, const std::string& address);
 
 }  // namespace vigil

@@ -1,4 +1,5 @@
-// CheckEvents: turns the changes of a node's newest CheckReport, and its repairs, into events.
+// CheckEvents: emits an event when the newest CheckReport shows that copies of the data have begun
+// or ceased to differ, and when this node has repaired its data.
 //
 // Pure. Thread-compatible.
 #ifndef VIGIL_INTERNAL_CONTROL_CHECK_EVENTS_H_

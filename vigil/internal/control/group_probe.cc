@@ -15,10 +15,11 @@ namespace {
 
 using replication::MemberView;
 
-// For DNS, TLS and authentication.
+// The timeout of a ping. It allows for the DNS lookup, the TLS handshake and authentication.
 constexpr absl::Duration kFirstAnswerWithin = absl::Seconds(2);
 constexpr absl::Duration kBetweenProbes = absl::Milliseconds(100);
-// Not this node's name, so the ping changes nobody's opinion of it.
+// The sender's name in a probe. It differs from this node's name, so that the probe does not affect
+// the receivers' view of this node.
 constexpr char kCaller[] = "_probe_";
 
 }  // namespace

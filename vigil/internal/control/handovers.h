@@ -1,10 +1,10 @@
-// Handovers: the calls of the application that move the master. The sentinel does
-// the work (sentinel/failover/failover_calls.h); this class lets threads wait for
-// it, no longer than their time-out, even if it hangs in the disk.
+// Handovers: implements the application's calls that move the master role to another node. The
+// sentinel does the work (sentinel/failover/failover_calls.h). This class lets a thread wait for
+// the result, and enforces the timeout even if the sentinel is blocked on the disk.
 //
 // Thread-safety: thread-safe.
-// Lifetime: the arguments of the constructor must outlive it. A call that its
-// token has ended touches it no more.
+// Lifetime: the arguments of the constructor must outlive this object. A call that was cancelled
+// through its stop token does not access this object again.
 #ifndef VIGIL_INTERNAL_CONTROL_HANDOVERS_H_
 #define VIGIL_INTERNAL_CONTROL_HANDOVERS_H_
 
@@ -32,7 +32,7 @@ class Handovers {
             Logger logger)
       : replicator_(replicator), monitor_(monitor), clock_(clock), logger_(std::move(logger)) {}
 
-  // As in Node. Once `closing` is requested, the result is kCancelled.
+  // Implements NodeAdmin::Failover. Returns kCancelled once a stop is requested on `closing`.
   absl::Status Failover(const std::string& target, absl::Duration timeout,
                         std::stop_token closing) {
     return Await(target, std::clamp(timeout, absl::ZeroDuration(), absl::Hours(24)),
@@ -47,7 +47,7 @@ class Handovers {
     monitor_.MemberChanged();
   }
 
-  // For a node that closes: if it is master, hands over if it can.
+  // Called when the node closes. If this node is master, tries to hand over to another member.
   void Leave(absl::Duration timeout) {
     if (replicator_.view().configuration.voters().size() < 2) return;
     const absl::Status left = Await({}, timeout, /*leaving=*/true, {});
@@ -61,7 +61,7 @@ class Handovers {
                      std::stop_token stop) {
     const auto answer = std::make_shared<OneShot<absl::Status>>();
     const MonoTime deadline = clock_.Mono() + timeout;
-    // The sentinel's answer says why, so it gets a moment more.
+    // Wait a little beyond the deadline, because the sentinel's own error explains what went wrong.
     const MonoTime give_up = deadline + std::min(timeout / 4, absl::Milliseconds(250));
     if (!stop.stop_requested()) {
       monitor_.AskFailover(target, deadline, leaving,

@@ -1,5 +1,5 @@
-// LiveOptions: the options of a running node. It validates a change as a whole,
-// and only then has it applied.
+// LiveOptions: the options of a running node. A change is validated as a whole before any part of
+// it is applied.
 //
 // Thread-safety: thread-safe. Changes are applied one at a time; get() does not
 // wait for them.
@@ -32,13 +32,14 @@ class LiveOptions {
         logger_(std::move(logger)),
         options_(std::make_shared<const Options>(opened)) {}
 
-  // As NodeAdmin::SetOptions. `members`: how many the group has now.
+  // Implements NodeAdmin::SetOptions. `members` is the current number of members in the group.
   absl::Status Set(const OptionChanges& changes, int members) {
     const MutexLock turn(turn_);
     const std::shared_ptr<const Options> before = get();
     const auto after = std::make_shared<const Options>(WithChanges(*before, changes));
-    // What was valid before the group shrank must not block other changes. And as in
-    // Redis, a node that is alone may ask for replicas that are yet to come.
+    // Relax the checks that depend on the size of the group. A value that was valid before the
+    // group shrank must not block other changes. As in Redis, a lone node may also require replicas
+    // that have not joined yet.
     Options checked = *after;
     int& replicas = checked.min_replicas_to_write;
     if (replicas > 0 && (members <= 1 || replicas <= before->min_replicas_to_write)) replicas = 0;
@@ -68,7 +69,7 @@ class LiveOptions {
  private:
   const Apply apply_;
   const Logger logger_;
-  Mutex turn_;  // held during a change
+  Mutex turn_;  // Serializes calls of Set().
   mutable Mutex mu_;
   std::shared_ptr<const Options> options_ ABSL_GUARDED_BY(mu_);
 };

@@ -20,7 +20,8 @@ using replication::Policy;
 
 constexpr uint64_t kUnlimitedBytes = UINT64_MAX;
 
-// Which keys a policy never evicts. The numbers are on disk and on the wire.
+// The values of Policy::spared, which says which keys are never evicted: none, those without an
+// expiry, or all. The numbers are stored on disk and sent on the wire.
 constexpr uint64_t kSparesNone = 0;
 constexpr uint64_t kSparesPersistent = 1;
 constexpr uint64_t kSparesAll = 2;
@@ -35,7 +36,8 @@ uint64_t SparedIn(const Options& options) {
   return engine::IsVolatile(policy) ? kSparesPersistent : kSparesNone;
 }
 
-// As RelaxMemoryLimit takes them.
+// Returns the arguments for Engine::RelaxMemoryLimit: the effective max_memory, and whether this
+// node may evict with its own policy.
 std::pair<size_t, bool> InForce(const Policy& own, const Policy& group) {
   const uint64_t bytes = std::max(own.max_memory.value, group.max_memory.value);
   return {bytes == kUnlimitedBytes ? 0 : bytes, own.spared.value >= group.spared.value};
@@ -63,7 +65,8 @@ LivePolicy::LivePolicy(const Policy& own, const Options& opened, engine::Engine&
   Update();
 }
 
-// The engine is told under the lock, so that the newest values arrive last.
+// Sets the engine's limits with mu_ held, so that a concurrent SetOwn() cannot overwrite them with
+// older values.
 void LivePolicy::Update() {
   const replication::Configuration recorded = member_.view().configuration;
   const bool evicts_keys = recorded.policy && recorded.policy->spared.value == kSparesNone;
@@ -82,7 +85,8 @@ void LivePolicy::Update() {
                     {.group_protocol = recorded.version == 0 ? 0 : recorded.protocol});
 }
 
-// The engine gets its new policy first, so that it is never allowed to evict with the old one.
+// Gives the engine its new eviction policy before calling SetOwn(). SetOwn() may enable eviction,
+// which must not run with the old policy.
 void LivePolicy::SetOptions(const Options& options) {
   {
     const MutexLock turn(turn_);
@@ -116,7 +120,7 @@ void LivePolicy::Tick() {
       if (!more.empty()) absl::StrAppend(&warning, warning.empty() ? "" : ". ", more);
     }
   }
-  // The next master may settle it at once.
+  // Do not warn while there is no master, because the next master may resolve the mismatch at once.
   if (warning == logged_ || member_.view().master.empty()) return;
   logged_ = warning;
   if (!warning.empty()) LogMessage(logger_, LogSeverity::kWarning, warning);

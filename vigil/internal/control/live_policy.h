@@ -1,7 +1,8 @@
-// LivePolicy: compares the options of this node with the policy in its log (replication/protocol/
-// policy.h). The engine obeys whichever keeps more keys, so a node with outdated options does not
-// evict the group's data when it becomes master. It obeys the group's limits, whatever the options
-// are. Options that are overruled are reported.
+// LivePolicy: reconciles this node's options with the group's policy, which is recorded in the log
+// (replication/protocol/policy.h). For max_memory and eviction, the engine uses whichever setting
+// keeps more keys. A node with outdated options therefore does not evict the group's data when it
+// becomes master. For the number of databases and the sizes of keys and values, the engine always
+// uses the group's limits. Overruled options are reported as warnings.
 //
 // A node that was opened with a max_memory and has no `eviction` inherits from its group: it uses
 // kS3Fifo if the group's policy evicts any key, as version 0.4 did, and otherwise kCacheEntries.
@@ -25,28 +26,31 @@
 
 namespace vigil {
 
-// What a node asks for that has `options` now, and was opened with `opened`.
+// Returns the policy that a node asks for. `options` are the node's current options, and `opened`
+// are the options given to Open.
 replication::Policy PolicyOf(const Options& options, const Options& opened);
 
-// Whether such a node inherits its eviction policy from its group.
+// Returns true if a node with these current and initial options inherits its group's eviction
+// policy.
 inline bool InheritsEviction(const Options& options, const Options& opened) {
   return !options.eviction && opened.max_memory > 0;
 }
 
 class LivePolicy {
  public:
-  // `own.limits` are in force until the group has recorded some. They differ from those of
-  // `opened` if more databases have keys. `engine` was opened with `opened`.
+  // `own.limits` apply until the group has recorded its limits. They differ from the limits in
+  // `opened` if more databases have keys than `opened` allows. `engine` must have been opened with
+  // `opened`.
   LivePolicy(const replication::Policy& own, const Options& opened, engine::Engine& engine,
              const replication::MemberPort& member, Logger logger);
 
-  // Call it whenever the member's configuration may have changed.
+  // Applies the group's policy. Call this whenever the group's configuration may have changed.
   void Update();
-  // Hands changed options to the engine. One caller at a time.
+  // Passes changed options to the engine. Must not be called concurrently with itself.
   void SetOptions(const Options& options);
-  // Logs a new warning. Call it regularly.
+  // Logs the warning about overruled options if that warning has changed. Call this regularly.
   void Tick();
-  // Adds the eviction policy in force, and the warnings.
+  // Adds the effective eviction policy and the warnings to `status`.
   void Report(NodeStatus& status) const;
 
  private:
@@ -61,11 +65,13 @@ class LivePolicy {
   engine::Engine& engine_;
   const replication::MemberPort& member_;
   const Logger logger_;
-  std::string logged_;  // the last warning
-  // Held while the engine takes options. That may take long, so `mu_` is not held meanwhile.
+  std::string logged_;  // The warning that was logged last.
+  // Held while the engine applies new options. That may take long, so `mu_` is not held meanwhile.
   Mutex turn_;
   engine::EngineOptions engine_options_ ABSL_GUARDED_BY(turn_);
-  std::atomic<bool> inherits_;  // changes under `turn_`, and never back to true
+  // The result of InheritsEviction(). Written with `turn_` held, and never changes from false to
+  // true.
+  std::atomic<bool> inherits_;
   std::atomic<bool> group_evicts_keys_{false};
   mutable Mutex mu_;
   replication::Policy own_ ABSL_GUARDED_BY(mu_);

@@ -92,7 +92,8 @@ void LiveSecurity::Reload(const TlsOptions& tls) {
   complaint_.clear();
   const absl::Time expiry = replication::ExpiryOf(*material, tls.client_certificates);
   MutexLock lock(mu_);
-  // An update may have named other files meanwhile.
+  // Discard the certificates just read if they are unchanged, or if Update() has changed the TLS
+  // options meanwhile.
   if (options_.tls != tls || credentials_.now()->security.material == *material) {
     return;
   }

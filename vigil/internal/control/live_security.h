@@ -1,7 +1,7 @@
-// LiveSecurity: the credentials of a node. When the files that the options name
-// change, it reads them again.
+// LiveSecurity: the credentials of a running node. It periodically reloads the certificate files
+// that the options name.
 //
-// Thread-safe. The destructor waits for a read of the files that is under way.
+// Thread-safe. The destructor waits for a reload that is in progress.
 #ifndef VIGIL_INTERNAL_CONTROL_LIVE_SECURITY_H_
 #define VIGIL_INTERNAL_CONTROL_LIVE_SECURITY_H_
 
@@ -27,27 +27,25 @@ class LiveSecurity {
   LiveSecurity(const SecurityOptions& options, replication::Security security, const Clock& clock,
                Logger logger);
 
-  // To be called regularly: has the files read again when it is time for that.
-  // Does not block.
+  // Starts a reload in the background if one is due. Call this regularly. Does not block.
   void Tick();
 
-  // Replaces the credentials for new connections. On an error nothing is
-  // changed. Errors: those of SecurityOf; those of ExclusiveTask::Do,
-  // because the disk with the files may hang; and
-  //   kFailedPrecondition  TLS, or client certificates, would be switched on or
-  //                        off
+  // Replaces the credentials for new connections. After an error nothing has changed. Returns the
+  // errors of SecurityOf, and the errors of ExclusiveTask::Do because reading the files may hang.
+  // Returns kFailedPrecondition if the update would switch TLS or client certificates on or off.
   absl::Status Update(const SecurityOptions& options, const Limit& limit);
-  // Lets no update begin any more, and ends the wait for one. Idempotent.
+  // Refuses further calls of Update(), and cancels a call that is waiting. Idempotent.
   void Stop() { updates_.Stop(); }
-  // Reads the files no more. May wait for the disk. Idempotent.
+  // Stops the periodic reload. May wait for the disk. Idempotent.
   void StopReloading() { reloader_.Stop(); }
 
   const replication::Credentials& credentials() const { return credentials_; }
-  // As NodeStatus::certificate_expiry. Does not use OpenSSL, which may have ended.
+  // Returns the value for NodeStatus::certificate_expiry. Does not call OpenSSL, which exit() may
+  // already have shut down.
   std::optional<absl::Time> certificate_expiry() const;
 
  private:
-  // The files to read again; nullopt if it is not time for that.
+  // Returns the options that name the files to reload, or nullopt if no reload is due.
   std::optional<TlsOptions> DueReload();
   MonoTime ReloadIfDue();
   void Reload(const TlsOptions& tls);
@@ -59,9 +57,9 @@ class LiveSecurity {
   SecurityOptions options_ ABSL_GUARDED_BY(mu_);
   std::optional<absl::Time> expiry_ ABSL_GUARDED_BY(mu_);
   MonoTime reloaded_at_ ABSL_GUARDED_BY(mu_) = clock_.Mono();
-  std::string complaint_;  // the last one logged; of the reloading thread
+  std::string complaint_;  // The reload error that was logged last. Used only by reloader_.
   ExclusiveTask updates_{"vigil-read", "update of the security"};
-  // Last: it uses the rest.
+  // Declared last, because its thread uses the other members.
   Worker reloader_{"vigil-certs", [this] { return ReloadIfDue(); }};
 };
 

@@ -1,4 +1,4 @@
-# What vigil-cli and vigil-server share. They link the node after it.
+# Code shared by vigil-cli and vigil-server. Both must link the node's library after this code.
 vigil_library(vigil_http SOURCES http*.cc LINK vigil_base)
 
 file(READ page.html page)

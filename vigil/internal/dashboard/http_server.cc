@@ -18,9 +18,12 @@
 namespace vigil::dashboard {
 namespace {
 
-constexpr size_t kHeadBytesMax = 16 << 10;  // browsers send cookies of other ports
-constexpr size_t kConnectionsMax = 32;      // few: the node needs descriptors, too
-constexpr absl::Duration kConnectionTime = absl::Seconds(10);  // as a scrape's
+// The maximum size of the request line and headers. It is generous, because browsers also send the
+// cookies of other ports on the same host.
+constexpr size_t kHeadBytesMax = 16 << 10;
+constexpr size_t kConnectionsMax = 32;  // Kept low to leave file descriptors for the node.
+// The maximum lifetime of a connection, which equals Prometheus' default scrape timeout.
+constexpr absl::Duration kConnectionTime = absl::Seconds(10);
 
 bool IsFromLoopback(const sockaddr_storage& peer) {
   if (peer.ss_family == AF_INET) {
@@ -124,11 +127,13 @@ void HttpServer::Accept(int listening) {
   Descriptor accepted(
       accept4(listening, reinterpret_cast<sockaddr*>(&peer), &bytes, SOCK_CLOEXEC | SOCK_NONBLOCK));
   if (accepted.get() < 0) {
-    // The socket stays ready, and polling it would spin.
+    // Sleep when out of descriptors, because the listening socket stays ready and polling would
+    // spin.
     if (LacksDescriptors(errno)) absl::SleepFor(absl::Milliseconds(100));
     return;
   }
-  // The oldest gives way, so that idle connections keep nobody out.
+  // At the limit, close the oldest connection, so that idle connections cannot lock out new
+  // clients.
   if (connections_.size() == kConnectionsMax) connections_.pop_front();
   connections_.push_back({.socket = std::move(accepted),
                           .deadline = SystemClock().Mono() + kConnectionTime,
@@ -152,7 +157,8 @@ bool HttpServer::Connection::Write() {
   const ssize_t sent = send(socket.get(), output.data(), output.size(), MSG_NOSIGNAL);
   if (sent < 0) return errno == EAGAIN;
   output.erase(0, sent);
-  // To close it with unread input would reset it, and lose the response.
+  // Only half-close the socket. Closing it with unread input would reset the connection and lose
+  // the response.
   if (output.empty()) shutdown(socket.get(), SHUT_WR);
   return true;
 }

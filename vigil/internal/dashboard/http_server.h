@@ -1,8 +1,8 @@
-// HttpServer: answers one GET on each connection, on its caller's thread.
+// HttpServer: answers one GET request per connection, on the caller's thread.
 //
-//   accept ─▶ read the head ─▶ handler ─▶ write ─▶ read until the peer closes
+//   accept ─▶ read the headers ─▶ handler ─▶ write ─▶ read until the peer closes
 //
-// It never waits for one peer, so a slow one delays nobody. The number of connections,
+// All I/O is non-blocking, so a slow peer does not delay other peers. The number of connections,
 // their lifetime and the size of a request are bounded.
 //
 // Thread-safety: thread-compatible.
@@ -23,46 +23,47 @@
 
 namespace vigil::dashboard {
 
-// As much of HTTP/1.1 (RFC 9112) as a server needs that only answers GET. Pure.
+// The parts of an HTTP/1.1 request (RFC 9112) that a GET-only server needs.
 struct HttpRequest {
   std::string method;
-  std::string path;  // without the query
-  std::string host;  // in lower case, without the port
+  std::string path;  // Excludes the query string.
+  std::string host;  // The Host header, in lower case and without the port.
   std::string authorization;
-  bool is_local = false;  // it comes from a loopback address
+  bool is_local = false;  // True if the request came from a loopback address.
 };
 
 struct HttpResponse {
   std::string status = "200 OK";
   std::string type = "text/plain; charset=utf-8";
-  std::string headers;  // further ones, each ending with "\r\n"
+  std::string headers;  // Additional headers, each ending with "\r\n".
   std::string body;
 };
 
-// `head` is what precedes the empty line. nullopt: it is no request.
+// Parses `head`, the request line and headers. Returns nullopt if the request is malformed.
 std::optional<HttpRequest> ParseRequest(const std::string& head);
 std::string Encode(const HttpResponse& response);
 
-// Any web site can point its own name at a server behind the firewall, and then read it
-// through a visitor's browser (DNS rebinding). So a server without a password refuses
-// requests for a host other than localhost or an IP address.
+// Returns a 403 response if the request's host is neither localhost nor an IP address, and
+// otherwise nullopt. A server without a password needs this check against DNS rebinding, in which a
+// web site points its own name at a server behind the firewall and reads it through a visitor's
+// browser.
 std::optional<HttpResponse> RefuseRebinding(const HttpRequest& request);
 
 class HttpServer {
  public:
   using Handler = std::function<HttpResponse(const HttpRequest&)>;
 
-  // Port 0 is any free one. Errors: as ListenOnTcp.
+  // Port 0 selects any free port. Returns the same errors as ListenOnTcp().
   static absl::StatusOr<HttpServer> Listen(const std::string& host, int port);
   HttpServer(HttpServer&&) = default;
 
   int port() const;
-  // Returns after `time`, or as much later as `handler` takes.
+  // Serves requests for `time`. Returns later if `handler` is still running at that point.
   void ServeFor(absl::Duration time, const Handler& handler);
 
  private:
   struct Connection {
-    // These two return false if the connection is to be closed.
+    // Read() and Write() return false if the connection must be closed.
     bool Read(const Handler& handler);
     bool Write();
 
@@ -71,7 +72,7 @@ class HttpServer {
     bool is_local = false;
     bool answered = false;
     std::string input;
-    std::string output;  // not sent yet
+    std::string output;  // The part of the response that has not been sent yet.
   };
 
   explicit HttpServer(std::vector<Descriptor> listening) : listening_(std::move(listening)) {}
@@ -79,7 +80,7 @@ class HttpServer {
   void Accept(int listening);
 
   std::vector<Descriptor> listening_;
-  std::list<Connection> connections_;  // the oldest first
+  std::list<Connection> connections_;  // Ordered from oldest to newest.
 };
 
 }  // namespace vigil::dashboard

@@ -7,7 +7,8 @@
 namespace vigil::dashboard {
 namespace {
 
-// It is renamed, not removed: it may have writes that no other node has.
+// Returns the instructions for restarting the node `name` without its data. They rename the data
+// directory rather than delete it, because it may hold writes that no other node has.
 std::string StartEmpty(const std::string& name) {
   return absl::StrCat("stop ", name,
                       ", run `mv DATA_DIR DATA_DIR.old` on its machine, and start it again");
@@ -20,7 +21,7 @@ std::string RemedyOfGroup(const Survey& survey) {
   }
   if (survey.unavailable_reason().empty()) return {};
   const NodeStatus* const master = survey.Find(survey.topology.master);
-  if (master != nullptr && !master->health.ok()) return {};  // see the node's
+  if (master != nullptr && !master->health.ok()) return {};  // RemedyOfNode() covers this case.
   const auto is_missing = [&](const TopologyNode& node) { return survey.StateOf(node) != "ok"; };
   if (master != nullptr && std::ranges::none_of(survey.topology.nodes, is_missing)) {
     return "If the master has too few replicas, add one with `vigil-cli member add NAME`, or lower "
@@ -34,7 +35,7 @@ std::string RemedyOfGroup(const Survey& survey) {
          "on one and `vigil-cli restore`; a vigil-server needs only `REPLICAOF NO ONE`.";
 }
 
-// The first match counts, because one fault shows in several fields.
+// Returns only the first remedy that applies, because one fault shows up in several status fields.
 std::string RemedyOfNode(const Survey& survey, const std::string& name) {
   const NodeStatus* const node = survey.Find(name);
   const NodeStatus* const master = survey.Find(survey.topology.master);
@@ -52,7 +53,8 @@ std::string RemedyOfNode(const Survey& survey, const std::string& name) {
                         StartEmpty(name), ". If it has no vote then, run `vigil-cli member add ",
                         name, "`.");
   }
-  // The last master may have returned empty. Then the other nodes have the only data.
+  // Give no further advice if the last master has restarted without data. The remedies below might
+  // tell the operator to discard this node's data, which may now be the only copy.
   if (master != nullptr && master->role.role != NodeRole::kMaster && master->last_index == 0)
     return {};
   if (node != nullptr && master != nullptr && !node->lineage.empty() &&
@@ -93,7 +95,7 @@ std::string RemedyOfNode(const Survey& survey, const std::string& name) {
   return {};
 }
 
-// Whether a node without a master knows a member with priority 0.
+// Returns true if some node has no master and knows of a member with priority 0.
 bool KnowsPriorityZero(const Survey& survey) {
   return std::ranges::any_of(survey.nodes, [](const auto& each) {
     if (!each.second.ok() || !each.second->role.master.empty()) return false;

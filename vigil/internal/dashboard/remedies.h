@@ -1,5 +1,5 @@
-// What an operator must do in the states that a group does not leave by itself. docs/recovery.md
-// has the same list, as the table "States that need an operator".
+// Instructions for the operator, for the states from which a group does not recover by itself. The
+// table "States that need an operator" in docs/recovery.md lists the same states.
 #ifndef VIGIL_INTERNAL_DASHBOARD_REMEDIES_H_
 #define VIGIL_INTERNAL_DASHBOARD_REMEDIES_H_
 
@@ -10,10 +10,10 @@
 
 namespace vigil::dashboard {
 
-// Returns a paragraph for each such state of the group or of a node, with the command to run.
-// A state may yet pass: an election may be under way, for example. Returns none only if every node
-// that answers can have its writes committed. A member that is down needs no remedy while the
-// others are a quorum.
+// Returns one paragraph, with the command to run, for each state of the group or of a node that
+// needs an operator. A reported state may turn out to be transient, for example during an election.
+// The result is empty only if every responding node can have its writes committed. A member that is
+// down needs no remedy while the other members form a quorum.
 std::vector<std::string> Remedies(const Survey& survey);
 
 }  // namespace vigil::dashboard

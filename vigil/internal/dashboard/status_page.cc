@@ -11,16 +11,16 @@ namespace vigil::dashboard {
 namespace {
 
 constexpr size_t kFailoversKept = 12;
-// However many requests come, the nodes are asked no more often.
+// The minimum interval between two queries of the nodes, regardless of the HTTP request rate.
 constexpr absl::Duration kSurveyPause = absl::Milliseconds(500);
 
-// The browser loads nothing from elsewhere, and turns no string into markup.
+// Forbids the browser to load external resources or to interpret strings as markup.
 constexpr char kPagePolicy[] =
     "Content-Security-Policy: default-src 'none'; connect-src 'self'; "
     "img-src data:; style-src 'unsafe-inline'; script-src 'unsafe-inline'; "
     "require-trusted-types-for 'script'\r\n";
 
-// An encoded value. A string becomes one only by being escaped.
+// An encoded JSON value. Strings are always escaped on construction.
 class Json {
  public:
   Json() : text_("null") {}

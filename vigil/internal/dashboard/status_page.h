@@ -1,6 +1,7 @@
-// StatusPage: serves page.html at /, and at /status.json what that page shows.
+// StatusPage: serves page.html at /, and the data for that page at /status.json.
 //
-// The JSON is a chosen part of each node's status: the whole has names of keys.
+// The JSON has only selected fields of each node's status, because the full status reveals key
+// names.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_INTERNAL_DASHBOARD_STATUS_PAGE_H_
@@ -19,7 +20,7 @@
 
 namespace vigil::dashboard {
 
-// page.html, which the build embeds.
+// The contents of page.html, embedded by the build.
 extern const char kPageHtml[];
 
 class StatusPage {
@@ -27,15 +28,15 @@ class StatusPage {
   explicit StatusPage(std::function<Survey()> survey) : survey_(std::move(survey)) {}
 
   HttpResponse Answer(const HttpRequest& request);
-  // A node knows only the last failover. Call this regularly, so that the page has the
-  // earlier ones, too, even if nobody was looking then.
+  // Adds the node's last failover to the page's history. A node remembers only one failover, so
+  // call this regularly, even while nobody views the page.
   void NoteFailover(const NodeStatus& status);
 
  private:
   void Refresh();
 
   const std::function<Survey()> survey_;
-  std::map<uint64_t, FailoverReport> failovers_;  // by epoch
+  std::map<uint64_t, FailoverReport> failovers_;  // Indexed by epoch.
   std::string json_;
   MonoTime fresh_until_;
 };

@@ -34,7 +34,7 @@ void AddTo(CacheStatus& sum, const CacheStatus& cache) {
 }  // namespace
 
 Survey::Survey(const Client& client) {
-  // The first to answer may not know all nodes, so the answers of others can name more.
+  // Repeat until no new nodes appear, because the first node to answer may not know all nodes.
   for (bool has_asked = true; std::exchange(has_asked, false);) {
     topology = client.topology();
     for (const TopologyNode& node : topology.nodes) {
@@ -43,9 +43,10 @@ Survey::Survey(const Client& client) {
       has_asked = true;
     }
   }
-  // The first to answer may have named nodes that the group no longer has.
+  // Drop the nodes that are not in the final topology. The first node to answer may have named
+  // nodes that have left the group.
   std::erase_if(nodes, [&](const auto& each) { return topology.Find(each.first) == nullptr; });
-  // One may have handed over to another since it was asked.
+  // Query all apparent masters again, because a handover during the survey looks like two masters.
   std::vector<std::string> masters = Rivals();
   if (masters.empty()) return;
   masters.push_back(topology.master);
@@ -57,7 +58,7 @@ Survey::Survey(const NodeStatus& own)
                .master = own.role.master,
                .epoch = own.role.epoch,
                .unavailable_reason = own.unavailable_reason} {
-  // A private store has a name only as a master.
+  // A private store has no node ID, so use the name that it reports as its master.
   const std::string& name = own.server.node_id.empty() ? own.role.master : own.server.node_id;
   nodes.emplace(name, own);
   topology.nodes.push_back({{name, own.server.address, own.kind}});
@@ -75,7 +76,8 @@ const NodeStatus* Survey::Find(const std::string& name) const {
 
 std::string Survey::unavailable_reason() const {
   if (const NodeStatus* master = Find(topology.master)) {
-    // A master with a full disk still serves reads and deletions, so it is not unavailable.
+    // Check the master's storage first. A master with a full disk refuses most writes, but does not
+    // report itself as unavailable, because it still serves reads and deletions.
     if (!master->health.ok()) return absl::StrCat(topology.master, ": ", master->health.message());
     return master->unavailable_reason;
   }
@@ -107,9 +109,10 @@ std::vector<std::string> Survey::Rivals() const {
   return rivals;
 }
 
-// Each of two nodes that refuse each other reports the other, so the master's word counts.
+// If the node `name` has answered, only the master's report about it counts. Two nodes that refuse
+// each other both report the other, so a refused node would make healthy nodes look refused.
 std::string Survey::RefusalOf(const std::string& name) const {
-  // One that follows the master was let in, even if it has lost its vote.
+  // A node that replicates from the master is not refused, even if it has lost its vote.
   if (Find(name) != nullptr && Find(name)->linked) return {};
   for (const auto& [judge, status] : nodes) {
     if (!status.ok() || (judge != topology.master && Find(name) != nullptr)) continue;
@@ -147,13 +150,15 @@ std::string Survey::Advice() const {
   const std::string who = one ? down[0] + " is down. Start it"
                               : absl::StrCat(absl::StrJoin(down.begin(), down.end() - 1, ", "),
                                              " and ", down.back(), " are down. Start them");
-  // A recovery can lose writes, so it is not suggested while a majority is up.
+  // Do not suggest a forced recovery, which can lose writes, while a majority is up or before the
+  // group has had its first master.
   if (!begun || 2 * down.size() < voters) return who + ", or see `vigil-cli explain`.";
   return absl::StrCat(who, ", or run `vigil-cli recover` if ", one ? "it is" : "they are",
                       " gone for good.");
 }
 
-// A node that was too slow for the master knows more about itself.
+// Among reports of the same check, prefer the report with the most differing copies. A node that
+// answered the master too late may know of a difference that the master's report lacks.
 CheckReport Survey::LastCheck() const {
   const auto rank = [](const CheckReport& report) {
     return std::pair(report.index, DifferingCopies(report).size());
@@ -174,7 +179,8 @@ std::string Survey::StateOf(const TopologyNode& node) const {
   if (status->syncing) return "syncing";
   if (std::ranges::count(DifferingCopies(LastCheck()), node.name) > 0) return "differs";
   if (status->role.role != NodeRole::kMaster && !status->linked) return "unlinked";
-  // A member that has lost its data may be the master of a new group.
+  // Compare the node's lineage (its replication ID) with the master's. They differ if, for example,
+  // a member has lost its data and become the master of a new group.
   const NodeStatus* const master = Find(topology.master);
   if (master != nullptr && status->lineage != master->lineage) return "other data";
   return IsVoter(node) && (status->kind != node.kind || !status->formed) ? "no vote" : "ok";
@@ -190,7 +196,8 @@ std::string Survey::Protocol() const {
   const std::string in_use = absl::StrCat("The group uses protocol ", master->protocol);
   if (newest <= master->protocol) return in_use + ".";
   std::vector<std::string> holds;
-  // Only the master says who else it waits for, and an older one does not.
+  // List the nodes that block the upgrade, as the master reports them. A master of an older version
+  // reports none but blocks the upgrade itself, so add that master.
   if (master->newest_protocol < newest) holds.push_back(ToString(UpgradeHold{topology.master}));
   for (const UpgradeHold& hold : master->upgrade_holds) holds.push_back(ToString(hold));
   return absl::StrCat(
@@ -223,7 +230,8 @@ bool Survey::FailoverLacksSentinels() const {
   const NodeStatus* const master = Find(topology.master);
   if (master == nullptr || master->witnesses >= master->witnesses_needed) return false;
   const auto voters = std::ranges::count_if(topology.nodes, IsVoter);
-  // Sentinels cannot stand in for the majority of a larger strict group.
+  // In the strict mode, a group of more than two voters fails over only by a majority of its
+  // members, so missing sentinels make no difference.
   if (voters > 2 && master->failover_mode == "strict") return false;
   const auto survivors = std::ranges::count_if(master->peers, [&](const PeerStatus& peer) {
     const TopologyNode* const node = topology.Find(peer.name);
@@ -271,10 +279,10 @@ std::vector<CacheStatus> Survey::Caches() const {
 
 std::vector<std::string> Survey::Remarks() const {
   std::vector<std::string> lines;
-  std::set<std::string> losses;  // every node knows of the same
+  std::set<std::string> losses;  // Removes duplicates, since all nodes report the same loss.
   const NodeStatus* const master = Find(topology.master);
   CheckReport check = LastCheck();
-  check.keys.clear();  // the status page shows none
+  check.keys.clear();  // The status page must not reveal key names.
   if (!DifferingCopies(check).empty()) lines.push_back(ToString(check) + "; see `vigil-cli check`");
   for (const std::string& name : Rivals())
     lines.push_back(absl::StrCat("TWO MASTERS: ", name, " takes writes beside ", topology.master,
@@ -292,7 +300,8 @@ std::vector<std::string> Survey::Remarks() const {
     if (!status->health.ok()) remark(status->health.message());
     if (!status->refusal.empty()) remark(status->refusal);
     if (!status->alarm.empty()) remark(status->alarm);
-    // If the whole group is unavailable, every node has a reason of that kind.
+    // Omit a node's own reason if the whole group is unavailable, because every node would repeat
+    // it.
     if (!status->unavailable_reason.empty() && unavailable_reason().empty() &&
         status->unavailable_reason != status->refusal)
       remark(status->unavailable_reason);

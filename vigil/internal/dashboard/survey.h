@@ -1,4 +1,5 @@
-// Survey: a whole group at about one moment, and what that means to an operator.
+// Survey: the status of all nodes of a group at roughly one moment, with methods that explain that
+// status to an operator.
 #ifndef VIGIL_INTERNAL_DASHBOARD_SURVEY_H_
 #define VIGIL_INTERNAL_DASHBOARD_SURVEY_H_
 
@@ -15,43 +16,50 @@
 namespace vigil::dashboard {
 
 struct Survey {
-  // Asks each node in turn, for up to the client's time-out.
+  // Queries each node in turn, waiting up to the client's timeout for each.
   explicit Survey(const Client& client);
-  // The group as far as one node knows it.
+  // Describes the group from the status of a single node.
   explicit Survey(const NodeStatus& own);
 
-  // Null: the node has not answered.
+  // Returns the node's status, or null if the node has not answered.
   const NodeStatus* Find(const std::string& name) const;
-  // Why the group takes no writes, in full. Empty: it takes them.
+  // Returns the full reason why the group refuses writes. Empty if the group accepts writes.
   std::string unavailable_reason() const;
-  // The same in two short sentences: who is missing, and what to do.
+  // Summarizes unavailable_reason() in two short sentences: which nodes are missing, and what to
+  // do.
   std::string Advice() const;
-  // What the group refuses for that reason: "writes", or only "quorum writes".
+  // Returns what an unavailable group refuses: "writes", or only "quorum writes".
   std::string Refused() const;
-  // False: the group may be well, but its master does not answer here.
+  // Returns true if the survey can tell whether the group is available. That requires an answer
+  // from the master, or from another node while the group is known to be unavailable.
   bool conclusive() const;
-  // The newest that any node knows of.
+  // Returns the newest report of a consistency check that any node has.
   CheckReport LastCheck() const;
-  // The nodes that take writes as masters, beside the group's.
+  // Returns the nodes, other than the group's master, that act as masters and accept writes.
   std::vector<std::string> Rivals() const;
-  // Why the group and a node that runs refuse each other; empty: they do not.
+  // Returns why the group and the running node `name` refuse each other. Empty if there is no
+  // refusal.
   std::string RefusalOf(const std::string& name) const;
-  // "ok", "down", "syncing", ...
+  // Returns a short label for the node's state, such as "ok", "down" or "syncing".
   std::string StateOf(const TopologyNode& node) const;
-  // The group's protocol, and who holds back an upgrade. Empty: the master does not answer.
+  // Describes the group's protocol version and the nodes that block an upgrade. Empty if the master
+  // has not answered.
   std::string Protocol() const;
-  // The mode, the sentinels, and whether there is only one copy of the data, a sentence each.
-  // Empty: the master does not answer.
+  // Returns sentences about the failover mode, the sentinels, and whether the data have only one
+  // copy. Empty if the master has not answered.
   std::vector<std::string> Redundancy() const;
-  // Whether the master hears too few sentinels, and the group cannot fail over without them.
+  // Returns true if too few sentinels are in contact with the master, and the group cannot fail
+  // over without them.
   bool FailoverLacksSentinels() const;
-  // Whether the replicas have lost their votes, and the sentinels that would restore the votes are missing.
+  // Returns true if the replicas have lost their votes, and the sentinels that would restore the
+  // votes are missing.
   bool VotesAwaitSentinels() const;
-  // Says that the master hears too few sentinels, and what to do. Empty: none are missing.
+  // Returns a warning, with advice, if too few sentinels are in contact with the master. Empty
+  // otherwise.
   std::string SentinelWarning() const;
-  // Each cache, summed over the nodes that have answered, and ordered by name.
+  // Returns the statistics of each cache, summed over the responding nodes and ordered by name.
   std::vector<CacheStatus> Caches() const;
-  // What needs attention, a line each.
+  // Returns one line for each condition that needs the operator's attention.
   std::vector<std::string> Remarks() const;
 
   absl::Time time = absl::Now();
@@ -59,14 +67,16 @@ struct Survey {
   Topology topology;
 };
 
-// How sizes and strings are written, for people and for JSON.
-std::string Bytes(uint64_t bytes);    // "12.3 MiB"
-std::string Age(absl::Duration age);  // "1m3s"
-// "b", "b (silent for 12s)" or "-".
+// Formatting functions for human-readable and JSON output.
+std::string Bytes(uint64_t bytes);    // For example, "12.3 MiB".
+std::string Age(absl::Duration age);  // For example, "1m3s".
+// Returns the holder's name, as in "b" or "b (silent for 12s)". Returns "-" if the lock is free.
 std::string HolderOf(const LockStatus& lock);
-// "85.0 %", with stale hits as hits; "-" before the first request.
+// Returns a ratio such as "85.0 %", counting stale hits as hits. Returns "-" before the first
+// request.
 std::string HitRatioOf(const CacheStatus& cache);
-// With its quotes. The result is ASCII, and has nothing that HTML takes for markup.
+// Returns `text` as a quoted JSON string. The result is ASCII, with HTML's special characters
+// escaped.
 std::string JsonString(const std::string& text);
 
 }  // namespace vigil::dashboard

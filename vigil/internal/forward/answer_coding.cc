@@ -9,7 +9,7 @@
 namespace vigil {
 namespace {
 
-// What is sent of a reply, in its order. A later version may append to it.
+// Returns the fields of a reply in wire order. A later version may append fields.
 auto SentMembers(auto& reply, auto& codes, auto& message) {
   return std::tie(reply.call, codes.kind, codes.code, codes.reason, message, reply.duplicate,
                   reply.receipt.epoch, reply.receipt.index, codes.level, codes.replicas,
@@ -51,7 +51,8 @@ bool ReplyCodes::ReadInto(ForwardReply& reply, std::string_view message) const {
   reply.status = engine::WithReason(
       engine::ToReason(reason),
       absl::Status(static_cast<absl::StatusCode>(code), {message.data(), message.size()}));
-  // Only a decision can be a success, whatever the master has sent.
+  // If a reply reports a failure but has an OK status, substitute an error, so that the caller
+  // cannot mistake it for a success.
   if (reply.kind != kDone && reply.kind != kUncommitted && reply.status.ok())
     reply.status = absl::UnknownError("the master gave no reason");
   return true;
@@ -75,7 +76,7 @@ std::optional<ForwardAnswer> DecodeAnswer(std::string_view bytes) {
     internal::TupleReader(in.String()).Read(members);
     if (!codes.ReadInto(reply, message)) break;
   }
-  return std::nullopt;  // also if it was cut short
+  return std::nullopt;  // A reply was invalid, or the input was truncated.
 }
 
 std::string EncodeAttachment(const SessionId& session, const ForwardAnswer& answer) {

@@ -1,5 +1,5 @@
-// A ForwardAnswer as bytes. The same bytes travel on the stream of forwarded writes, and as the
-// attachment of a message of the log.
+// Encodes and decodes a ForwardAnswer. The master sends the same encoding on the stream of
+// forwarded writes, and as an attachment to a message of the replication stream.
 //
 // Pure.
 #ifndef VIGIL_INTERNAL_FORWARD_ANSWER_CODING_H_
@@ -14,15 +14,16 @@
 namespace vigil {
 
 std::string EncodeAnswer(const ForwardAnswer& answer);
-// Nullopt: `bytes` is not one.
+// Returns nullopt if `bytes` is not an encoded answer.
 std::optional<ForwardAnswer> DecodeAnswer(std::string_view bytes);
 
-// Any writer may name a replica. So an attachment says whose writes it answers.
+// Encodes `answer` together with the session whose writes it answers. The session is needed because
+// any sender can name any replica in its batch, and so direct the answer to that replica.
 std::string EncodeAttachment(const SessionId& session, const ForwardAnswer& answer);
-// Nullopt: `bytes` is not one, or is for another session.
+// Returns nullopt if `bytes` is not an encoded attachment, or if it is for another session.
 std::optional<ForwardAnswer> DecodeAttachment(const SessionId& session, std::string_view bytes);
 
-// The enumerations of a reply, as they are sent.
+// The enum fields of a ForwardReply, as the integers that are sent on the wire.
 struct ReplyCodes {
   uint32_t kind = 0;
   uint32_t code = 0;
@@ -31,7 +32,8 @@ struct ReplyCodes {
   int32_t replicas = 0;
 
   static ReplyCodes Of(const ForwardReply& reply);
-  // False: one of them means nothing. `message` is that of the status.
+  // Stores these values in `reply`, with `message` as the message of its status. Returns false if a
+  // value is out of range.
   bool ReadInto(ForwardReply& reply, std::string_view message) const;
 };
 

@@ -1,5 +1,6 @@
-// AttachedAnswers: the answers that a master has sent with its log. Such an answer is lost if the
-// replica's stream ends, so the master keeps it until the replica can no longer ask for it.
+// AttachedAnswers: stores the answers to forwarded writes that a master has attached to its
+// replication stream. Such an answer is lost if the stream ends, so the master keeps the answer for
+// as long as the replica may ask for it again.
 //
 // Pure. Time: passed by the caller. Thread-safety: thread-compatible.
 #ifndef VIGIL_INTERNAL_FORWARD_ATTACHED_ANSWERS_H_
@@ -18,7 +19,7 @@ namespace vigil {
 
 class AttachedAnswers {
  public:
-  // `replica` is ForwardBatch::replica.
+  // Stores `answer`. `replica` identifies the receiver, as in ForwardBatch::replica.
   void Keep(uint64_t replica, ForwardAnswer answer, MonoTime now) {
     Replica& kept = replicas_[replica];
     kept.heard = now;
@@ -30,7 +31,8 @@ class AttachedAnswers {
                                                [](const auto& each) { return each.second.heard; }));
   }
 
-  // Returns an answer without replies if the answer to `batch` did not go with the log.
+  // Returns the stored answer to `batch`. Returns an answer without replies if that answer was not
+  // sent on the replication stream.
   ForwardAnswer Repeat(uint64_t replica, uint64_t batch) const {
     const auto kept = replicas_.find(replica);
     if (kept == replicas_.end() || !kept->second.answers.contains(batch)) return {.batch = batch};
@@ -38,12 +40,13 @@ class AttachedAnswers {
   }
 
  private:
-  // Each start of a replica leaves answers behind. This is several times the largest group.
+  // The maximum number of replica IDs for which answers are kept, several times the size of the
+  // largest group. A limit is needed because a replica gets a new ID at each start.
   static constexpr size_t kReplicasMax = 128;
 
   struct Replica {
     MonoTime heard;
-    std::map<uint64_t, ForwardAnswer> answers;  // by batch
+    std::map<uint64_t, ForwardAnswer> answers;  // Keyed by batch number.
   };
   std::map<uint64_t, Replica> replicas_;
 };

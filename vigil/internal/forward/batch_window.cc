@@ -8,20 +8,23 @@
 namespace vigil {
 namespace {
 
-// The round trip between two zones of a region. That of loopback is several times shorter.
+// A network counts as slow from this round-trip time on. It is typical between two zones of a
+// region. A round trip over loopback is several times shorter.
 constexpr absl::Duration kSlowRoundTrip = absl::Milliseconds(1);
 
 // Writes gather at least this long between two batches, because each message costs processor time.
 constexpr absl::Duration kBatchGapMin = absl::Microseconds(250);
 
-// So a write waits for a sixth of a round trip at most. More batches would only cost processor time.
+// The number of batches sent per round trip on a slow network. A write then waits about a sixth of
+// a round trip for the next batch. More batches would only cost processor time.
 constexpr int kBatchesPerRoundTrip = 6;
 
 // No further batch is sent while this many bytes are in flight. This bounds the transport's
 // queue for a master that does not read.
 constexpr size_t kWindowBytes = 512 << 10;
 
-// Long enough to contain a moment without queueing. BBR uses the same time.
+// The period over which the minimum round trip is measured. It is long enough to contain a moment
+// without queueing. BBR uses the same period.
 constexpr absl::Duration kRoundTripPeriod = absl::Seconds(10);
 
 }  // namespace
@@ -44,14 +47,15 @@ MonoTime BatchWindow::opens_at() const {
   for (const InFlight& each : in_flight_) bytes += each.bytes;
   if (bytes >= kWindowBytes || next_batch() - in_flight_.front().batch >= kWindowBatches)
     return MonoTime::InfiniteFuture();
-  // Without the gap, a burst of writes would fill the window with batches of one write each, and
-  // the rest of the burst would wait for a whole round trip.
+  // Leave a gap after the previous batch. Otherwise a burst of writes would fill the window with
+  // batches of one write each, and the rest of the burst would wait for a whole round trip.
   return in_flight_.back().sent_at +
          std::max(kBatchGapMin, min_round_trip_->value / kBatchesPerRoundTrip);
 }
 
 absl::Duration BatchWindow::RoundTripIfBusy(MonoTime now) const {
-  // A busy sender spends most of its time waiting for the master.
+  // The sender counts as busy if a batch is in flight, or the last answer came less than one round
+  // trip ago.
   const bool busy = !in_flight_.empty() || now - answered_at_ < round_trip_;
   return busy ? round_trip_ : absl::ZeroDuration();
 }
@@ -62,7 +66,8 @@ void BatchWindow::OnSent(size_t bytes, MonoTime now, MonoTime repeat_at) {
 }
 
 void BatchWindow::OnAnswered(uint64_t batch, MonoTime now) {
-  // An answer that goes with the log and one that does not may overtake each other.
+  // Search all batches in flight. Answers may arrive out of order, because only some of them travel
+  // on the replication stream.
   const auto it = std::ranges::find(in_flight_, batch, &InFlight::batch);
   if (it == in_flight_.end()) return;
   answered_at_ = now;

@@ -39,19 +39,21 @@ class BatchWindow {
   MonoTime opens_at() const;
   size_t size() const { return in_flight_.size(); }
   uint64_t next_batch() const { return batches_ + 1; }
-  // Returns ForwardBatch::round_trip for a batch that is sent now.
+  // Returns the latest round-trip time if a batch is in flight or was answered within the last
+  // round trip. Otherwise returns zero. The result is sent as ForwardBatch::round_trip.
   absl::Duration RoundTripIfBusy(MonoTime now) const;
 
   // Records that next_batch() has been sent. REQUIRES: now >= opens_at().
   void OnSent(size_t bytes, MonoTime now, MonoTime repeat_at);
-  // Ignores a batch that is not in flight.
+  // Records the answer to `batch`. Ignores a batch that is not in flight.
   void OnAnswered(uint64_t batch, MonoTime now);
-  // No answer will come for the batches from `first` to `last`, inclusive.
+  // Records that no answer will come for the batches from `first` to `last`, inclusive.
   void OnLost(uint64_t first, uint64_t last);
-  // Forgets the batches in flight, and the distance to the previous master.
+  // Forgets the batches in flight, and the minimum round trip to the previous master.
   void OnNewMaster();
 
-  // Returns a batch whose `repeat_at` has come. Each batch is returned only once.
+  // Returns an unanswered batch whose `repeat_at` has passed, so that the caller can ask the master
+  // to repeat its answer. Each batch is returned only once.
   std::optional<uint64_t> TakeOverdue(MonoTime now);
   MonoTime next_repeat() const;
 
@@ -60,7 +62,7 @@ class BatchWindow {
     uint64_t batch = 0;
     size_t bytes = 0;
     MonoTime sent_at;
-    MonoTime repeat_at;  // the infinite future after TakeOverdue()
+    MonoTime repeat_at;  // Set to the infinite future once TakeOverdue() has returned the batch.
   };
   // The smallest round trip of the present period and the period before it.
   struct MinRoundTrip {
@@ -73,9 +75,10 @@ class BatchWindow {
 
   bool pipelining_ = true;
   uint64_t batches_ = 0;
-  std::vector<InFlight> in_flight_;  // the oldest first
+  std::vector<InFlight> in_flight_;  // Ordered from oldest to newest.
   std::optional<MinRoundTrip> min_round_trip_;
-  MonoTime answered_at_;  // these two are of the last batch that was answered
+  // The arrival time of the most recent answer, and the round-trip time of its batch.
+  MonoTime answered_at_;
   absl::Duration round_trip_;
 };
 

@@ -15,13 +15,14 @@ using Kind = ForwardReply::Kind;
 // The pause before a retry is doubled at most this many times.
 constexpr int kDoublingsMax = 10;
 
-// A call is the number of its write, and in these low bits that of the copy.
+// A call ID identifies one copy (transmission) of a write. Its low kCopyBits bits hold the number
+// of the copy, and its high bits hold the number of the write.
 constexpr int kCopyBits = 16;
 constexpr uint64_t kCopyMask = (uint64_t{1} << kCopyBits) - 1;
 
 uint64_t WriteOfCall(uint64_t call) { return call >> kCopyBits; }
 
-// What a kUncommitted says until its record is committed.
+// Converts a kUncommitted reply to the kUnknown reply that applies until its record is committed.
 ForwardReply AsUnknown(ForwardReply reply) {
   reply.kind = Kind::kUnknown;
   reply.status = absl::DeadlineExceededError("the quorum did not acknowledge in time");
@@ -30,19 +31,21 @@ ForwardReply AsUnknown(ForwardReply reply) {
   return reply;
 }
 
-// Whether the next try may succeed.
+// Returns true if the error is transient, so that a retry may succeed.
 bool IsPassing(const absl::Status& status) {
   return absl::IsUnavailable(status) || absl::IsResourceExhausted(status) ||
          absl::IsInternal(status) || absl::IsCancelled(status);
 }
 
-// The time that the master gets: a little less, so that its answer is in time.
+// Returns the timeout for the master. It is a little less than `left`, so that the master's answer
+// arrives before the caller's deadline.
 absl::Duration ForTheMaster(absl::Duration left) {
   return left - std::min(left / 10, absl::Milliseconds(50));
 }
 
-// Returns why the last copy failed, as a remark. Only the message of a kDeadlineExceeded is
-// quoted. Any other may say that nothing was applied, which is true of that copy alone.
+// Returns why the last copy failed, as a suffix for an error message. Only the message of a
+// kDeadlineExceeded is quoted. Other messages may say that nothing was applied, which is true only
+// of the last copy.
 std::string CauseIn(const absl::Status& last) {
   if (last.ok()) return "";
   if (absl::IsDeadlineExceeded(last)) return absl::StrCat(" (", last.message(), ")");
@@ -90,7 +93,8 @@ bool ForwardCore::Prefer(uint32_t slot) {
 void ForwardCore::OnRoute(const std::optional<ForwardRoute>& route, MonoTime now) {
   if (route == route_) return;
   route_ = route;
-  // Until there is a new master, the old one may still answer.
+  // While no master is known, leave the writes in flight alone, because the old master may still
+  // answer them.
   if (!route_) return;
   actions_.push_back(KeepOnly{route_->address});
   window_.OnNewMaster();
@@ -103,8 +107,8 @@ void ForwardCore::OnRoute(const std::optional<ForwardRoute>& route, MonoTime now
     if (write.state == State::kIdle) {
       write.retry_at = now;
       write.tries = 0;
-      // The receipt is the old master's. If the write was lost there, the new
-      // master applies it in another record.
+      // Forget the old master's receipt. If the failover lost the write, the new master applies it
+      // at another log position.
       write.receipt.reset();
       write.decided = false;
     }
@@ -145,7 +149,7 @@ void ForwardCore::OnCommitted(uint64_t call, bool committed, MonoTime now) {
     Done(WriteOfCall(call), *write, *std::exchange(write->done, {}), now);
   } else {
     Retry(WriteOfCall(call), *write,
-          now);  // the master then waits for the quorum
+          now);  // Resend the write. The master then waits for the quorum itself.
   }
 }
 
@@ -163,11 +167,13 @@ void ForwardCore::Lose(uint64_t number, Write& write, const absl::Status& why, M
 }
 
 void ForwardCore::TakeUnknown(Write& write, ForwardReply reply) {
-  // A first copy that found nothing may have left no record: the next can still pop.
+  // Treat the result as final only if the master has certainly logged it. The master does so for a
+  // write that is in doubt (an earlier copy may have been applied), and for a successful pop. A
+  // first copy that found nothing to pop may have left no record, so the next copy can still pop.
   write.decided = write.in_doubt || reply.popped;
   write.in_doubt = true;
   write.receipt.reset();
-  // Index 0: the write changed nothing.
+  // An index of 0 means that the write changed nothing.
   if (reply.receipt.index != 0) write.receipt = reply.receipt;
   write.last = std::move(reply.status);
   if (reply.popped) write.popped = std::move(reply);
@@ -175,7 +181,8 @@ void ForwardCore::TakeUnknown(Write& write, ForwardReply reply) {
 
 void ForwardCore::TakeReply(uint64_t number, Write& write, ForwardReply reply, MonoTime now) {
   if (reply.duplicate) ++counters_.deduplicated;
-  // A master of version 0.4 leaves the leader out of the receipt of a lease.
+  // Fill in the leader of the receipt's epoch if it is missing. A master of version 0.4 omits it in
+  // replies to lease commands.
   if (reply.receipt.leader == 0 && reply.receipt.epoch == write.epoch.number)
     reply.receipt.leader = write.epoch.leader.value;
   if (reply.kind == Kind::kDone || reply.kind == Kind::kUnknown ||
@@ -224,11 +231,12 @@ void ForwardCore::OnTime(MonoTime now) {
     const uint64_t number = deadlines_.begin()->second;
     Write& write = writes_.at(number);
     if (write.state == State::kCatchingUp) {
-      // The write is done, but this node does not have it yet. With the receipt
-      // the caller can wait for it.
+      // Report success although the write has not been replicated to this node yet. The caller can
+      // use the receipt to wait for that.
       End(number, *std::move(write.done));
     } else if (now < write.caller_deadline) {
-      // The time to see a commit is over.
+      // commit_wait_max has passed. Restore the caller's deadline, and resend the write if this
+      // node still has not seen it committed.
       SetDeadline(number, write, write.caller_deadline);
       if (write.state == State::kCommitting) Retry(number, write, now);
     } else {
@@ -250,7 +258,7 @@ void ForwardCore::Cancel(uint64_t number) {
 }
 
 void ForwardCore::EndCancelled(uint64_t number, Write& write) {
-  // The master has answered, so the outcome is known.
+  // If the master has already reported success, return that result in spite of the cancellation.
   if (write.state == State::kCatchingUp) return End(number, *std::move(write.done));
   absl::Status status = write.may_be_applied()
                             ? engine::WithUnknownOutcome(absl::CancelledError(
@@ -273,10 +281,10 @@ MonoTime ForwardCore::next_time() const {
   next = std::min(next, window_.next_repeat());
   const MonoTime opens_at = window_.opens_at();
   for (const uint64_t number : idle_) {
-    if (next <= opens_at) break;  // no write can be sent sooner
+    if (next <= opens_at) break;  // No write can be sent before the window opens.
     const Write& write = writes_.at(number);
     next = std::min(next, std::max(write.retry_at, opens_at));
-    if (write.lost) break;  // Flush() goes no further
+    if (write.lost) break;  // Flush() sends no later write before a lost write.
   }
   return next;
 }
@@ -290,9 +298,9 @@ ForwardingStatus ForwardCore::counters() const {
   return counters;
 }
 
-// Gives free slots to waiting writes, and sends the writes whose time has come.
-// A lost write holds up the later ones: if they overtook it, an older value
-// could replace a newer one.
+// Gives free slots to waiting writes, and sends the writes that are due. A write that was lost on a
+// broken connection blocks all later writes. If they overtook it, an older value could replace a
+// newer value.
 void ForwardCore::Flush(MonoTime now) {
   assert(deadlines_.size() == writes_.size());
   TakeSlots(now);
@@ -308,7 +316,7 @@ void ForwardCore::Flush(MonoTime now) {
     } else if (IsTooLate(write, now)) {
       EndInTime(number, write);
       TakeSlots(now);
-      it = idle_.upper_bound(number);  // those that got its slot come next
+      it = idle_.upper_bound(number);  // The freed slot may have added a later write to idle_.
     } else {
       if (bytes + write.bytes > options_.batch_bytes_max && !copies.empty()) break;
       bytes += write.bytes;
@@ -340,16 +348,16 @@ void ForwardCore::TakeSlots(MonoTime now) {
   }
 }
 
-// After kRetryFor the entry of the write may have expired, and a master would
-// take a copy for a new write.
+// Returns true if the write is too old to be resent. After kRetryFor, the entry by which a master
+// detects duplicates may have expired, and the write could be applied twice.
 bool ForwardCore::IsTooLate(const Write& write, MonoTime now) {
   return write.first_sent && now - *write.first_sent > kRetryFor;
 }
 
-// For the next batch.
+// Returns a copy of the write for the next batch, and marks the write as in flight.
 ForwardCore::Copy ForwardCore::MakeCopy(uint64_t number, Write& write, MonoTime now) {
   assert(route_ && write.state == State::kIdle && write.holds_slot);
-  // The copy that was not sent has been counted in its place.
+  // If the previous copy was counted but never sent, do not count this copy as well.
   if (!std::exchange(write.not_sent, false))
     ++(write.first_sent ? counters_.retried : counters_.sent);
   if (!write.first_sent) write.first_sent = now;
@@ -417,10 +425,10 @@ void ForwardCore::EndUnknown(uint64_t number, const Write& write, absl::Status w
   End(number, std::move(status));
 }
 
-// `result` is a copy, because it may come from the write that is erased here.
+// `result` is passed by value, because it may come from the write that is erased here.
 void ForwardCore::End(uint64_t number, absl::StatusOr<ForwardReply> result) {
   const auto it = writes_.find(number);
-  assert(it != writes_.end());  // a write is finished only once
+  assert(it != writes_.end());  // A write is finished only once.
   Write& write = it->second;
   const absl::Status& status = result.status();
   counters_.refused +=

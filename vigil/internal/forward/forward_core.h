@@ -7,28 +7,30 @@
 //          ┌─ idle ◀── its time comes ◀── back-off ◀─┐
 //          │   │  a master is known, and the         │ not master, no reply: in doubt,
 //          │   ▼  window has room for a batch        │ back-pressure, Ack not reached
-//          │ under way ──────────────── reply ───────┼─ uncommitted ─▶ committing ─┐
+//          │ in flight ──────────────── reply ───────┼─ uncommitted ─▶ committing ─┐
 //          │   │                                     └─ done ◀─────────────────────┘
 //          │   └─ another master: in doubt, idle at once  └─▶ this node has it ─▶ Finish
 //          └──── the deadline ─▶ Finish: nothing was applied, or: the outcome is unknown
 //
 // A lone write is sent at once, and writes that begin meanwhile share the next batch. BatchWindow
 // decides when that batch leaves: on a quick network after the previous answer, on a slow network
-// sooner. The master answers each batch at once, so a write that waits for its Ack holds up no other.
+// sooner. The master answers each batch at once, so a write that waits for its Ack does not
+// delay other writes.
 //
-// A write is *in doubt* when a copy of it was sent and the answer is missing:
-// that copy may have been applied. So the refusal of another copy no longer
-// means that nothing was applied. Only a decision tells the outcome, and the
-// master records it. A write keeps its slot and sequence until it ends, so
-// every master recognises it as the same write (write_session.h). A copy that
-// found no connection was not sent, and leaves no doubt.
+// Each transmission of a write is called a *copy*. A write keeps its slot and sequence number until
+// it ends, so every master recognises all copies as the same write (write_session.h).
 //
-// A pop whose answer is missing outlasts Cancel(), until its deadline: the answer
-// has the only copy of its element.
+// A write is *in doubt* when a copy was sent and its answer is missing, so that the copy may have
+// been applied. The refusal of another copy then no longer means that nothing was applied. Only a
+// result that the master has recorded in its log settles the outcome. A copy that could not be sent
+// for lack of a connection does not put the write in doubt.
 //
-// Writes are sent in the order in which they began. When the connection breaks,
-// the later ones wait until those that were lost have been sent again. Only a
-// write that the master refuses for the moment may be overtaken.
+// Cancel() does not end a pop whose answer is missing, because the popped element exists only in
+// that answer. The pop continues until the answer arrives or its deadline passes.
+//
+// Writes are sent in the order in which they began. When the connection breaks, later writes wait
+// until the lost writes have been resent. Only a write that the master refuses temporarily may be
+// overtaken.
 //
 // Pure: no thread, lock or clock. Time: passed by the caller. Random numbers
 // come from a seed. Thread-safety: thread-compatible.
@@ -64,24 +66,28 @@ namespace vigil {
 struct ForwardRoute {
   Epoch epoch;
   std::string address;
-  bool here = false;  // this node is that master
+  bool here = false;  // True if this node itself is the master.
   friend bool operator==(const ForwardRoute&, const ForwardRoute&) = default;
 };
 
 struct ForwardCoreOptions {
   uint32_t slots = kSessionSlots;
-  size_t writes_max = 100'000;  // that have begun and not yet ended
-  size_t bytes_max = 64 << 20;  // their size; a single write may be larger
+  size_t writes_max = 100'000;  // The maximum number of unfinished writes.
+  // The maximum total size of unfinished writes. A single write may be larger.
+  size_t bytes_max = 64 << 20;
   absl::Duration retry_min = absl::Milliseconds(5);
   absl::Duration retry_max = absl::Milliseconds(200);
-  // How long a caller waits, after the answer, until this node has the write.
+  // After the master's answer, the caller waits at most this long for the write to reach this node.
   absl::Duration catch_up_max = absl::Seconds(1);
-  // How long this node may take to see a commit. If it lags, the others are a quorum sooner.
+  // How long to wait for this node to see a commit before the write is resent. If this node lags,
+  // the master reaches a quorum sooner with the other members.
   absl::Duration commit_wait_max = absl::Milliseconds(250);
-  // A larger write is sent alone. Every port takes messages of twice this size.
+  // The maximum size of a batch. A larger write is sent alone. Every node accepts messages of twice
+  // this size.
   size_t batch_bytes_max = 512 << 10;
-  // An answer that goes with the log is lost if that stream ends, and late if this node is slow
-  // to apply. So after this time the master is asked to repeat it.
+  // If a batch has no answer after this time, the master is asked to repeat the answer. An answer
+  // on the replication stream is lost if the stream ends, and late if this node applies records
+  // slowly.
   absl::Duration repeat_after = absl::Milliseconds(100);
 };
 
@@ -104,18 +110,20 @@ class ForwardCore {
     uint64_t batch = 0;
     ForwardRoute route;
     std::vector<Copy> copies = {};
-    bool repeat = false;  // these two as in ForwardBatch
+    // `repeat` and `round_trip` are copied to the ForwardBatch fields of the same names.
+    bool repeat = false;
     absl::Duration round_trip = {};
   };
-  // Call OnCommitted() when this node knows that `index` is committed in `epoch`, or cannot
-  // learn it.
+  // Asks the caller to call OnCommitted() when this node knows that `index` is committed in
+  // `epoch`, or knows that it cannot find out.
   struct AwaitCommit {
     uint64_t call = 0;
     Epoch epoch;
     uint64_t index = 0;
     MonoTime deadline;
   };
-  // Call OnCaughtUp() when this node's log has the record, or never will.
+  // Asks the caller to call OnCaughtUp() when this node's log has the record, or will never have
+  // it.
   struct CatchUp {
     uint64_t write = 0;
     Receipt receipt;
@@ -123,10 +131,12 @@ class ForwardCore {
   };
   struct Finish {
     uint64_t write = 0;
-    // If OK: kDone with an OK status; or a kUnknown that has popped.
+    // An OK result holds either a kDone reply with an OK status, or a kUnknown reply that carries
+    // popped elements.
     absl::StatusOr<ForwardReply> result;
     uint32_t slot = 0;
-    // Whether the entry of the slot should be freed (kOutcomeBytesMax).
+    // True if the master has stored a result larger than kOutcomeBytesMax for this slot. The caller
+    // should free that result by sending an empty write in the same slot.
     bool large_entry = false;
   };
   struct KeepOnly {
@@ -136,17 +146,17 @@ class ForwardCore {
 
   ForwardCore(const ForwardCoreOptions& options, uint64_t seed);
 
-  // Returns the number of the write. kResourceExhausted: too many writes, or
-  // bytes, are being forwarded. `wait_if_full`: under back-pressure at the master, try
-  // again until the deadline. `pops`: see IsPop.
+  // Begins a write and returns its number. Returns kResourceExhausted if too many writes or bytes
+  // are being forwarded. If `wait_if_full` is true, a write that meets back-pressure at the master
+  // is retried until the deadline. `pops` is IsPop() of the command.
   absl::StatusOr<uint64_t> Begin(MonoTime deadline, bool wait_if_full, size_t bytes, MonoTime now,
                                  bool pops = false);
-  // Gives `slot` to the next write that begins. False: a write has it already.
+  // Gives `slot` to the next write that begins. Returns false if the slot is in use.
   bool Prefer(uint32_t slot);
   void OnRoute(const std::optional<ForwardRoute>& route, MonoTime now);
-  // Whether several batches may be in flight (kProtocolWithBatchWindow). At first they may.
+  // Sets whether several batches may be in flight (kProtocolWithBatchWindow). The default is true.
   void set_pipelining(bool on) { window_.set_pipelining(on); }
-  // As in ForwardTransport::Listener.
+  // OnAnswer() and OnBroken() receive the events of ForwardTransport::Listener.
   void OnAnswer(ForwardAnswer answer, MonoTime now);
   void OnBroken(uint64_t batch, const absl::Status& why, MonoTime now);
   void OnCommitted(uint64_t call, bool committed, MonoTime now);
@@ -155,17 +165,16 @@ class ForwardCore {
   void Cancel(uint64_t write);
   void CancelAll();
 
-  // Makes the next batch, if one is due. Call it when all earlier actions are carried out: the
-  // callers whom they wake may be back in time for it.
+  // Builds the next batch, if one is due. Call this after all earlier actions have been executed,
+  // so that the callers woken by those actions can add their next writes to the batch.
   void Flush(MonoTime now);
 
-  // The actions that the calls since the last TakeActions() have caused. Carry
-  // them out in this order.
+  // Returns the actions produced since the last call. The caller must execute them in order.
   std::vector<Action> TakeActions();
-  // When to call OnTime() and Flush() next.
+  // Returns the time at which OnTime() and Flush() must be called next.
   MonoTime next_time() const;
   ForwardingStatus counters() const;
-  // Of the writes that have begun and not yet ended.
+  // Returns the total size of the unfinished writes.
   size_t bytes() const { return bytes_; }
   bool empty() const { return writes_.empty(); }
   size_t batches_in_flight() const { return window_.size(); }
@@ -174,31 +183,33 @@ class ForwardCore {
   enum class State { kWaiting, kIdle, kUnderWay, kCommitting, kCatchingUp };
   struct Write {
     State state = State::kWaiting;
-    MonoTime deadline;  // of the present state
+    MonoTime deadline;  // The deadline of the current state.
     MonoTime caller_deadline;
     bool wait_if_full = false;
     bool in_doubt = false;
-    // The connection broke before the answer to the last copy, which may not
-    // have arrived.
+    // True if the connection broke before the last copy was answered. That copy may not have
+    // reached the master.
     bool lost = false;
-    bool not_sent = false;  // the last copy found no connection
+    bool not_sent = false;  // True if the last copy was not sent for lack of a connection.
     size_t bytes = 0;
     bool holds_slot = false;
     uint32_t slot = 0;
     uint64_t sequence = 0;
-    uint64_t call = 0;   // of the last copy
-    uint64_t batch = 0;  // likewise
-    Epoch epoch;         // likewise
+    uint64_t call = 0;   // The call ID of the last copy.
+    uint64_t batch = 0;  // The batch that contained the last copy.
+    Epoch epoch;         // The epoch for which the last copy was sent.
     std::optional<MonoTime> first_sent;
     MonoTime retry_at;
     int tries = 0;
-    absl::Status last;  // why it is not done yet
+    absl::Status last;  // The error of the most recent failed attempt.
     std::optional<Receipt> receipt;
-    std::optional<ForwardReply> done;  // while committing or catching up
+    std::optional<ForwardReply> done;  // The master's reply, in kCommitting and kCatchingUp.
     bool pops = false;
     bool cancelled = false;
-    bool decided = false;                // the present master has answered kUnknown
-    std::optional<ForwardReply> popped;  // the last such answer, if it has
+    // True if the current master has logged a result for the write, but the record is not yet known
+    // to be as durable as the write's Ack requires.
+    bool decided = false;
+    std::optional<ForwardReply> popped;  // The last kUnknown reply, if it has popped elements.
     bool large_entry = false;
 
     bool may_be_applied() const { return in_doubt || state == State::kUnderWay; }
@@ -207,7 +218,8 @@ class ForwardCore {
     }
   };
 
-  // Null unless `call` is the last copy of a write that is in this state.
+  // Returns the write whose last copy has the ID `call`, if that write is in `state`. Otherwise
+  // returns null.
   Write* Find(uint64_t call, State state);
   void TakeReply(uint64_t number, Write& write, ForwardReply reply, MonoTime now);
   void TakeUnknown(Write& write, ForwardReply reply);
@@ -227,11 +239,11 @@ class ForwardCore {
   ForwardCoreOptions options_;
   Random random_;
   std::optional<ForwardRoute> route_;
-  std::vector<uint64_t> sequences_;  // the last sequence of each slot
+  std::vector<uint64_t> sequences_;  // The last sequence number used in each slot.
   std::vector<uint32_t> free_slots_;
   std::map<uint64_t, Write> writes_;
-  std::set<uint64_t> waiting_;  // for a slot, in the order of Begin()
-  std::set<uint64_t> idle_;     // have a slot, but no copy under way
+  std::set<uint64_t> waiting_;  // The writes that wait for a slot, in the order of Begin().
+  std::set<uint64_t> idle_;     // The writes that have a slot, but no copy in flight.
   std::set<std::pair<MonoTime, uint64_t>> deadlines_;
   size_t bytes_ = 0;
   uint64_t numbers_ = 0;

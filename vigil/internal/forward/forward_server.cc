@@ -41,7 +41,9 @@ void ForwardServer::Serve(const ForwardBatch& batch, Respond respond) {
   Served served{.respond = std::make_shared<const Respond>(std::move(respond)),
                 .answer = {.batch = batch.number},
                 .from_client = batch.from_client};
-  // With bounds on what is not replicated, the sender's next write needs the commit to be known here.
+  // If the master and the sender form a quorum, reply at once and let the sender wait for the
+  // commit. Do not do so if a max_unreplicated_* option is set, because the master must then learn
+  // of the commit to admit the sender's next write.
   const bool sender_commits = batch.completes_quorum && !writer_.admission().has_bounds();
   {
     const absl::Cleanup answered = [&] {
@@ -49,12 +51,14 @@ void ForwardServer::Serve(const ForwardBatch& batch, Respond respond) {
       unanswered_.erase(&served);
     };
     for (const ForwardRequest& request : batch.requests) ServeOne(request, sender_commits, served);
-    // If it fails, the sender is not told that this node holds the records.
+    // Persist the records, so that this node counts towards their quorum. An error can be ignored,
+    // because the sender then never sees the records as committed.
     if (served.needs_disk) engine_.Persist().IgnoreError();
   }
   if (!AnswerWithLog(batch, served)) (*served.respond)(std::move(served.answer));
   if (served.waits_for_quorum) replicator_.AskQuorum();
-  if (served.waits) SendLateReplies();  // after Stop() nobody else would
+  // Send the replies whose wait has already ended. After Stop(), no other thread would send them.
+  if (served.waits) SendLateReplies();
 }
 
 void ForwardServer::ServeOne(const ForwardRequest& request, bool completes_quorum, Served& served) {
@@ -130,7 +134,8 @@ void ForwardServer::AddReply(ForwardReply reply, absl::Duration time_left, Serve
   acks_.Wake();
 }
 
-// Returns when it must be called again.
+// Moves the replies that have waited too long for the rest of their batch to late_. Returns the
+// time at which this function must be called again.
 MonoTime ForwardServer::ReleaseHeldReplies() {
   const MonoTime now = clock_.Mono();
   MutexLock lock(mu_);

@@ -1,15 +1,16 @@
-// ForwardServer: serves forwarded writes on the master. It is the shell of
-// ForwardedAttempt, which applies each of them once, however many copies arrive.
+// ForwardServer: serves forwarded writes on the master. It adds locking, waiting and I/O to
+// ForwardedAttempt, which applies each write once, however often the write is resent.
 //
 //   Serve ─▶ ForwardedAttempt, for each write ─┬─▶ one answer ─▶ with the log; else `respond`
 //                                              └─▶ AckWaiter ─▶ later answers ─▶ `respond`
 //
-// The thread that brings a batch sends its answer, and the one that brings an acknowledgement
-// sends the replies that it completes. The waiter's thread only keeps time, and waits for syncs.
-// If a batch is held up, by a procedure, a locked key or the disk, it sends the replies that are ready.
+// The thread that receives a batch sends the batch's answer. The thread that receives an
+// acknowledgement sends the replies that the acknowledgement completes. The AckWaiter's thread only
+// handles deadlines and waits for syncs. If a procedure, a locked key or the disk delays a batch,
+// the AckWaiter's thread sends the replies that are ready.
 //
-// Thread-safety: thread-safe. Serve() does not wait for other members. If the sender completes
-// the quorum, it hands the log to the operating system.
+// Thread-safety: thread-safe. Serve() does not wait for other members. If the master and the sender
+// together form a quorum, Serve() writes the log to the operating system.
 // Lifetime: the arguments of the constructor must outlive it.
 #ifndef VIGIL_INTERNAL_FORWARD_FORWARD_SERVER_H_
 #define VIGIL_INTERNAL_FORWARD_FORWARD_SERVER_H_
@@ -44,30 +45,32 @@ class ForwardServer final : public ForwardHandler {
 
   void Serve(const ForwardBatch& batch, Respond respond) override;
 
-  // As AckWaiter::Moved.
+  // Sends the replies of the writes whose wait for an Ack has ended. Call this when the commit
+  // index or the epoch has changed.
   void Moved();
-  // Answers the writes that wait, and serves no more. Idempotent.
+  // Answers the waiting writes, and refuses all later writes. Idempotent.
   void Stop();
 
-  // Only those of a master.
+  // Returns the master's counters, `received` and `duplicates`. The other fields are zero.
   ForwardingStatus counters() const { return {.received = received_, .duplicates = duplicates_}; }
 
  private:
-  // If its Ack takes longer, the sender of a pop is told the element, and asks again. An answer
-  // at the deadline could come too late, and the element would be lost.
+  // If the Ack of a pop takes longer than this, the master sends the popped element early, and the
+  // sender asks again for the Ack. An answer at the deadline could arrive too late, and the element
+  // would be lost.
   static constexpr absl::Duration kPopUntoldMax = absl::Milliseconds(250);
 
-  // How long a reply waits for the rest of its batch.
+  // The longest time that a finished reply waits for the rest of its batch.
   static constexpr absl::Duration kReplyHeldMax = absl::Milliseconds(100);
 
   using SharedRespond = std::shared_ptr<const Respond>;
-  // What the writes of a batch have come to.
+  // The results collected while one batch is served.
   struct Served {
     SharedRespond respond;
-    ForwardAnswer answer;     // under mu_ while it is in unanswered_
-    bool needs_log = false;   // the sender waits until its node has a record
-    bool needs_disk = false;  // and until this node holds it
-    bool waits = false;       // a reply waits for its Ack
+    ForwardAnswer answer;     // Guarded by mu_ while this object is in unanswered_.
+    bool needs_log = false;   // True if the sender waits for a record of this batch to reach it.
+    bool needs_disk = false;  // True if the sender also needs the master to persist the record.
+    bool waits = false;       // True if a reply waits for its Ack.
     bool waits_for_quorum = false;
     bool from_client = false;
   };
@@ -94,13 +97,15 @@ class ForwardServer final : public ForwardHandler {
   SessionTable node_sessions_ ABSL_GUARDED_BY(mu_);
   SessionTable client_sessions_ ABSL_GUARDED_BY(mu_);
   AttachedAnswers attached_ ABSL_GUARDED_BY(mu_);
-  // The batches that have replies and are still being served, with the time to release these.
+  // The batches that are still being served and have finished replies. The value is the time at
+  // which those replies are sent without waiting for the rest.
   std::map<Served*, MonoTime> unanswered_ ABSL_GUARDED_BY(mu_);
-  // It stays when its batch is answered, so that most batches need not wake the thread.
+  // The time at which the thread of acks_ next checks unanswered_. It is not reset when a batch is
+  // answered, so that most batches need not wake the thread.
   MonoTime release_at_ ABSL_GUARDED_BY(mu_) = MonoTime::InfiniteFuture();
-  // By batch, the replies that have reached their Ack and are not sent yet.
+  // The replies that have reached their Ack but are not sent yet, grouped by batch.
   std::map<SharedRespond, ForwardAnswer> late_ ABSL_GUARDED_BY(mu_);
-  AckWaiter acks_;  // last: it uses the rest
+  AckWaiter acks_;  // Declared last, because its thread uses the other members.
 };
 
 }  // namespace vigil

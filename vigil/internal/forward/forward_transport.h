@@ -1,4 +1,5 @@
-// The messages between a node and its master about forwarded writes. Plain values.
+// The messages with which a node or client forwards writes to the master. They are plain values. A
+// write may be sent several times, and each transmission is called a *copy*.
 //
 //   sender ── ForwardBatch 7: a, b, c ──────────────────────▶ master
 //          ◀─ ForwardAnswer 7: the replies to a and c ─────── at once; with the log, if it can
@@ -24,38 +25,42 @@ namespace vigil {
 // A sender has at most this many batches in flight, counted from its oldest unanswered batch. A
 // master can repeat as many answers to each replica.
 inline constexpr uint32_t kWindowBatches = 16;
-// A master of version 0.4 can repeat only its last answer. So a replica has only one batch in
-// flight until the group has this protocol. A client never asks for a repeat, and need not wait.
+// The first protocol version in which a replica may have several batches in flight. Older masters
+// (version 0.4) can resend only their last answer. The restriction does not apply to clients, which
+// never ask for an answer to be resent.
 inline constexpr uint32_t kProtocolWithBatchWindow = 8;
 
 struct ForwardRequest {
-  uint64_t call = 0;  // of this copy, for its reply; never 0
+  uint64_t call = 0;  // Identifies this copy, and is returned in its reply. Never 0.
   SessionId session;
   uint32_t slot = 0;
   uint64_t sequence = 0;
   // Only the master of this epoch applies the write, so a late copy does
   // nothing.
   Epoch epoch;
-  // Another copy may have been applied, or may still be. So the master records
-  // its decision, whatever it is, and all copies get the same one.
+  // True if another copy may have been applied, or may still be. The master then records the result
+  // even if nothing changes, so that all copies get the same result.
   bool in_doubt = false;
-  // Not null. Shared, because the same command may be sent again. Its timeout
-  // does not count; `time_left` does.
+  // Never null. The command is shared, because it may be sent again. The master ignores the
+  // command's own timeout and uses `time_left`.
   std::shared_ptr<const Command> command;
   absl::Duration time_left;
 };
 
 struct ForwardBatch {
-  uint64_t number = 0;  // rises
+  uint64_t number = 0;  // Increases with each batch of a sender.
   std::vector<ForwardRequest> requests = {};
-  // Replicator::nonce() of the sender, whose stream may then carry the answer. 0: a client.
+  // The sender's Replicator::nonce(), or 0 if the sender is a client. It lets the master send the
+  // answer on the sender's replication stream.
   uint64_t replica = 0;
-  // As in FollowedLog. Then a quorum write may get kUncommitted.
+  // True if the master and the sender together form a quorum (see FollowedLog). The master may then
+  // reply kUncommitted to a quorum write.
   bool completes_quorum = false;
-  // No requests. If the answer to the batch of this number went with the log, send it again.
+  // If true, the batch has no requests. It asks the master to resend the answer to batch `number`,
+  // if that answer was sent on the replication stream.
   bool repeat = false;
-  // If the sender is busy, how long its last batch took: the next batch comes within that time.
-  // Else zero.
+  // If the sender is busy, the round-trip time of its last batch. The master can expect the next
+  // batch within that time. Zero if the sender is not busy.
   absl::Duration round_trip = {};
   // True if the sender is not a node of the group. The master's transport sets this field from the
   // sender's credentials; it is not part of the message.
@@ -64,32 +69,36 @@ struct ForwardBatch {
 
 struct ForwardReply {
   enum class Kind : uint8_t {
-    kDone = 1,          // decided for good, with `status`; the Ack is reached
-    kUnknown = 2,       // applied, but the Ack is not reached
-    kNotMaster = 3,     // not the master of that epoch; nothing was done
-    kRefused = 4,       // this copy did nothing, because of `status`
-    kBackPressure = 5,  // likewise, but only for the moment; try again
-    kUncommitted = 6,   // kDone, once `record` is committed in the request's epoch
+    kDone = 1,          // `status` is the final result, and the Ack is reached.
+    kUnknown = 2,       // The write was applied, but the Ack is not reached.
+    kNotMaster = 3,     // The receiver is not the master of the request's epoch, and did nothing.
+    kRefused = 4,       // This copy did nothing, because of `status`.
+    kBackPressure = 5,  // Like kRefused, but the cause is temporary. The sender may retry.
+    kUncommitted = 6,   // Counts as kDone once `record` is committed in the request's epoch.
   };
   uint64_t call = 0;
   Kind kind = Kind::kNotMaster;
-  bool duplicate = false;  // decided before, by an earlier copy
-  absl::Status status;     // OK only for kDone and kUncommitted
-  Receipt receipt;         // of kDone and kUnknown; {}: nothing was applied
-  std::string outcome;     // of kDone, if OK, and of kUnknown: Outcome::tuple
-  bool popped = false;     // as in that outcome
-  // Of kUncommitted: the index that has the decision, and whether it changed any data.
+  bool duplicate = false;  // True if the result comes from an earlier copy of the write.
+  absl::Status status;     // Can be OK only for kDone and kUncommitted.
+  Receipt receipt;         // Set for kDone and kUnknown. Empty if nothing was applied.
+  std::string outcome;     // Outcome::tuple. Set for a successful kDone, and for kUnknown.
+  bool popped = false;     // True if `outcome` holds popped elements (Outcome::popped).
+  // Set for kUncommitted: the index of the record that holds the result, and whether the write
+  // changed any data.
   uint64_t record = 0;
   bool changed = false;
 };
 
 struct ForwardAnswer {
-  uint64_t batch = 0;  // the master has begun all its writes; 0: these replies have waited
+  // The number of the answered batch. The master has begun all writes of that batch. 0 if these
+  // replies are sent separately from the answer to their batch.
+  uint64_t batch = 0;
   std::vector<ForwardReply> replies = {};
 };
 
-// The error of a batch that has not left this node, for lack of a connection.
-// After any other error the batch may have arrived. That holds for a repeat, too.
+// Returns the error for a batch that was not sent for lack of a connection. After any other error,
+// the batch may have arrived. A repeat request gets an ordinary error, because the original batch
+// may have arrived.
 inline absl::Status NotSentError(const ForwardBatch& batch, const std::string& why) {
   return batch.repeat ? absl::UnavailableError(why) : absl::FailedPreconditionError(why);
 }
@@ -101,22 +110,24 @@ inline bool IsNotSent(const absl::Status& status) { return absl::IsFailedPrecond
 // Thread-safe. Lifetime: a listener must live until Close() has returned.
 class ForwardTransport {
  public:
-  // Called on any thread, under no lock, perhaps before Send() returns.
+  // The methods are called on any thread with no lock held, possibly before Send() returns.
   class Listener {
    public:
     virtual ~Listener() = default;
     virtual void OnAnswer(ForwardAnswer answer) = 0;
-    // No further reply comes for this batch, or for an earlier one. A NotSentError() is about
-    // this batch alone.
+    // Reports that no further reply will come for this batch or any earlier batch. If `why` is a
+    // NotSentError(), only this batch is affected.
     virtual void OnBroken(uint64_t batch, const absl::Status& why) = 0;
   };
   virtual ~ForwardTransport() = default;
 
-  // Does not block. Batches to one address arrive in order while the connection
-  // lives. There is no new connection to that address before the listener has learnt that the
-  // old one is broken. A batch does not wait for a connection to be made: it gets a
-  // NotSentError(), so that its sender always knows whether it may arrive. So does the first
-  // batch after a connection broke, which could overtake the writes that were lost.
+  // Sends `batch` without blocking. Batches to one address arrive in order while the connection
+  // lasts. The transport reconnects only after the listener has learnt that the old connection
+  // broke.
+  //
+  // A batch never waits for a connection. It fails with NotSentError(), so that the sender always
+  // knows whether the batch may arrive. The first batch after a broken connection fails in the same
+  // way, because it could overtake the lost writes.
   // REQUIRES: one call at a time, always with the same listener.
   virtual void Send(const std::string& address, const ForwardBatch& batch, Listener& listener) = 0;
   // Closes the connections to all other addresses.
@@ -127,10 +138,11 @@ class ForwardTransport {
 
 class ForwardHandler {
  public:
-  // Does not block or call back in.
+  // Sends an answer. Must not block, and must not call the ForwardHandler.
   using Respond = std::function<void(ForwardAnswer)>;
   virtual ~ForwardHandler() = default;
-  // Waits for no other node. Calls `respond` on any thread, as often as it has something to say.
+  // Serves the writes of `batch` without waiting for another node. May call `respond` several times
+  // and on any thread, as replies become ready.
   virtual void Serve(const ForwardBatch& batch, Respond respond) = 0;
 };
 

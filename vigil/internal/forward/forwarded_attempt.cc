@@ -13,9 +13,8 @@ namespace {
 
 using Kind = ForwardReply::Kind;
 
-// The reply to a copy that was not decided. A node that is closing, or whose
-// disk has failed, soon stops being master, so the sender should ask the next
-// one.
+// Returns the kind of reply for a refused write. A node that is closing, or whose disk has failed,
+// will soon stop being master. It replies kNotMaster, so that the sender tries the next master.
 Kind KindOf(const absl::Status& refused) {
   if (absl::IsFailedPrecondition(refused) || absl::IsCancelled(refused) ||
       absl::IsInternal(refused)) {
@@ -30,10 +29,12 @@ std::optional<Written> ForwardedAttempt::Apply(const ForwardRequest& request, Wr
                                                WallTime now,
                                                absl::FunctionRef<bool()> register_session) {
   reply.call = request.call;
-  // Read before the epoch, so that it is never the gate of a later epoch.
+  // `gate` identifies the current uninterrupted period in which the engine accepts writes. The
+  // write is refused if that period ends. Read `gate` before checking the epoch, so that the period
+  // cannot belong to a later epoch.
   const uint64_t gate = writer.gate();
-  if (!request.epoch || writer.master_epoch() != request.epoch)
-    return std::nullopt;  // the reply says kNotMaster
+  // Reply kNotMaster (the default) unless this node is the master of the request's epoch.
+  if (!request.epoch || writer.master_epoch() != request.epoch) return std::nullopt;
   Command command = *request.command;
   command.timeout = request.time_left;
   if (command.kind == Command::Kind::kWait) return ApplyWait(command, request.epoch, writer);
@@ -50,7 +51,9 @@ std::optional<Written> ForwardedAttempt::Apply(const ForwardRequest& request, Wr
   return std::nullopt;
 }
 
-// A master that takes no writes, or not with this Ack, still hands over what was popped.
+// If this write was refused, but an earlier copy (transmission) of it has popped elements, puts
+// those elements in the reply. The sender must get them even if the master now refuses all writes,
+// or writes with this Ack.
 void ForwardedAttempt::TellPopped(const ForwardRequest& request, Writer& writer) {
   if (reply.kind != Kind::kRefused && reply.kind != Kind::kBackPressure) return;
   const auto stored = writer.ReadDedupEntry(SessionKey(request.session, request.slot));
@@ -74,8 +77,9 @@ std::optional<Written> ForwardedAttempt::ApplyOnce(const ForwardRequest& request
       writer.Apply(command, {.dedup = &dedup, .gate = gate, .defer_send = true}, outcome);
   if (written.ok()) return *std::move(written);
   if (!found_ && dedup.index == 0) return Refuse(written.status());
-  // A record has the decision. Even an error waits for the Ack of that record, because a
-  // failover could promote a node that has applied another copy.
+  // The write is a duplicate or has failed, and a log record holds its result. Delay the reply
+  // until that record is as durable as the Ack requires. This applies even to an error, because a
+  // failover could promote a node that has applied another copy of the write.
   if (!found_) verdict_ = written.status();
   const uint64_t decided = found_ ? Recall(request.sequence) : dedup.index;
   if (decided == 0) return std::nullopt;
@@ -83,7 +87,8 @@ std::optional<Written> ForwardedAttempt::ApplyOnce(const ForwardRequest& request
     command.ack = ProcedureAnswer::Decode(reply.outcome).ack;
   written = writer.Rejoin(decided, command.ack, command.timeout);
   if (!written.ok()) return Refuse(written.status());
-  // In another epoch this may be another log.
+  // Refuse if the epoch has changed, because the index `decided` may now refer to a different
+  // record.
   if (written->ack.epoch != request.epoch)
     return Refuse(absl::FailedPreconditionError("not the master of that epoch"));
   written->ack.applied = changed_;
@@ -96,8 +101,9 @@ std::optional<Written> ForwardedAttempt::ApplyWait(const Command& command, const
   absl::StatusOr<Written> written = writer.Apply(command, {}, none);
   if (written.ok()) return *std::move(written);
   Refuse(written.status());
-  // Only a node that is still master, and of a later epoch than the receipt's,
-  // can say that the write is lost.
+  // Make the error final (kDone) only if this node is still master, and of a later epoch than the
+  // awaited write. Only such a node can tell that the write is lost. An outdated or former master
+  // replies kNotMaster, so that the sender asks the next master.
   const auto order = epoch <=> EpochOf(command.receipt);
   if (order < 0 || writer.master_epoch() != epoch) {
     reply.kind = Kind::kNotMaster;
@@ -107,7 +113,8 @@ std::optional<Written> ForwardedAttempt::ApplyWait(const Command& command, const
   return std::nullopt;
 }
 
-// These need no dedup entry: a touch changes no data, and a fill may be applied twice.
+// Applies a command that needs no detection of duplicates. A touch changes no data, and storing a
+// loaded cache value twice is harmless.
 std::optional<Written> ForwardedAttempt::ApplyIdempotent(const Command& command, Writer& writer) {
   Outcome outcome;
   absl::StatusOr<Written> written = writer.Apply(command, {}, outcome);
@@ -121,15 +128,16 @@ void ForwardedAttempt::Prepare(const ForwardRequest& request, const Outcome& out
   const uint64_t sequence = request.sequence;
   dedup = {.key = SessionKey(request.session, request.slot),
            .expires_at = {now.ms + absl::ToInt64Milliseconds(kSessionTtl)},
-           // With a quorum Ack, a write that changes nothing waits for the quorum,
-           // too, and needs a record for that.
+           // Log the result even of a write that changes nothing, if other copies must get the same
+           // result, or if a quorum Ack needs a record to wait for.
            .always = request.in_doubt || IsQuorum(request.command->ack),
            .check = [this, &dedup, sequence](const engine::KeyState& present) -> absl::Status {
              if (!present.exists) return absl::OkStatus();
              auto entry = DecodeSessionEntry(present.value);
              if (!entry.ok()) return entry.status();
              if (entry->sequence < sequence) {
-               // Even a write that changes nothing frees the large outcome of a pop.
+               // If the old entry holds the large outcome of a pop, overwrite it even if this write
+               // changes nothing.
                dedup.always |= entry->outcome.size() > kOutcomeBytesMax;
                done_again_ = std::move(entry->done_again);
                return absl::OkStatus();
@@ -159,8 +167,9 @@ void ForwardedAttempt::Prepare(const ForwardRequest& request, const Outcome& out
            .index = 0};
 }
 
-// The write was decided before, and that decision counts. Returns the record that has it;
-// 0: there is none, and the reply is complete.
+// Copies the stored result of an earlier copy of the write into the reply. Returns the index of the
+// record that holds the result. Returns 0, with a complete reply, if a later write has reused the
+// slot.
 uint64_t ForwardedAttempt::Recall(uint64_t sequence) {
   const SessionEntry& entry = *found_;
   if (entry.sequence != sequence) {
@@ -188,8 +197,11 @@ std::nullopt_t ForwardedAttempt::Refuse(absl::Status why) {
   return std::nullopt;
 }
 
-// A copy in doubt may be sent because its sender could not see the Ack. A Wait may be for a
-// record that does not exist. A large outcome could not be told again.
+// The master must wait for the Ack itself in these cases, among others:
+// - An earlier copy may have been applied (`in_doubt`). The write may have been resent precisely
+//   because the sender could not observe the Ack.
+// - The command is a Wait, which may name a record that does not exist.
+// - The outcome is too large for the dedup entry, so it could not be returned for a resent write.
 bool ForwardedAttempt::LeaveAckToSender(const ForwardRequest& request, const PendingAck& ack) {
   if (ack.to_disk || ack.to_group != Ack::kQuorum || ack.combined != Ack::kMemory ||
       !ack.verdict.ok() || request.in_doubt || request.command->kind == Command::Kind::kWait ||
@@ -204,8 +216,10 @@ bool ForwardedAttempt::LeaveAckToSender(const ForwardRequest& request, const Pen
 
 void ForwardedAttempt::Complete(const absl::StatusOr<Receipt>& receipt) {
   if (receipt.ok() && may_return_ && (!changed_ || reply.popped) && !IsQuorum(receipt->reached)) {
-    // After "nothing was applied" an Update would run again, and could be applied twice. And
-    // if an earlier pop returns, its sender must still ask for that one's element.
+    // Report the outcome as unknown, so that the sender asks again. This master has committed
+    // nothing yet, so another failover could bring back a log in which an earlier copy was applied.
+    // An Update that is told "nothing was applied" could then be applied twice, and the element of
+    // an earlier pop would be lost.
     reply.kind = Kind::kUnknown;
     reply.status = absl::UnavailableError("the new master has committed nothing yet");
   } else if (receipt.ok()) {

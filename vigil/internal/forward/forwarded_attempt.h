@@ -1,16 +1,15 @@
-// ForwardedAttempt: one copy of a forwarded write, as its master decides it. It
-// recognises a write that was decided before, by the dedup entry that was stored
-// with it (write_session.h), and makes the reply.
+// ForwardedAttempt: executes one copy (transmission) of a forwarded write on the master, and builds
+// the reply. A write is *decided* once its result is stored in a dedup entry (write_session.h). A
+// later copy finds that entry and returns the stored result.
 //
 //   Apply ─▶ master of that epoch? ─▶ Writer, with the entry ─ OK ─┬─▶ its Ack ─▶ Complete
 //                                       │ an error                 │
 //                                       ├ decided, now or before ──┘
 //                                       └ not decided: the reply is complete
 //
-// A copy is applied only in the epoch for which it was sent, and only if the
-// write gate has stayed open since that epoch was checked. So a late copy does
-// nothing: in its own epoch it finds the entry of the decision, and after that
-// epoch it is refused.
+// A copy is applied only in the epoch for which it was sent, and only if the engine has accepted
+// writes without interruption since that epoch was checked. A late copy therefore does nothing. In
+// its own epoch it finds the dedup entry, and in a later epoch it is refused.
 //
 // Thread-compatible. It has no thread or lock, and never blocks.
 #ifndef VIGIL_INTERNAL_FORWARD_FORWARDED_ATTEMPT_H_
@@ -33,16 +32,17 @@ namespace vigil {
 
 class ForwardedAttempt {
  public:
-  // Returns the write whose Ack the reply must wait for; nullopt: the reply is
-  // complete. The caller asks for the quorum, once for a batch. `now`: the master's wall clock. `register_session` returns false
-  // if there are too many sessions.
+  // Executes `request`. Returns the write whose Ack the reply must wait for, or nullopt if the
+  // reply is complete. To have quorum writes sent to the replicas, the caller must call
+  // Replicator::AskQuorum() once per batch. `now` is the master's wall-clock time.
+  // `register_session` returns false if there are too many sessions.
   std::optional<Written> Apply(const ForwardRequest& request, Writer& writer, WallTime now,
                                absl::FunctionRef<bool()> register_session);
-  // Completes the reply, when the wait for the Ack has ended like this.
+  // Completes the reply. `receipt` is the result of the wait for the Ack.
   void Complete(const absl::StatusOr<Receipt>& receipt);
 
-  // Completes the reply without the wait, as kUncommitted, if a sender that completes the
-  // quorum can see the Ack itself. Returns whether it has.
+  // If the sender can observe the Ack by itself, completes the reply as kUncommitted without
+  // waiting, and returns true. REQUIRES: the master and the sender together form a quorum.
   bool LeaveAckToSender(const ForwardRequest& request, const PendingAck& ack);
 
   ForwardReply reply;
@@ -57,18 +57,19 @@ class ForwardedAttempt {
   void Prepare(const ForwardRequest& request, const Outcome& outcome, WallTime now,
                engine::DedupEntry& dedup);
   uint64_t Recall(uint64_t sequence);
-  // Completes the reply: this copy did nothing, because of `why`.
+  // Completes the reply to say that this copy did nothing because of `why`.
   std::nullopt_t Refuse(absl::Status why);
 
-  // The entry of the slot, if it belongs to this write or to a later one.
+  // The slot's existing dedup entry, if it belongs to this write or to a later write.
   std::optional<SessionEntry> found_;
   uint64_t found_at_ = 0;
-  std::vector<uint64_t> done_again_;  // for the new entry of the slot
-  // The answer, once the record has reached the Ack.
+  // SessionEntry::done_again of the slot's previous entry, which is carried over to the new entry.
+  std::vector<uint64_t> done_again_;
+  // The status to reply with once the record has reached the Ack.
   absl::Status verdict_;
-  bool changed_ = true;  // false: the write found nothing to change
-  // This master has committed nothing. So another failover could bring back the log of an
-  // earlier one, which may have applied the write.
+  bool changed_ = true;  // False if the write found nothing to change.
+  // True if another copy may have been applied, and this master has not committed anything yet.
+  // Another failover could then bring back the log of an earlier master that applied the write.
   bool may_return_ = false;
 };
 

@@ -17,8 +17,8 @@
 namespace vigil {
 namespace {
 
-// How many actions a caller carries out at most; they may be those of others. Enough for
-// the answer to a full batch.
+// The maximum number of actions that a calling thread executes, including actions for other
+// callers' writes. This is enough to handle the answer to a full batch.
 constexpr size_t kActionsMax = 4 * kSessionSlots;
 
 absl::StatusOr<Outcome> OutcomeOf(const Command& command,
@@ -52,7 +52,8 @@ void Forwarder::SetRoute(std::optional<ForwardRoute> route) {
   MutexLock lock(mu_);
   route_ = std::move(route);
   route_is_new_ = true;
-  // Otherwise there is no write to send again, and no connection to close.
+  // Wake the thread only if a write was ever forwarded. Otherwise there is no write to resend and
+  // no connection to close.
   if (used_) worker_.Wake();
 }
 
@@ -61,7 +62,7 @@ void Forwarder::ApplyRoute(MonoTime now) {
 }
 
 absl::StatusOr<Outcome> Forwarder::Await(const Command& command) {
-  // Shared: set_value() may still be running when get() has returned.
+  // The promise is shared, because set_value() may still be running when get() has returned.
   const auto promise = std::make_shared<std::promise<absl::StatusOr<Outcome>>>();
   Begin(command, OnFull::kWait,
         [promise](auto outcome) { promise->set_value(std::move(outcome)); });
@@ -149,7 +150,7 @@ void Forwarder::Stop() {
   });
   worker_.Stop();
   if (TakeLeftActions()) CarryOut(SIZE_MAX);
-  // Another thread may still be carrying out the last actions.
+  // Wait for any other thread that is still executing the last actions.
   MutexLock lock(mu_);
   while (carrying_out_) changed_.Wait(mu_);
 }
@@ -169,7 +170,8 @@ void Forwarder::Step(absl::FunctionRef<void(MonoTime now)> change, Then then) {
     MutexLock lock(mu_);
     if (failed_) return;
     failed_ = !HadMemory([&]() ABSL_NO_THREAD_SAFETY_ANALYSIS {
-      // Cancel() may be called when the node is gone, and with it the clock.
+      // Do not read the clock after Stop(), because Cancel() may be called after the node and its
+      // clock have been destroyed.
       change(stopped_ ? MonoTime{} : clock_.Mono());
       if (!carrying_out_) TakeActions();
     });
@@ -224,7 +226,8 @@ void Forwarder::CarryOut(size_t actions_max) try {
   Fail();
 }
 
-// The core may have lost an action, so nothing else would end these writes.
+// Ends all pending writes after an allocation has failed. The core may have lost an action, so
+// nothing else would end them.
 void Forwarder::Fail() {
   std::unordered_map<uint64_t, Pending> ended;
   {
@@ -247,13 +250,13 @@ void Forwarder::Execute(ForwardCore::Send& send) {
   batch.requests.reserve(send.copies.size());
   {
     MutexLock lock(mu_);
-    // The Finish of a write comes after its Send.
+    // Each write is still in pending_, because its Finish action comes after its Send action.
     for (const ForwardCore::Copy& copy : send.copies)
       batch.requests.push_back(
           copy.Request(options_.session, send.route, pending_.at(copy.write).command));
   }
   if (send.route.here) {
-    // Not through the network: a node need not be able to reach its own address.
+    // Bypass the network, because a node may be unable to reach its own address.
     return own_server_->Serve(batch, [this](ForwardAnswer answer) {
       Step([&](MonoTime now)
                ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.OnAnswer(std::move(answer), now); },
@@ -264,7 +267,7 @@ void Forwarder::Execute(ForwardCore::Send& send) {
     batch.replica = replica_->nonce();
     batch.completes_quorum = replica_->followed().completes_quorum;
   }
-  // A batch that was too large for the memory is like one that was lost.
+  // If sending runs out of memory, the batch is treated as lost on the network.
   HadMemory([&] { transport_.Send(send.route.address, batch, *this); });
 }
 
@@ -284,14 +287,16 @@ void Forwarder::Execute(ForwardCore::AwaitCommit& wait) {
 
 void Forwarder::Execute(ForwardCore::CatchUp& wait) {
   const Position record = ToPosition(wait.receipt);
-  // The master's log ended with it during the call. That of a Wait may be of any age.
+  // True if `record` was the end of the master's log at some time since the write began. False for
+  // a Wait command, whose record may be of any age.
   bool recent = false;
   {
     MutexLock lock(mu_);
     recent = record.index != 0 && pending_.at(wait.write).command->kind != Command::Kind::kWait;
   }
   const auto then = [this, recent, write = wait.write](bool has_it) {
-    // Who has written here can read here, even before the disk has it all.
+    // Mark this node as caught up, so that it serves reads. A caller that has written through this
+    // node must be able to read from it, even before all data has reached the node's disk.
     if (recent && has_it) replica_->NoteCaughtUp();
     Step([&](MonoTime) ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.OnCaughtUp(write); }, Then::kLeaveIt);
   };
@@ -361,19 +366,21 @@ bool Forwarder::BeginCombinedWait(ForwardCore::Finish& finish) {
 
 ForwardReply Forwarder::CombinedWait::Conclude(const absl::StatusOr<ForwardReply>& waited) && {
   if (waited.ok()) {
-    // A procedure may have asked for more than its caller.
+    // Merge `ack` into the Ack that the master reported instead of overwriting it, because a
+    // procedure may have asked for a stronger Ack than its caller did.
     reply.receipt.reached = internal::AckForBoth(reply.receipt.reached, ack);
     return std::move(reply);
   }
-  // The error of the Wait is not passed on, because it may say that nothing was applied.
+  // Build a new error. The error of the wait for replicas may say that nothing was applied,
+  // although the write itself has succeeded.
   const absl::StatusCode code = waited.status().code();
   const absl::Status missed(
       code == absl::StatusCode::kCancelled ? code : absl::StatusCode::kDeadlineExceeded,
       absl::StrCat("the write has reached '", ToString(reply.receipt.reached),
                    "', but the wait for '", ToString(Ack::Replicas(ack.replicas())),
                    "' has ended with ", absl::StatusCodeToString(code)));
-  // The receipt of an error says that the write has changed data. The master's reply tells
-  // that only for a pop.
+  // Attach the receipt only if elements were popped. A receipt in an error promises that the write
+  // has changed data, and for other writes the master's reply does not show that.
   reply.status =
       reply.popped ? WithReceipt(missed, reply.receipt) : engine::WithUnknownOutcome(missed);
   return std::move(reply);
@@ -385,7 +392,7 @@ MonoTime Forwarder::Run() {
   if (TakeLeftActions()) CarryOut(SIZE_MAX);
   Step([&](MonoTime now) ABSL_NO_THREAD_SAFETY_ANALYSIS {
     if (stopped_) return;
-    sleeps_until_ = MonoTime{};  // it is awake, and need not be woken
+    sleeps_until_ = MonoTime{};  // The thread is awake, so TakeActions() need not wake it.
     ApplyRoute(now);
     if (now >= core_.next_time()) core_.OnTime(now);
   });

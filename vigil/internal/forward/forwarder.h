@@ -1,17 +1,17 @@
-// Forwarder: sends the writes of this node to its master. The shell of
-// ForwardCore.
+// Forwarder: sends the writes of this node to its master. ForwardCore makes the decisions, and this
+// class adds the locking, the thread and the I/O.
 //
 //         CommandExecutor ─▶ Begin ─▶ ForwardCore ─▶ ForwardTransport ─▶ the master
 //                                        ▲  ▲  │                            │
 //        roles, vigil-forward: the time ─┘  └──│── the answer, and the log ◀┘
 //                                              └─▶ done
 //
-// One thread at a time carries out the core's actions, in their order; so the
-// writes of one thread reach the master in the order of the calls. A thread
-// that finds nobody doing this does it itself, for a limited number of actions,
-// and leaves the rest to the forwarder's own thread. So the caller sends a lone write, and the thread
-// that brings the answer wakes the callers and sends the next batch. A thread that has the replicator's turn
-// never carries out any.
+// One thread at a time executes the core's actions, in order. The writes of one thread therefore
+// reach the master in the order of the calls. If no thread is executing actions, the calling thread
+// executes a limited number of them, and leaves the rest to the forwarder's own thread. As a
+// result, a lone write is sent by its caller, and the thread that receives an answer wakes the
+// callers and sends the next batch. A thread that is running a step of the replicator never
+// executes actions.
 //
 // Thread-safety: thread-safe. `done` is called under no lock, on any thread.
 // Lifetime: the arguments of the constructor must outlive it. Before it is
@@ -53,13 +53,14 @@ struct ForwarderOptions {
   bool enabled = true;
   SessionId session;
   uint64_t seed = 0;
-  // Asked for each write, on any thread.
+  // Returns the size limit for a forwarded command. Called for each write, on any thread.
   std::function<size_t()> command_bytes_max = [] { return size_t{32} << 20; };
-  // Whether several batches may be in flight (kProtocolWithBatchWindow). Asked before each batch,
-  // under a lock.
+  // Returns true if several batches may be in flight (kProtocolWithBatchWindow). Called before each
+  // batch, with a lock held.
   std::function<bool()> pipelining = [] { return true; };
   ForwardCoreOptions core;
-  // Called once, if an allocation has failed. All writes then end as unknown. It must not throw.
+  // Called once if an allocation fails. All writes then end with an unknown outcome. Must not
+  // throw.
   std::function<void()> on_out_of_memory = {};
 };
 
@@ -67,30 +68,31 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
  public:
   using Done = absl::AnyInvocable<void(absl::StatusOr<Outcome>)>;
 
-  // `replica` and `own_server` are null for a client. `own_server` takes the writes that wait
-  // when this node becomes master. It is not called before the first write, nor after Stop().
+  // `replica` and `own_server` are null for a client. If this node becomes master, the pending
+  // writes are sent to `own_server`. `own_server` is not called before the first write or after
+  // Stop().
   Forwarder(const ForwarderOptions& options, ForwardTransport& transport,
             replication::Replicator* replica, ForwardHandler* own_server, const Clock& clock);
   ~Forwarder() override { Stop(); }
 
-  // Whether to forward a write that this node has refused with `refused`: yes,
-  // if it is not the master and the caller has time to wait.
+  // Returns true if a write that this node has refused with `refused` should be forwarded. That is
+  // the case if this node is not the master and the caller has time to wait.
   bool Takes(const absl::Status& refused, absl::Duration timeout) const {
     return options_.enabled && absl::IsFailedPrecondition(refused) &&
            timeout > absl::ZeroDuration();
   }
-  // Only stores the route; the thread or the next write applies it.
+  // Stores the route to the master. The forwarder's thread or the next write passes it to the core.
   void SetRoute(std::optional<ForwardRoute> route);
 
-  // For Replicator's `on_attachment`.
+  // Handles an answer that arrived on the replication stream (Replicator's `on_attachment`).
   void OnAttachment(std::string_view attachment);
 
   // Sends the command and waits for the result, no longer than its timeout.
   absl::StatusOr<Outcome> Await(const Command& command);
-  // Sends a copy of the command. `done` is called exactly once, perhaps before this
-  // returns. Returns the number for Cancel(). REQUIRES: the caller bounds the
-  // number of writes under way.
-  // With a `slot` it is sent in that one, or not at all.
+  // Sends a copy of the command, and returns the write's number for Cancel(). Calls `done` exactly
+  // once, possibly before Begin() returns. If `slot` is given, the write uses that session slot, or
+  // fails if the slot is in use.
+  // REQUIRES: the caller bounds the number of writes in flight.
   uint64_t Begin(const Command& command, OnFull on_full, Done done,
                  std::optional<uint32_t> slot = {});
   void Cancel(uint64_t write) override;
@@ -103,12 +105,13 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
   void Stop();
 
   ForwardingStatus counters() const;
-  // The size of the writes that are being forwarded.
+  // Returns the total size of the writes that are being forwarded.
   size_t bytes() const;
 
  private:
-  // A combined Ack is not sent, because a master of version 0.4 would ignore its replicas. The
-  // write is sent with the level alone, and then a Wait for the replicas takes its place.
+  // The state of a write with a combined Ack (a level plus a number of replicas). A master of
+  // version 0.4 would ignore the number of replicas. The write is therefore sent with only the
+  // level, and is followed by a Wait command for the replicas.
   struct CombinedWait {
     // Returns the result of the write, given the result of the Wait.
     ForwardReply Conclude(const absl::StatusOr<ForwardReply>& waited) &&;
@@ -116,8 +119,8 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
     Ack ack;
     MonoTime deadline;
     bool cancelled = false;
-    // These are set when the master has confirmed the write.
-    uint64_t number = 0;  // that Begin() has returned
+    // The following fields are set when the write itself has succeeded, before the Wait begins.
+    uint64_t number = 0;  // The number that Begin() returned for the write.
     std::shared_ptr<const Command> write = {};
     ForwardReply reply = {};
   };
@@ -133,10 +136,10 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
 
   enum class Then { kCarryOut, kLeaveIt };
   void Step(absl::FunctionRef<void(MonoTime now)> change, Then then = Then::kCarryOut);
-  // Carries out at most `actions_max` actions, and leaves the rest to the
-  // thread.
+  // Executes at most `actions_max` actions, and leaves the rest to the forwarder's thread.
   void CarryOut(size_t actions_max);
-  // Moves the core's actions here; if it has none, the next batch. Returns whether there are any.
+  // Moves the core's actions to actions_. If the core has none, first lets it build the next batch.
+  // Returns true if actions_ is not empty.
   bool TakeActions() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Fail();
   void LeaveToThread() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -164,16 +167,18 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
   ForwardCore core_ ABSL_GUARDED_BY(mu_);
   std::unordered_map<uint64_t, Pending> pending_ ABSL_GUARDED_BY(mu_);
   std::deque<ForwardCore::Action> actions_ ABSL_GUARDED_BY(mu_);
-  bool carrying_out_ ABSL_GUARDED_BY(mu_) = false;  // or about to
-  bool by_thread_ ABSL_GUARDED_BY(mu_) = false;     // left to worker_
+  // True while a thread is executing actions, or is about to.
+  bool carrying_out_ ABSL_GUARDED_BY(mu_) = false;
+  bool by_thread_ ABSL_GUARDED_BY(mu_) = false;  // True if the actions were left to worker_.
   std::optional<ForwardRoute> route_ ABSL_GUARDED_BY(mu_);
   bool route_is_new_ ABSL_GUARDED_BY(mu_) = false;
-  bool used_ ABSL_GUARDED_BY(mu_) = false;  // a write has begun
-  std::atomic<bool> draining_{false};       // set under mu_
-  std::atomic<bool> failed_{false};         // likewise
+  bool used_ ABSL_GUARDED_BY(mu_) = false;  // True once any write has begun.
+  std::atomic<bool> draining_{false};       // Written only with mu_ held.
+  std::atomic<bool> failed_{false};  // True after an allocation failed. Written only with mu_ held.
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
   MonoTime sleeps_until_ ABSL_GUARDED_BY(mu_) = MonoTime::InfiniteFuture();
-  // Held by each pending write. Last: it uses the rest.
+  // Each pending write keeps this thread alive with Hold(). Declared last, because the thread uses
+  // the other members.
   Worker worker_{"vigil-forward", [this] { return Run(); }};
 };
 

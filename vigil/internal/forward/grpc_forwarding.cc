@@ -43,11 +43,13 @@ constexpr char kForwardPath[] = "/vigil.v1.Forwarding/Forward";
 // read from it.
 constexpr size_t kAnswersMax = 4 * kSessionSlots;
 
-// Every port takes messages of this size. Its limit is low, because gRPC holds a stranger's
-// message, too, before it can be refused.
+// A larger command is split into parts of this size, which every node accepts. A node's message
+// limit is low, because gRPC buffers even the message of an unauthenticated client before the node
+// can refuse it.
 constexpr size_t kCommandPartBytes = 1 << 20;
 
-// A full batch of outcomes of this size is a message of 16 MiB.
+// A larger outcome is sent in a message of its own. A full batch of outcomes of this size makes a
+// message of 16 MiB.
 constexpr size_t kSharedOutcomeBytesMax = 64 << 10;
 
 absl::Status Broken(const std::string& why) {
@@ -58,7 +60,8 @@ absl::Status Broken(const std::string& why) {
 
 class ClientStream final : private GrpcClientStream<v1::ForwardRequest, v1::ForwardReply>::Handler {
  public:
-  // `failure`: why the previous stream to that address ended, if there was one.
+  // `failure` says why the previous stream to the same address ended. It is empty if there was
+  // none.
   ClientStream(GrpcLoop& loop, GrpcConnection connection, Listener& listener, std::string failure)
       : listener_(listener),
         failure_(std::move(failure)),
@@ -78,7 +81,8 @@ class ClientStream final : private GrpcClientStream<v1::ForwardRequest, v1::Forw
   }
 
   void Close() { stream_.Cancel(); }
-  // An attempt to connect may take long to fail.
+  // Gives up connecting if the master's IP address has changed. The attempt could take long to
+  // fail.
   void CloseIfOutdated() {
     if (!stream_.has_begun() && stream_.connection().IsOutdated()) Close();
   }
@@ -89,14 +93,15 @@ class ClientStream final : private GrpcClientStream<v1::ForwardRequest, v1::Forw
     return ended_;
   }
 
-  // Why Send() returns false.
+  // Returns the reason why Send() returns false.
   std::string failure() const {
     MutexLock lock(mu_);
     return failure_.empty() ? "the connection is being made" : failure_;
   }
 
  private:
-  // One thread at a time sends, so nothing comes between the parts.
+  // Queues `batch`, and splits a large command into parts. Only one thread sends at a time, so no
+  // other message can come between the parts.
   void Put(const ForwardBatch& batch) {
     v1::ForwardRequest out;
     ToProto(batch, &out);
@@ -116,7 +121,8 @@ class ClientStream final : private GrpcClientStream<v1::ForwardRequest, v1::Forw
   absl::Status OnMessage(v1::ForwardReply in) override {
     std::optional<ForwardAnswer> answer = DecodeAnswer(in.answer());
     if (!answer) return absl::InvalidArgumentError("it sent something that is no answer");
-    // Another node may have the master's former IP address.
+    // End the stream if the peer is not the master and the master's host name now resolves to
+    // another IP address. Another node may have taken over the former address.
     const bool moved = !answer->replies.empty() &&
                        answer->replies.front().kind == ForwardReply::Kind::kNotMaster &&
                        stream_.connection().IsOutdated();
@@ -139,11 +145,12 @@ class ClientStream final : private GrpcClientStream<v1::ForwardRequest, v1::Forw
 
   Listener& listener_;
   mutable Mutex mu_;
-  uint64_t last_batch_ ABSL_GUARDED_BY(mu_) = 0;  // that was sent
+  uint64_t last_batch_ ABSL_GUARDED_BY(mu_) = 0;  // The highest batch number that was sent.
   bool ending_ ABSL_GUARDED_BY(mu_) = false;
-  bool ended_ ABSL_GUARDED_BY(mu_) = false;  // and the listener knows
+  // True once the stream has ended and the listener has been notified.
+  bool ended_ ABSL_GUARDED_BY(mu_) = false;
   std::string failure_ ABSL_GUARDED_BY(mu_);
-  // Last: its handler uses the rest.
+  // Declared last, because its callbacks use the other members.
   GrpcClientStream<v1::ForwardRequest, v1::ForwardReply> stream_;
 };
 
@@ -157,8 +164,8 @@ class GrpcForwardTransport final : public ForwardTransport {
     const auto [stream, is_new] = StreamTo(address, listener);
     if (stream == nullptr)
       return listener.OnBroken(batch.number, NotSentError(batch, "this node is closing"));
-    // A new stream gets nothing, however quickly it begins: the batch may have been made before
-    // the old one broke, and would overtake what was lost.
+    // Never send this batch on a new stream, even if that stream is ready. The batch may have been
+    // built before the old stream broke, and would overtake the lost writes.
     if (!is_new && stream->Send(batch)) return;
     stream->CloseIfOutdated();
     listener.OnBroken(batch.number, NotSentError(batch, stream->failure()));
@@ -179,12 +186,14 @@ class GrpcForwardTransport final : public ForwardTransport {
       streams.swap(streams_);
     }
     for (const auto& [to, stream] : streams) stream->Close();
-    // Not left to the destructors: a callback may hold its own stream, in Send().
+    // Wait here and not in the streams' destructors. A callback that is inside Send() may hold the
+    // last reference to its own stream.
     for (const auto& [to, stream] : streams) stream->AwaitEnd();
   }
 
  private:
-  // The stream, null after Close(); and whether this call has made it.
+  // Returns the stream to `address`, and whether this call created it. The stream is null after
+  // Close().
   std::pair<std::shared_ptr<ClientStream>, bool> StreamTo(const std::string& address,
                                                           Listener& listener) {
     MutexLock lock(mu_);
@@ -222,7 +231,8 @@ class ServerStream final : public GrpcServerStream<v1::ForwardRequest, v1::Forwa
   absl::Status OnCall(grpc::ServerContext& context) override {
     const absl::Status status = Authorize(authenticator_, context, replication::Access::kWrite);
     if (!absl::IsPermissionDenied(status)) return status;
-    // Each write gets the refusal: a stream that ends would leave it in doubt.
+    // The peer is authenticated but may not write. Keep the stream open and refuse each write. If
+    // the stream ended, the sender could not tell whether its writes were applied.
     denied_ = status;
     return absl::OkStatus();
   }
@@ -232,9 +242,10 @@ class ServerStream final : public GrpcServerStream<v1::ForwardRequest, v1::Forwa
     if (in.more() || part_bytes_ != 0) {
       AddPart(in.command());
       if (in.more()) return absl::OkStatus();
-      // A command in parts is alone in its batch.
+      // This is the last part of a split command. If the command is too large, refuse the whole
+      // batch, which contains no other command.
       if (const size_t bytes = std::exchange(part_bytes_, 0);
-          bytes != parts_.size()) {  // AddPart() has dropped them
+          bytes != parts_.size()) {  // The sizes differ if AddPart() has discarded the parts.
         refusal.Update(engine::TooLargeError(absl::StrCat(
             "the write has ", bytes, " bytes; allowed by the master: ", command_bytes_max_())));
       }
@@ -263,7 +274,8 @@ class ServerStream final : public GrpcServerStream<v1::ForwardRequest, v1::Forwa
     }
   }
 
-  // Large outcomes get messages of their own. Together they could be more than the sender takes.
+  // Sends `answer`. Each large outcome gets its own message, because together the outcomes could
+  // exceed the peer's message limit.
   void PutAnswer(ForwardAnswer answer) {
     const auto put = [this](const ForwardAnswer& part) {
       v1::ForwardReply out;
@@ -283,9 +295,10 @@ class ServerStream final : public GrpcServerStream<v1::ForwardRequest, v1::Forwa
   ForwardHandler& handler_;
   replication::Authenticator& authenticator_;
   const std::function<size_t()> command_bytes_max_;
-  std::string parts_;      // of a command, so far; empty if it will be refused
-  size_t part_bytes_ = 0;  // that have come
-  absl::Status denied_;    // not OK: the peer is a read-only client
+  std::string parts_;      // The parts of a command received so far. Empty if it will be refused.
+  size_t part_bytes_ = 0;  // The total size of the received parts, including discarded parts.
+  // If not OK, the peer is a read-only client and each write gets this error.
+  absl::Status denied_;
 };
 
 }  // namespace

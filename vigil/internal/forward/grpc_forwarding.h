@@ -19,15 +19,16 @@ class GrpcService;
 
 namespace vigil {
 
-// The node's end. `message_bytes_max` is the largest message that a peer may
-// send. `loop` and `credentials` must outlive it; a connection keeps the credentials
-// with which it was opened.
+// Returns the sender's side. `message_bytes_max` is the largest message that a peer may send.
+// `loop` and `credentials` must outlive the result. A connection keeps the credentials with which
+// it was opened.
 std::unique_ptr<ForwardTransport> MakeGrpcForwardTransport(
     replication::GrpcLoop& loop, const replication::Credentials& credentials,
     size_t message_bytes_max);
 
-// The master's end. `handler` and `authenticator` must outlive it. `authenticator` decides who may use
-// it. A command of more than `command_bytes_max()` is refused, and is not kept in memory.
+// Returns the master's side. `handler` and `authenticator` must outlive the result. `authenticator`
+// decides who may use the service. A command larger than `command_bytes_max()` is refused, and is
+// not kept in memory.
 std::unique_ptr<replication::GrpcService> MakeForwardService(
     ForwardHandler& handler, replication::Authenticator& authenticator,
     std::function<size_t()> command_bytes_max);

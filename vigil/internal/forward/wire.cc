@@ -16,7 +16,7 @@ absl::Status Foreign() {
   return absl::InvalidArgumentError("not a message about a forwarded write");
 }
 
-// The ends of the range mean infinite.
+// INT64_MAX and INT64_MIN stand for infinite durations.
 absl::Duration FromNanoseconds(int64_t from) {
   if (from == INT64_MAX) return absl::InfiniteDuration();
   if (from == INT64_MIN) return -absl::InfiniteDuration();
@@ -87,7 +87,7 @@ absl::StatusOr<ReceivedBatch> BatchFromProto(v1::ForwardRequest&& from,
     to.refused.replies.push_back(
         {.call = call, .kind = ForwardReply::Kind::kRefused, .status = request.status()});
   };
-  take(from);  // which moves only its command
+  take(from);  // This moves only the command out of `from`, so from.rest() stays valid.
   v1::ForwardRequest other;
   internal::TupleReader rest(from.rest());
   for (uint32_t writes = 1; !rest.done(); ++writes) {

@@ -10,19 +10,21 @@
 
 namespace vigil {
 
-// One write of a batch.
+// The first overload converts one write, and the second converts a whole batch.
 void ToProto(const ForwardRequest& from, v1::ForwardRequest* to);
 void ToProto(const ForwardBatch& from, v1::ForwardRequest* to);
 
-// kInvalidArgument: not a valid message. It moves the bytes out of `from`.
+// Converts one write, and moves the command's bytes out of `from`. Returns kInvalidArgument if the
+// message is not valid.
 absl::StatusOr<ForwardRequest> FromProto(v1::ForwardRequest&& from);
 
 struct ReceivedBatch {
-  ForwardBatch batch;     // the writes that are valid
-  ForwardAnswer refused;  // a reply for each of the others
+  ForwardBatch batch;     // The valid writes.
+  ForwardAnswer refused;  // A kRefused reply for each of the other writes.
 };
-// If `refusal` is an error, every write gets it. kInvalidArgument: the writes cannot be told
-// apart, or are more than a session has slots.
+// Converts a batch. If `refusal` is an error, every write is refused with that error. Returns
+// kInvalidArgument if the message cannot be split into writes, or has more than kSessionSlots
+// writes.
 absl::StatusOr<ReceivedBatch> BatchFromProto(v1::ForwardRequest&& from,
                                              const absl::Status& refusal = {});
 

@@ -1,17 +1,20 @@
-// What the group remembers of forwarded writes, so that each is applied once.
+// Write sessions: the state that the group keeps so that each forwarded write is applied only once.
 //
 //   session (a node, since its start)   slot 0   slot 1   ...   slot 255
 //                                       seq 17   seq 4
 //                                         │
 //   "once/" session slot  ──▶  17, its outcome     (an internal entry)
 //
-// A session belongs to one run of a node. It has at most one write in progress
-// per slot, and numbers the writes of each slot. So one entry per slot is
-// enough. A write with the sequence of the entry is the same write sent again.
-// A lower sequence is a late copy of a write that its sender has given up. A
-// higher one is a new write; its sender no longer needs the older entry. The
-// entry is a dedup entry (engine/draft/dedup_entry.h), stored in the record of
-// its write: the log, the disk, a full sync, a rewind and a failover keep both or
+// A session belongs to one run of a node or client. A session has at most one write in progress per
+// slot, and gives the writes of each slot increasing sequence numbers. One entry per slot is
+// therefore enough. The master compares the sequence number of a write with the slot's entry:
+//
+// - If it is equal, the same write was sent again.
+// - If it is lower, this is a late copy of a write that the sender has given up.
+// - If it is higher, the write is new, and the sender no longer needs the old entry.
+//
+// The entry is a dedup entry (engine/draft/dedup_entry.h), which is stored in the same record as
+// its write. The log, the disk, a full sync, a rewind and a failover therefore keep both or
 // neither.
 //
 // An entry lives for kSessionTtl after its write, by the master's wall clock.
@@ -38,14 +41,15 @@
 
 namespace vigil {
 
-// How many writes of a node may be at the master at the same time: enough to
-// fill a link. Their entries take some 25 KB per node, 1 MiB at most.
+// The number of writes that one sender may have in flight. This is enough to saturate a network
+// link. The entries of one session take about 25 KB, and at most 1 MiB.
 inline constexpr uint32_t kSessionSlots = 256;
-// Six times kRetryFor: the rest is for wall clocks that differ or jump.
+// kSessionTtl is six times kRetryFor. The margin allows for wall clocks that differ or jump.
 inline constexpr absl::Duration kSessionTtl = absl::Hours(1);
 inline constexpr absl::Duration kRetryFor = absl::Minutes(10);
-// Larger outcomes are not kept in the entry, except that of a pop. When its sender has
-// that, it frees the entry by an empty write in the slot.
+// A larger outcome is not stored in the entry, unless it is the outcome of a pop. Once the sender
+// has received a large popped outcome, it frees the entry by sending an empty write in the same
+// slot.
 inline constexpr size_t kOutcomeBytesMax = 4 << 10;
 
 struct SessionId {
@@ -57,20 +61,20 @@ struct SessionId {
 std::string SessionKey(const SessionId& session, uint32_t slot);
 
 struct SessionEntry {
-  // `done_again` keeps this many sequences, the latest ones: enough for as many
-  // failovers in a row.
+  // `done_again` keeps this many of the most recent sequence numbers, which covers the same number
+  // of consecutive failovers.
   static constexpr size_t kDoneAgainMax = 4;
 
   uint64_t sequence = 0;
-  absl::Status verdict;  // the write's own status
-  bool changed = true;   // false: the write found nothing to change
-  bool kept = true;      // false: the outcome was too large to keep
-  std::string outcome;   // its tuple
-  // Sequences of the writes in this slot that were decided although an earlier
-  // master may have decided them, too. If that master's copy is dropped, the
-  // write is not lost.
+  absl::Status verdict;  // The status that the write returned.
+  bool changed = true;   // False if the write found nothing to change.
+  bool kept = true;      // False if the outcome was too large to store.
+  std::string outcome;   // The write's Outcome::tuple.
+  // The sequence numbers of writes in this slot that were executed although an earlier master may
+  // have executed them too. If a failover drops the earlier master's record, such a write is not
+  // lost.
   std::vector<uint64_t> done_again;
-  bool popped = false;  // as in the outcome
+  bool popped = false;  // True if `outcome` holds popped elements (Outcome::popped).
 
   bool Decided(uint64_t which) const {
     return which == sequence ||
@@ -80,21 +84,20 @@ struct SessionEntry {
 
 // Leaves out the outcome if it is too large.
 std::string EncodeSessionEntry(const SessionEntry& entry);
-// kDataLoss: `bytes` is not an encoded entry.
+// Returns kDataLoss if `bytes` is not an encoded entry.
 absl::StatusOr<SessionEntry> DecodeSessionEntry(std::string_view bytes);
 
-// SessionTable: the sessions that a master has heard from lately. It limits
-// the slots that they use, and so the memory for their entries (write_session.h).
+// SessionTable: the sessions that a master has heard from recently. The table limits the total
+// number of slots in use, and thus the memory for their entries.
 //
-// A new master begins with an empty table: until the entries of older sessions
-// have expired, there may be twice as many.
+// A new master begins with an empty table. Until the entries of older sessions have expired, there
+// may be twice as many entries as the limit allows.
 //
 // Pure. Time: passed by the caller. Thread-compatible.
 //
-// A node or a client begins a new session at each start. This is room for a
-// thousand busy ones in an hour, or for 256,000 runs of a program that makes one
-// write at a time. The entries take some 25 MB, unless most outcomes are large
-// (write_session.h).
+// A node or a client begins a new session at each start. kUsedSlotsMax allows a thousand busy
+// sessions per hour, or 256,000 runs of a program that makes one write at a time. The entries then
+// take about 25 MB, unless most outcomes are large.
 inline constexpr size_t kUsedSlotsMax = 1000 * kSessionSlots;
 
 class SessionTable {
@@ -125,7 +128,8 @@ class SessionTable {
     std::bitset<kSessionSlots> slots;
   };
 
-  // It takes milliseconds in a full table, so not for each refusal.
+  // Removes expired sessions. Runs at most once a second, because scanning a full table takes
+  // milliseconds.
   void Expire(MonoTime now) {
     if (now < next_expiry_) return;
     next_expiry_ = now + absl::Seconds(1);
@@ -138,7 +142,7 @@ class SessionTable {
 
   const size_t slots_max_;
   std::map<SessionId, Session> sessions_;
-  size_t slots_ = 0;  // of all sessions
+  size_t slots_ = 0;  // The number of slots that all sessions use together.
   MonoTime next_expiry_;
 };
 

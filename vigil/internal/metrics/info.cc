@@ -22,7 +22,7 @@ std::string Quoted(const std::string& key) {
   return absl::StrCat("\"", absl::CHexEscape(key), "\"");
 }
 
-// As Redis' bytesToHuman: "512B", "1.50M".
+// Formats a size like Redis' bytesToHuman: "512B", "1.50M".
 std::string Human(uint64_t bytes) {
   if (bytes < 1024) return absl::StrCat(bytes, "B");
   double size = static_cast<double>(bytes) / 1024;
@@ -55,12 +55,11 @@ class Lines {
   void Add(std::string name, const Parts&... parts) {
     fields_.push_back({std::move(name), absl::StrCat(parts...)});
   }
-  // For text of unknown content: escaped, so that it stays on one line. No line
-  // if it is empty.
+  // Adds arbitrary text, escaped so that it stays on one line. Adds nothing if `words` is empty.
   void AddWords(std::string name, absl::string_view words) {
     if (!words.empty()) Add(std::move(name), absl::CHexEscape(words));
   }
-  // What status_table.h has for this section.
+  // Adds the rows that status_table.h defines for `section`.
   void AddRows(const NodeStatus& status, metrics::Section section) {
     metrics::ForEachRow<metrics::Info>(status, [&](const metrics::Info& row, const auto& value) {
       if (row.section == section) AddRow(row, value);
@@ -121,8 +120,8 @@ void Persistence(const NodeStatus& s, Lines& lines) {
   lines.Add("loading", s.syncing || s.loading ? 1 : 0);
   lines.AddRows(s, metrics::kPersistence);
   if (s.persistent) {
-    // The two indexes were read one after the other: the checkpoint may be
-    // ahead.
+    // Cap the checkpoint's index, so that the difference below cannot underflow. The two indexes
+    // were not read atomically, so the checkpoint may seem to be ahead of the log.
     const uint64_t saved = std::min(s.checkpoint_index, s.last_index);
     lines.Add("rdb_changes_since_last_save", s.last_index - saved);
     lines.Add("aof_last_write_status", s.health.ok() ? "ok" : "err");
@@ -142,7 +141,7 @@ void Stats(const NodeStatus& s, Lines& lines) {
   if (!s.dropped_file.empty()) lines.Add("dropped_file", s.dropped_file);
 }
 
-// The state of the replica in Redis' words.
+// Returns Redis' name for the replica's state.
 const char* StateOf(const ReplicaStatus& replica) {
   if (!replica.linked) return "offline";
   return replica.syncing ? "send_bulk" : "online";
@@ -204,8 +203,7 @@ void OnlyRows(const NodeStatus& s, Lines& lines) {
   lines.AddRows(s, kSection);
 }
 
-// The sentinel in this process, which watches one group. A private store has
-// none.
+// Describes the sentinel in this process, which watches one group. A private store has no sentinel.
 void Sentinel(const NodeStatus& s, Lines& lines) {
   if (s.server.group.empty()) return lines.Add("sentinel_masters", 0);
   const auto down = [&](const std::string& name) {
@@ -244,8 +242,8 @@ void Commandstats(const NodeStatus& s, Lines& lines) {
   for (const OperationStatus& operation : s.operations) {
     std::string line = absl::StrCat("calls=", operation.calls);
     if (operation.timed != 0) {
-      // If only a sample of the calls is timed, their total time is an
-      // estimate.
+      // Estimate the total time from the mean, because only a sample of the calls may have been
+      // timed.
       const double usec =
           absl::ToDoubleMicroseconds(operation.mean) * static_cast<double>(operation.calls);
       line += Sprintf(",usec=%.0f,usec_per_call=%s,timed=%d", usec, Usec(operation.mean),
@@ -264,7 +262,7 @@ void Latencystats(const NodeStatus& s, Lines& lines) {
   }
 }
 
-// Cumulative and by powers of two, as Redis' LATENCY HISTOGRAM.
+// Writes cumulative counts in power-of-two buckets, like Redis' LATENCY HISTOGRAM.
 void Latencyhistogram(const NodeStatus& s, Lines& lines) {
   for (const OperationStatus& operation : s.operations) {
     if (operation.buckets.empty()) continue;
@@ -346,10 +344,10 @@ constexpr Section kSections[] = {
     {"Persistence", Persistence},
     {"Stats", Stats},
     {"Replication", Replication},
-    {"Forwarding", OnlyRows<metrics::kForwarding>},  // Redis has none
+    {"Forwarding", OnlyRows<metrics::kForwarding>},  // Redis has no such section.
     {"Sentinel", Sentinel},
     {"Watchers", Watchers},
-    {"Errorstats", OnlyRows<metrics::kErrorstats>},  // of refused writes
+    {"Errorstats", OnlyRows<metrics::kErrorstats>},  // Counts only refused writes.
     {"Commandstats", Commandstats},
     {"Latencystats", Latencystats},
     {"Latencyhistogram", Latencyhistogram},

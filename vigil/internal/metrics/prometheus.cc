@@ -1,5 +1,6 @@
-// Prometheus' text format: the rows of status_table.h, and the metrics that are
-// computed or come from lists.
+// Formats a node's status in Prometheus' text format. Simple metrics come from the table in
+// status_table.h. This file adds the metrics that are computed, or that have one sample per item of
+// a list.
 #include <algorithm>
 #include <cstdint>
 #include <initializer_list>
@@ -111,8 +112,9 @@ void ExposeData(const NodeStatus& s, Exposition& out) {
       absl::ToUnixSeconds(s.last_backup.value_or(absl::UnixEpoch())));
 }
 
-// The bounds of the buckets are the powers of four from 256 ns to 4.3 s. They are
-// bounds of the engine's finer buckets, too, so the counts are exact.
+// Adds the call count and a latency histogram for each operation. The bucket bounds are the powers
+// of four from 256 ns to 4.3 s. They coincide with bounds of the engine's finer buckets, so the
+// counts are exact.
 void ExposeOperations(const NodeStatus& s, Exposition& out) {
   for (const OperationStatus& each : s.operations) {
     out.Add(Counter("operations_total", "Calls, by their names in Redis."), each.calls,
@@ -137,7 +139,8 @@ void ExposeOperations(const NodeStatus& s, Exposition& out) {
   }
 }
 
-// A label must be UTF-8, or Prometheus drops the whole page.
+// Escapes `name` for use as a label value. Prometheus rejects the whole scrape if a label is not
+// valid UTF-8.
 std::string LabelOf(const std::string& name) { return absl::CHexEscape(name); }
 
 void ExposeRecipes(const NodeStatus& s, Exposition& out) {
@@ -173,7 +176,8 @@ void ExposeCaches(const NodeStatus& s, Exposition& out) {
   of_each(requests.Where("result", "hit"), &CacheStatus::hits);
   of_each(requests.Where("result", "stale_hit"), &CacheStatus::stale_hits);
   of_each(requests.Where("result", "miss"), &CacheStatus::misses);
-  // The lines of one summary must follow each other.
+  // Write _sum and _count together for each cache, because Prometheus requires the lines of one
+  // summary to be adjacent.
   const Metric loads{"summary", "cache_load_duration_seconds",
                      "Time in the loader, for each key that was loaded."};
   for (const CacheStatus& each : s.caches) {
@@ -233,7 +237,8 @@ void ExposeSentinel(const NodeStatus& s, Exposition& out) {
 
 void ExposeUpgrade(const NodeStatus& s, Exposition& out) {
   static constexpr const char* kCauses[] = {"old_version", "not_connected", "rollback_window"};
-  std::set<std::pair<std::string, UpgradeHold::Cause>> seen;  // names may repeat
+  // Skip duplicates, since two nodes may have the same name and a series must be unique.
+  std::set<std::pair<std::string, UpgradeHold::Cause>> seen;
   for (const UpgradeHold& hold : s.upgrade_holds) {
     if (!seen.emplace(hold.name, hold.cause).second) continue;
     out.Add(Gauge("upgrade_held", "A node that keeps the group at the older protocol."), true,

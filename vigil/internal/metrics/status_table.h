@@ -6,9 +6,9 @@
 //       Counter("keyspace_hits_total",      a metric for Prometheus
 //               "Keys that reads have found."));
 //
-// All columns but the first two are optional. INFO keeps the order of the rows. Texts,
-// lists, and what is computed from several members are written by info.cc and
-// prometheus.cc themselves. A member without a row fails tests/vigil/rpc/wire_test.cc.
+// All columns except the first two are optional. INFO prints the rows in table order. info.cc and
+// prometheus.cc have their own code for strings, lists, and values computed from several members.
+// tests/vigil/rpc/wire_test.cc fails if a member has no row.
 //
 // The names are an interface: dashboards and alert rules break if one changes.
 #ifndef VIGIL_INTERNAL_METRICS_STATUS_TABLE_H_
@@ -23,7 +23,8 @@
 
 namespace vigil::metrics {
 
-// A line of INFO. If Redis has a field with the same meaning, it has Redis' name.
+// The next three types describe a line of INFO. A line uses Redis' field name if Redis has a field
+// with the same meaning.
 enum Section {
   kMemory,
   kPersistence,
@@ -35,8 +36,8 @@ enum Section {
 };
 enum MetricUnit {
   kNumber,
-  kHumanBytes,  // with a second line, as in "used_memory_human:1.50M"
-  kErrors,      // "count=3"; no line for zero
+  kHumanBytes,  // Adds a second line, as in "used_memory_human:1.50M".
+  kErrors,      // Printed as "count=3", and omitted if zero.
   kMilliseconds,
   kMicroseconds,
 };
@@ -52,7 +53,7 @@ struct Metric {
   Metric Where(const char* key, const char* value) const { return {type, name, help, key, value}; }
 
   const char* type;
-  const char* name;  // without "vigil_"
+  const char* name;  // Excludes the prefix "vigil_".
   const char* help;
   const char* label = nullptr;
   const char* label_value = nullptr;
@@ -60,7 +61,7 @@ struct Metric {
 inline Metric Counter(const char* name, const char* help) { return {"counter", name, help}; }
 inline Metric Gauge(const char* name, const char* help) { return {"gauge", name, help}; }
 
-// INFO and Prometheus leave the row out unless this holds.
+// A condition on a row. INFO and Prometheus omit the row unless `holds` is true.
 struct Only {
   bool holds;
 };
@@ -88,7 +89,8 @@ void VisitFields(MaybeConst<MemoryStatus> auto& s, auto&& row) {
   row("fragmentation", s.fragmentation);
 }
 
-// The first four errors are Redis'.
+// The rows that count refused writes. OOM, NOREPLICAS, READONLY and MISCONF are Redis' error names,
+// and the other names are Vigil's own.
 void VisitFields(MaybeConst<RefusedWrites> auto& s, auto&& row) {
   const auto refused = [&](const char* reason, auto& count, const char* error) {
     row(reason, count, Info{kErrorstats, error, kErrors},
@@ -139,7 +141,7 @@ void VisitFields(MaybeConst<ForwardingStatus> auto& s, auto&& row) {
   row("duplicates", s.duplicates, Info{kForwarding, "forwarded_writes_duplicates"});
 }
 
-// --- NodeStatus itself, in three parts.
+// --- The rows of NodeStatus itself, split over three functions.
 
 void VisitStore(auto& s, auto&& row) {
   const Metric index = Gauge("log_index", "The last record that has reached a stage.");

@@ -1,5 +1,6 @@
-// AsyncImpl: implements Async. Writes go to the CommandExecutor. Fresh reads and the reads of
-// caches take a permit of its AckWaiter, too, and are answered through it.
+// AsyncImpl: implements Async for a node. Writes go to the CommandExecutor. Fresh reads and cache
+// reads also take a permit from the CommandExecutor's AckWaiter, which limits the number of
+// outstanding operations and delivers their results.
 //
 // Thread-safe. Lifetime: the arguments of the constructor must outlive it.
 #ifndef VIGIL_INTERNAL_NODE_ASYNC_IMPL_H_

@@ -30,7 +30,7 @@
 namespace vigil {
 namespace {
 
-// For work that runs without a node.
+// Returns a task listener that calls `on_progress`, for a task that runs without a node.
 engine::TaskRegistry::Listener ListenerOf(const OnProgress& on_progress) {
   if (!on_progress) return nullptr;
   return [on_progress, exceptions = ExceptionsWithoutNode()](const TaskStatus& work) {
@@ -41,7 +41,7 @@ engine::TaskRegistry::Listener ListenerOf(const OnProgress& on_progress) {
 // The label that says when a backup was begun, in milliseconds since 1970.
 constexpr char kBackupTimeLabel[] = "made";
 
-// The named value of a node that says when its last backup ended, in the same unit.
+// The node's metadata key for the time at which its last backup ended, in milliseconds since 1970.
 constexpr char kLastBackupMeta[] = "last_backup";
 
 std::optional<absl::Time> ParseUnixMillis(const std::string& text) {
@@ -94,7 +94,8 @@ void Remove(const std::string& dir) {
   std::filesystem::remove_all(dir, ignored);
 }
 
-// Copies the data and their labels to `dir`, or leaves nothing there.
+// Copies the data to `dir`, with labels that identify the group, the node and its epochs. If the
+// labels change during the copy, removes the backup and returns kAborted.
 absl::Status BackUpEngine(engine::Engine& engine, const std::string& dir, const Limit& limit) {
   const auto labels = replication::BackupLabels(engine);
   if (!labels.ok()) return labels.status();
@@ -104,7 +105,8 @@ absl::Status BackUpEngine(engine::Engine& engine, const std::string& dir, const 
   const auto after = replication::BackupLabels(engine);
   if (!after.ok()) return after.status();
   if (*after == *labels) return absl::OkStatus();
-  // The labels may not describe the log that was copied.
+  // Discard the backup, because the labels have changed and may not describe the log that was
+  // copied.
   Remove(dir);
   return absl::AbortedError(
       "this node's epoch or role changed while the backup was made; try again");
@@ -121,7 +123,9 @@ absl::StatusOr<BackupInfo> Restore(const std::string& dir, const Options& node,
                                    engine::TaskRegistry& tasks, const Limit& limit) {
   std::vector<std::string> dropped = replication::IdentityMeta();
   dropped.push_back(kSentinelMeta);
-  dropped.push_back(kLastBackupMeta);  // of another node, and not this backup
+  // Do not restore the time of the last backup. That time refers to an earlier backup of the
+  // original node.
+  dropped.push_back(kLastBackupMeta);
   engine::MetaMap expected;
   if (!node.is_private()) expected["group"] = node.group;
   const auto manifest = engine::RestoreBackup({.backup_dir = dir,
@@ -130,8 +134,8 @@ absl::StatusOr<BackupInfo> Restore(const std::string& dir, const Options& node,
                                                .dropped_meta = std::move(dropped)},
                                               tasks, limit);
   if (!manifest.ok()) return manifest.status();
-  // If the process ends before this, the directory has data but no identity,
-  // and Node::Open refuses it.
+  // Record which group and node the restored directory belongs to. A crash before this point is
+  // safe, because Node::Open refuses a directory that has data but no such identity.
   if (absl::Status s = WriteIdentity(*manifest, node); !s.ok()) {
     Remove(node.data_dir);
     return s;
@@ -159,8 +163,7 @@ struct Task {
 };
 using Doing = std::function<absl::StatusOr<BackupInfo>(engine::TaskRegistry&, const Limit&)>;
 
-// Runs `doing` on a thread of its own, and waits for it as long as `options`
-// allow.
+// Runs `doing` on a new thread, and waits until it returns, times out or is cancelled.
 absl::StatusOr<BackupInfo> Bounded(const Task& task, const TaskOptions& options,
                                    const OnProgress& on_progress, Doing doing) {
   if (absl::Status s = CheckHeadroom(kStorageFootprint); !s.ok()) return s;
@@ -193,8 +196,9 @@ absl::Status NodeAdminImpl::Backup(const std::string& dir, const TaskOptions& op
   const absl::Status made =
       parts_.backups.Do(limit, std::bind_front(BackUpEngine, std::ref(engine), to),
                         /*undo=*/std::bind_front(Remove, to));
-  // Only now is it certain that the backup stays. It is good even if the node's own disk is
-  // full or fails, which the status reports anyway.
+  // The time of the backup is recorded only now, when the backup can no longer be undone. The
+  // backup is valid even if the time cannot be recorded because the node's own disk is full or has
+  // failed. The node's status reports such a disk anyway.
   if (!made.ok() || !engine.shortage().ok()) return made;
   const auto record = [&engine, now = parts_.clock.Wall()](const Limit&) {
     return engine.WriteMeta(kLastBackupMeta, std::to_string(now.ms));

@@ -7,7 +7,9 @@
 namespace vigil {
 namespace {
 
-// A procedure, or an attempt of an Update. So it can be sent again after a refusal.
+// Returns true if `command` is a procedure call or the commit of an Update transaction. These need
+// not keep their order relative to later writes, so they can be retried after back-pressure from
+// the master.
 bool MayBeOvertaken(const Command& command) {
   return command.kind == Command::Kind::kCall ||
          (command.rule == internal::kBatchRule && command.receipt.index != 0);
@@ -45,7 +47,7 @@ CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
   absl::StatusOr<uint64_t> read = engine_.Execute(command, outcome, kReadOnly);
   if (recent_reads_.open())
     ForEachKey(command, [this](const KeyName& key) { recent_reads_.Note(key); });
-  // A full sync may have freed the data meanwhile.
+  // Check again, because a full sync may have freed the data during the read.
   if (!presence_.HasData()) return presence_.NoData();
   return std::move(read).status();
 }
@@ -81,7 +83,7 @@ absl::StatusOr<Receipt> CommandExecutor::AwaitAck(Written& written) {
     const auto ticket = engine_.sync_waiters().TicketFor(ack.receipt.index);
     const uint64_t seen = replicator_.commit_moved().Seen();
     if (auto answer = Evaluate(ack, writer_.progress())) return *std::move(answer);
-    if (ack.to_disk != to_disk) continue;  // synced: now wait for the group
+    if (ack.to_disk != to_disk) continue;  // The write is synced. Now wait for the group.
     if (admission().closed()) return Cancelled(ack);
     if (to_disk ? !engine_.sync_waiters().Await(ticket, deadline)
                 : !replicator_.commit_moved().WaitPast(seen, deadline, ack.receipt.index)) {
@@ -132,7 +134,8 @@ AsyncOperation CommandExecutor::AnswerAtAck(const Written& written, Async::Done<
 }
 
 void CommandExecutor::Send(const Command& command, Forwarder::Done done) {
-  // A touch is no write, so it does not depend on forward_writes.
+  // Try to apply the command on this node first, unless it is a touch. A touch only reports reads
+  // to the master, so it is always forwarded, even if forward_writes is off.
   if (command.kind != Command::Kind::kTouch) {
     Outcome outcome;
     const absl::StatusOr<Written> written =
@@ -155,7 +158,7 @@ void CommandExecutor::OnCommitMoved() {
 
 void CommandExecutor::Close() {
   writer_.admission().Close();
-  engine_.EndWrites();  // wakes the threads that wait for the disk
+  engine_.EndWrites();  // Wakes the threads that wait for the disk.
   replicator_.commit_moved().Notify();
   forwarder_->Stop();
   turns_->Stop();

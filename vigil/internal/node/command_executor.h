@@ -4,11 +4,11 @@
 //   Begin ───┘    │               └▶ AckWaiter ─▶ callback thread
 //                 └ not the master ─▶ Forwarder ─▶ ForwardServer of the master
 //
-// A command with a `wait` passes here once for each attempt (wait_loop.h).
+// A command with a `wait`, such as a blocking pop, takes this path once per attempt (wait_loop.h).
 //
 // Thread-safety: thread-safe.
-// Lifetime: all that `Ports` refers to must outlive it. Before it is destroyed,
-// the transport must be closed and the replicator stopped: both call back.
+// Lifetime: everything that `Ports` refers to must outlive the CommandExecutor. Close the transport
+// and stop the replicator before destroying the CommandExecutor, because both call into it.
 #ifndef VIGIL_INTERNAL_NODE_COMMAND_EXECUTOR_H_
 #define VIGIL_INTERNAL_NODE_COMMAND_EXECUTOR_H_
 
@@ -42,7 +42,7 @@ class CommandExecutor {
     ForwardTransport& transport;
     Executor& callbacks;
     const Clock& clock;
-    std::function<absl::Status()> not_master;  // the error that names the master
+    std::function<absl::Status()> not_master;  // Returns the error that names the master.
     const DataPresence& presence;
   };
   struct Options {
@@ -53,40 +53,46 @@ class CommandExecutor {
   };
   CommandExecutor(const Ports& ports, const Options& options);
 
-  // As the methods of WriteCommands, and as HookedAsync::Execute. REQUIRES: the Ack is
-  // resolved.
+  // Execute() runs a command and blocks, like the methods of WriteCommands. Begin() runs a command
+  // asynchronously, like HookedAsync::Execute.
+  // REQUIRES: command.ack is not Ack::kDefault.
   absl::Status Execute(const Command& command, Outcome& outcome);
   absl::StatusOr<Outcome> Execute(const Command& command);
   AsyncOperation Begin(const Command& command, Async::Done<Outcome> done,
                        AckDelivery delivery = AckDelivery::kPosted);
 
-  // For touches, and the fills and claims of caches: as Begin, but it takes no permit and waits for no Ack. `done`
-  // runs on any thread, and must not block.
+  // Like Begin(), but does not count towards max_async_operations, and waits for no Ack. Used for
+  // touch commands, and by caches to store loaded values and to ask for the exclusive right to load
+  // a key. `done` may run on any thread, and must not block.
   void Send(const Command& command, Forwarder::Done done);
-  // The end of Begin, for a write that was applied here. REQUIRES: a permit.
+  // Calls `done` when a write that was applied on this node has reached its Ack. This is the last
+  // step of Begin().
+  // REQUIRES: the caller holds a permit from acks().
   AsyncOperation AnswerAtAck(const Written& written, Async::Done<Receipt> done,
                              AckDelivery delivery = AckDelivery::kPosted);
 
-  // Writes that wait at a bound are judged again.
+  // Replaces the limits of the max_unreplicated_* options. Writes that a limit has blocked are
+  // checked again.
   void SetBounds(const WriteBounds& bounds);
   void Suspend(std::string reason) { writer_.admission().Suspend(std::move(reason)); }
 
-  // As AckWaiter::Moved.
+  // Completes the asynchronous and forwarded writes whose wait for an Ack has ended. Call this when
+  // the commit index or the epoch has changed.
   void OnCommitMoved();
-  // Begins no more writes, and ends blocking and forwarded ones with kCancelled
-  // (with a receipt if the write was applied). So a callback that is waiting in
-  // a write returns. Does not wait for the callback thread. Idempotent.
+  // Refuses new writes, and ends blocking and forwarded writes with kCancelled. The error has a
+  // receipt if the write was applied. This unblocks a callback that is waiting in a write. Does not
+  // wait for the callback thread. Idempotent.
   void Close();
 
   const WriteAdmission& admission() const { return writer_.admission(); }
   Forwarder& forwarder() { return *forwarder_; }
   RecentReads& recent_reads() { return recent_reads_; }
   ForwardServer& server() { return server_; }
-  // Has the permits of all asynchronous operations, not only of writes.
+  // The AckWaiter issues the permits for all asynchronous operations, including reads.
   const std::shared_ptr<AckWaiter>& acks() { return acks_; }
   const std::shared_ptr<TurnWaiter>& turns() { return turns_; }
 
-  // For Transactions: the steps of Execute().
+  // These methods expose the steps of Execute() to the class Transactions.
   Ack default_ack() const { return default_ack_; }
   Writer& writer() { return writer_; }
   absl::StatusOr<Receipt> AwaitAck(Written& written);
@@ -94,7 +100,7 @@ class CommandExecutor {
 
  private:
   absl::Status Read(const Command& command, Outcome& outcome);
-  // Execute() for a command that waits for an element.
+  // Implements Execute() for a command that waits for an element, such as a blocking pop.
   absl::Status AwaitElement(const Command& command, Outcome& outcome);
 
   engine::Engine& engine_;
@@ -104,7 +110,7 @@ class CommandExecutor {
   const DataPresence& presence_;
   ReplicatorPort port_;
   Writer writer_;
-  // Shared with the handles of asynchronous operations.
+  // These three objects are shared with the AsyncOperation handles that can cancel an operation.
   const std::shared_ptr<Forwarder> forwarder_;
   const std::shared_ptr<AckWaiter> acks_;
   const std::shared_ptr<TurnWaiter> turns_;

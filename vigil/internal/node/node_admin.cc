@@ -35,7 +35,7 @@ absl::Status NodeAdminImpl::Change(const replication::ChangeRequest& request, Du
       request, deadline, [answer, &parts = parts_](const absl::Status& made) {
         answer->Set(absl::IsFailedPrecondition(made) ? parts.NotMaster() : made);
       });
-  // The node may be gone after this wait.
+  // The node may be destroyed during this wait, so the code below must not use any member.
   if (answer->Await({deadline + DeadlineTimer::kGrace, closing})) return answer->Get();
   if (closing.stop_requested()) {
     return absl::CancelledError(
@@ -98,7 +98,7 @@ absl::StatusOr<CheckReport> NodeAdminImpl::Check(const TaskOptions& options) {
   parts_.replicator->Check([answer, &parts = parts_](const auto& report) {
     answer->Set(absl::IsFailedPrecondition(report.status()) ? parts.NotMaster() : report);
   });
-  // The node may be gone after this wait.
+  // The node may be destroyed during this wait, so the code below must not use any member.
   if (answer->Await(limit)) return answer->Get();
   return limit.Check();
 }

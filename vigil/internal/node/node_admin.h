@@ -37,7 +37,7 @@ class NodeAdminImpl final : public NodeAdmin {
     return Change({Kind::kFinishUpgrade, {}, {}}, timeout);
   }
   absl::StatusOr<CheckReport> Check(const TaskOptions& options) override;
-  // In backup.cc, beside what reads a backup.
+  // Backup() is defined in backup.cc, next to the code that reads backups.
   absl::Status Backup(const std::string& dir, const TaskOptions& options) override;
   absl::Status Checkpoint(const TaskOptions& options) override;
   absl::Status SyncLog(const TaskOptions& options) override;

@@ -11,7 +11,8 @@ void NodeCacheBackend::NoteLocalInvalidation(std::string_view key) {
   ports_.engine.waiters()->OnCacheChange(is_entry ? key : engine::kAnyCacheEntry);
 }
 
-// A replica in a full sync could send its fills, but would have to keep them until the sync ends.
+// Returns false on a replica that is in a full sync. That replica could send its loaded values to
+// the master, but would have to keep them in memory until the sync ends.
 bool NodeCacheBackend::reaches_master() const {
   if (ports_.replicator.write_terms().epoch) return ports_.commands.admission().AdmitsFills();
   return static_cast<bool>(ports_.replicator.followed().epoch);
@@ -22,7 +23,9 @@ absl::Status NodeCacheBackend::CheckDeliverable() const {
   return LacksQuorum() ? NoQuorumError() : absl::OkStatus();
 }
 
-// A master that lacks a quorum refuses a write at once by itself, also a forwarded one.
+// Returns true if this node has no master and too many members are down to form a quorum. No check
+// is needed while there is a master, because a master without a quorum refuses the write at once,
+// even a forwarded write.
 bool NodeCacheBackend::LacksQuorum() const {
   if (ports_.replicator.write_terms().epoch || ports_.replicator.followed().epoch) return false;
   const replication::Configuration members = ports_.replicator.view().configuration;

@@ -27,7 +27,8 @@ class NodeCacheBackend final : public CacheBackend {
     Executor& callbacks;
     const Clock& clock;
     Logger logger;
-    std::function<std::vector<sentinel::PeerReport>()> peers;  // as its sentinel sees them
+    // Returns the state of the other nodes, as this node's sentinel sees them.
+    std::function<std::vector<sentinel::PeerReport>()> peers;
   };
   explicit NodeCacheBackend(Ports ports) : ports_(std::move(ports)) {}
 

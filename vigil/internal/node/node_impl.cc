@@ -21,8 +21,8 @@
 namespace vigil {
 namespace {
 
-// How long a logger is waited for where no time is meant for it: enough for one
-// that keeps up, even on a busy machine.
+// How long to wait for the application's logger when no other timeout applies. This is enough for a
+// logger that keeps up with its messages, even on a busy machine.
 constexpr absl::Duration kReportGrace = absl::Milliseconds(500);
 
 void EndWithin(absl::Duration timeout, const Logger& logger, const std::function<void()>& end) {
@@ -32,11 +32,13 @@ void EndWithin(absl::Duration timeout, const Logger& logger, const std::function
                                           return absl::OkStatus();
                                         });
   const absl::Status ended = task->Await();
-  if (absl::IsResourceExhausted(ended)) return end();  // there was no thread
+  // If no thread could be started, run `end` on this thread.
+  if (absl::IsResourceExhausted(ended)) return end();
   if (!ended.ok()) LogMessage(logger, LogSeverity::kWarning, ended.ToString());
 }
 
-// A start that was given up may still be in RocksDB, whose static objects exit() destroys.
+// Makes exit() wait for `task` for up to `timeout`. An Open that timed out or was cancelled may
+// still be running inside RocksDB, and exit() destroys RocksDB's static objects.
 void AwaitAtExit(const std::weak_ptr<BlockingTask>& task, absl::Duration timeout) {
   const ExitHook hook(
       [task, timeout] {
@@ -49,7 +51,7 @@ Value ToValue(engine::Entry&& entry) {
   return {std::move(entry.value), entry.version, ToTime(entry.expires_at)};
 }
 
-// Not inlined: g++ would take the destroying delete for a mismatch.
+// If this were inlined, g++ would warn that the destroying operator delete does not match `new`.
 [[gnu::noinline]] std::unique_ptr<NodeImpl> NewNode(const Options& options, const Clock* clock) {
   return std::unique_ptr<NodeImpl>(::new NodeImpl(options, clock));
 }
@@ -108,12 +110,13 @@ absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(const Options& options,
     if (task->running()) AwaitAtExit(task, options.close_timeout);
     return engine::WithRecoveryHint(started);
   }
-  // The lines of the start are in the log before the application goes on.
+  // Deliver the startup messages to the logger before Open returns.
   reporter.Flush(kReportGrace);
   NodeParts& parts = *(*held)->parts_;
   parts.callbacks.executor.Begin();
   parts.admin_server.Open(**held, {parts.commands->turns().get(), &*parts.changes, &*parts.engine});
-  // Only now, when the node has used its libraries.
+  // Exit handlers run in reverse order of registration. The hook is registered after the node has
+  // used its libraries, so that it runs before their static objects are destroyed.
   (*held)->exit_hook_.emplace([halted = held->get()] { halted->Halt(); }, options.close_timeout);
   return std::move(*held);
 }
@@ -125,17 +128,19 @@ void NodeImpl::operator delete(NodeImpl* node, std::destroying_delete_t) {
     ::operator delete(node);
   };
   if (!node->exit_hook_) return destroy();
-  // Also if exit() has closed the node already: its users refer to it.
+  // Notify the OnClose listeners even if exit() has already halted the node, because their owners
+  // still refer to the node.
   node->AnnounceClose();
   node->exit_hook_->Preempt([&] {
-    // A callback has called exit(), which destroys a static owner of the node.
+    // Inside a callback, only halt the node, because the destructor would wait for that callback.
+    // This happens if a callback calls exit(), and a static object owns the node.
     if (node->InCallback()) return node->Halt();
     destroy();
   });
 }
 
-// The end of the parts may hang on the disk, and nothing can interrupt that. So
-// another thread destroys them, and is left behind after close_timeout.
+// Destroying the parts may hang in disk I/O, which cannot be interrupted. Another thread therefore
+// destroys the parts, and that thread is abandoned after close_timeout.
 NodeImpl::~NodeImpl() {
   AnnounceClose();
   const auto gate = parts_->callbacks.gate;
@@ -166,7 +171,8 @@ absl::Status NodeImpl::Stop() {
     closer_ = BlockingTask::Begin("vigil-end", "the end of the node", Limit::In(timeout),
                                   [parts = parts_](const Limit&) { return parts->Stop(); });
     closed_ = closer_->Await();
-    if (absl::IsResourceExhausted(closed_)) closed_ = parts_->Stop();  // there was no thread
+    // If no thread could be started, stop the parts on this thread.
+    if (absl::IsResourceExhausted(closed_)) closed_ = parts_->Stop();
   });
   return closed_;
 }
@@ -174,9 +180,11 @@ absl::Status NodeImpl::Stop() {
 void NodeImpl::Halt() {
   EndWithin(close_timeout(), parts_->callbacks.logger,
             [parts = parts_, in_callback = InCallback()] {
-              // First, because a callback may wait for what main has left.
+              // Halt first. EndCallbacks() may block for ever, because a callback may be waiting
+              // for the main thread, which is exiting.
               parts->Halt();
-              // A callback that has called exit() never returns.
+              // Do not wait for the callbacks if one of them has called exit(), because that
+              // callback never returns.
               if (!in_callback) parts->EndCallbacks();
             });
   parts_->callbacks.reporter.Close(kReportGrace);
@@ -208,7 +216,8 @@ absl::StatusOr<PinnedValue> Node::GetPinned(std::string_view key,
   if (entry->type() != ValueType::kString) return engine::WrongTypeError();
   self.NoteRead(key, options);
   PinnedValue value;
-  // To release a large value takes a lock of the engine.
+  // ProcessLocal keeps a forked child from releasing the entry, because releasing a large value
+  // takes a lock of the engine.
   auto keep = std::make_shared<const ProcessLocal<engine::PinnedEntry>>(*std::move(entry));
   value.data_ = (*keep)->value();
   value.version_ = (*keep)->version();
@@ -293,7 +302,7 @@ absl::StatusOr<ScanPage> Node::Scan(const ScanOptions& options) const {
   if (!self.HasData()) return self.NoData();
   if (!self.HasDatabase({options.database})) return ScanPage{};
   ScanPage page = self.parts_->engine->Scan(options);
-  // If the data were freed meanwhile, keys are missing.
+  // Check again, because the page may lack keys if a full sync freed the data during the scan.
   if (!self.HasData()) return self.NoData();
   return page;
 }
@@ -323,7 +332,9 @@ absl::StatusOr<uint64_t> NodeImpl::Digest() const {
   const bool had_data = HasData();
   const engine::Digest::Bucket all = parts_->engine->DigestNow();
   if (!SawAll(had_data)) return NoData();
-  return all.keys == 0 ? 0 : all.sum;  // deleted collections leave pages for a while
+  // Return 0 if there are no keys. The checksum may still be nonzero then, because the pages of
+  // deleted collections are freed later.
+  return all.keys == 0 ? 0 : all.sum;
 }
 
 absl::Status Node::ForEach(const std::function<void(std::string_view, const Value&)>& visit,

@@ -1,14 +1,14 @@
-// NodeImpl: implements Node. It converts between the types of the API and those
-// of the parts (node_parts.h), and bounds the time that their start and their
-// end may take. It is tied to the process that opened it:
+// NodeImpl: implements Node. It converts between the types of the API and the types of the node's
+// parts (node_parts.h), and limits how long startup and shutdown may take. A node belongs to the
+// process that opened it. Three situations need special handling:
 //
-//   in a forked child   it refuses every call, and touches none of the parts
-//   in a transaction    it refuses the calls of the body, which holds locks
-//   at exit()           it halts: it stops and syncs, but nothing is freed,
-//                       because the application's threads may still call it
+// - In a forked child, the node refuses every call and touches none of its parts.
+// - In the body of a transaction, the node refuses every call, because the body holds locks.
+// - At exit(), the node halts: it stops and syncs its log. Nothing is freed, because the
+//   application's threads may still call the node.
 //
-// So every method asks `guard_` first. Asynchronous calls are refused where they all
-// take their permit (AcquirePermit), and those of admin() by NodeAdminImpl.
+// Every method therefore checks `guard_` first. Asynchronous calls are checked in
+// AckWaiter::AcquirePermit, and calls through admin() are checked in NodeAdminImpl.
 #ifndef VIGIL_INTERNAL_NODE_NODE_IMPL_H_
 #define VIGIL_INTERNAL_NODE_NODE_IMPL_H_
 
@@ -33,7 +33,8 @@ namespace vigil {
 
 class NodeImpl final : public HookedNode {
  public:
-  // Implements Node::Open, with any storage, network (null: gRPC) and clock (null: the system's).
+  // Implements Node::Open with a replaceable storage, network and clock. A null `network` means
+  // gRPC, and a null `clock` means the system clock.
   // REQUIRES: the options are valid.
   static absl::StatusOr<std::unique_ptr<Node>> Open(
       const Options& options, const TaskOptions& work, OpenStorage open_storage,
@@ -46,12 +47,12 @@ class NodeImpl final : public HookedNode {
   ~NodeImpl() override;
   // Runs the destructor, except in a forked child and during exit().
   void operator delete(NodeImpl* node, std::destroying_delete_t);
-  // Instead of the destructor (NodeParts::Halt), and within the same time, even
-  // if a callback never returns.
+  // Stops the node without freeing it (NodeParts::Halt). Called at exit() in place of the
+  // destructor. Returns after close_timeout at the latest, even if a callback never returns.
   void Halt();
   void Abandon() { parts_->Abandon(); }
 
-  // Whether this thread is in a callback of this node.
+  // Returns true if the calling thread is running a callback of this node.
   bool InCallback() const {
     return parts_->callbacks.executor.IsCurrentThread() || parts_->callbacks.gate->IsInside();
   }
@@ -96,7 +97,9 @@ class NodeImpl final : public HookedNode {
   }
   absl::StatusOr<uint64_t> Digest() const override;
   absl::Status ReasonToRestart() const override {
-    // The health is read first, because the disk may fail between the two calls.
+    // After a disk failure, return OK until the engine has written the file that tells the next
+    // start about the failure. Read the health first, so that a failure between the two calls is
+    // not reported too early.
     const absl::Status health = parts_->engine->health();
     return parts_->engine->owes_failure_mark() ? absl::OkStatus() : health;
   }
@@ -113,7 +116,7 @@ class NodeImpl final : public HookedNode {
     if (guard_.refuses()) return {};
     return parts_->callbacks.closing.Subscribe(std::move(listener));
   }
-  // Calls those listeners. Idempotent.
+  // Calls the listeners that were registered with OnClose(). Idempotent.
   void AnnounceClose() {
     if (parts_->async) parts_->async->closing.request_stop();
     parts_->callbacks.closing.Publish();
@@ -136,20 +139,20 @@ class NodeImpl final : public HookedNode {
   }
 
  private:
-  // Its own methods are not virtual, and work on these members.
+  // The non-virtual methods of Node use the private members of this class.
   friend class Node;
   friend NodeParts& PartsOf(const Node& node);
 
   static NodeImpl& Of(Node& node) { return static_cast<NodeImpl&>(node); }
   static const NodeImpl& Of(const Node& node) { return static_cast<const NodeImpl&>(node); }
 
-  absl::Status Stop();  // Node::Close
+  absl::Status Stop();  // Implements Node::Close.
   absl::Status ExecuteCommand(const Command& command, Outcome& outcome) override {
     if (guard_.refuses()) return guard_.Refusal();
     return parts_->commands->Execute(command, outcome);
   }
-  // A forked child must not cancel a subscription: that takes a lock, and waits for the
-  // callback thread.
+  // Wraps `subscription` so that a forked child does not cancel it. Cancelling takes a lock and
+  // waits for the callback thread, which does not exist in the child.
   static Subscription OfThisProcess(Subscription subscription);
   static absl::StatusOr<Subscription> OfThisProcess(absl::StatusOr<Subscription> subscribed) {
     if (!subscribed.ok()) return subscribed;
@@ -166,15 +169,16 @@ class NodeImpl final : public HookedNode {
   bool SawAll(bool had_data) const { return parts_->presence->SawAll(had_data); }
   absl::Status NoData() const { return parts_->presence->NoData(); }
 
-  NodeParts* const parts_;  // owned, but another thread deletes it
+  NodeParts* const parts_;  // Owned. The destructor deletes the parts on another thread.
   NodeAdminImpl admin_{*parts_};
   const MonoTime opened_ = parts_->clock.Mono();
-  // Of Close(): its task, which may outlast it, and its result.
+  // The state of Close(). `closer_` is the task that stops the parts, and may still run after
+  // Close() has returned. `closed_` is the result of Close().
   std::once_flag close_once_;
   std::shared_ptr<BlockingTask> closer_;
   absl::Status closed_;
   const CallGuard guard_;
-  std::optional<ExitHook> exit_hook_;  // once it has started
+  std::optional<ExitHook> exit_hook_;  // Set once the node has started.
 };
 
 }  // namespace vigil

@@ -23,8 +23,9 @@
 namespace vigil {
 namespace {
 
-// Debian and others give a machine's own name the address 127.0.1.1 in
-// /etc/hosts. A node that listens there is reached by no other machine.
+// Logs the addresses on which the node listens, and warns if other machines cannot reach them.
+// Debian and other systems map a machine's own name to the loopback address 127.0.1.1 in
+// /etc/hosts, so a node can end up listening on loopback by accident.
 void LogEndpoints(const std::vector<std::string>& endpoints, const Options& options,
                   const Logger& logger) {
   using replication::IsLocalOnly;
@@ -88,7 +89,8 @@ class GrpcNetwork final : public NodeNetwork {
                  admin::MakeAdminService(handlers.admin, *authenticator_)};
     std::vector<replication::GrpcService*> all = {authenticator_.get()};
     for (const auto& service : services_) all.push_back(service.get());
-    // gRPC cannot change it later. The group's next limits are those that its voters ask for.
+    // gRPC cannot change the maximum message size later. The size must therefore cover the group's
+    // current limits and also the limits in this node's options, which the group may adopt next.
     const size_t message_bytes_max =
         std::max(MessageBytesMax(options_),
                  MessageBytesMax(WithLimits(options_, ToLimitsInForce(handlers.engine.limits()))));
@@ -129,7 +131,8 @@ class GrpcNetwork final : public NodeNetwork {
   const Clock& clock_;
   const Logger& logger_;
   SharedPort* shared_port_;
-  replication::GrpcServer server_;  // first: its loop carries the others
+  // Declared first, because the transports below run on the server's event loop.
+  replication::GrpcServer server_;
   std::unique_ptr<replication::Transport> streams_;
   const std::unique_ptr<ForwardTransport> to_master_;
   std::unique_ptr<sentinel::Transport> to_sentinels_;

@@ -1,5 +1,5 @@
-// NodeNetwork: all that connects a node with others. It is gRPC, except in a
-// testing::Group.
+// NodeNetwork: all connections between a node and other nodes. The implementation uses gRPC, except
+// in a testing::Group.
 //
 //   Listen ─▶ replicator, monitor, forwarding ─▶ streams, to_sentinels, to_master
 //   calls from other nodes                       calls to other nodes
@@ -30,7 +30,7 @@ class NodeNetwork {
     sentinel::Answerer& monitor;
     ForwardHandler& forwarding;
     admin::AdminServer& admin;
-    const engine::Engine& engine;  // for its limits
+    const engine::Engine& engine;  // The engine's limits determine the largest message.
   };
   virtual ~NodeNetwork() = default;
 
@@ -38,16 +38,18 @@ class NodeNetwork {
   virtual ForwardTransport& to_master() = 0;
   virtual sentinel::Transport& to_sentinels() = 0;
 
-  // Replaces the addresses of Options::join at which a tunnel may begin (Resolver::SetSeeds).
+  // Makes `address` the seed, in place of the addresses in Options::join. A seed is a node through
+  // which connections to other nodes may be tunnelled (Resolver::SetSeeds).
   virtual void SetSeed(const std::string& /*address*/) {}
 
-  // These four are as in GrpcServer. The handlers must live until Shutdown().
+  // Bind() reserves the address, and port() returns the bound port. Listen() begins to serve calls,
+  // and Shutdown() ends them. The handlers must stay alive until Shutdown().
   virtual absl::Status Bind(const std::string& address) = 0;
   virtual int port() const = 0;
   virtual absl::Status Listen(const Handlers& handlers) = 0;
   virtual void Shutdown() = 0;
-  // Ends streams() and to_sentinels(), which would go on connecting.
-  // REQUIRES: those who used them have stopped.
+  // Destroys the transports streams() and to_sentinels(), which would otherwise keep reconnecting.
+  // REQUIRES: the users of both transports have stopped.
   virtual void Halt() = 0;
 
   // Returns kFailedPrecondition if SecurityOptions::protected_mode forbids `security` on the address
@@ -59,14 +61,15 @@ class NodeNetwork {
   virtual uint64_t failed_logins() const { return 0; }
 };
 
-// The arguments must outlive it. `shared_port` may be null.
+// Returns the gRPC implementation. The arguments must outlive the result. `shared_port` may be
+// null.
 std::unique_ptr<NodeNetwork> MakeGrpcNetwork(const Options& options,
                                              const replication::Credentials& credentials,
                                              const Clock& clock, const Logger& logger,
                                              SharedPort* shared_port);
 
-// NoNetwork: the transports of a private store, through which nobody can be
-// reached. Thread-safe.
+// NoNetwork: the transports of a private store, which has no peers. Every connection attempt fails.
+// Thread-safe.
 class NoNetwork final : public replication::Transport, public ForwardTransport {
  public:
   std::unique_ptr<replication::Link> Dial(const std::string&, replication::LinkId link,

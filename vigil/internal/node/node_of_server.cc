@@ -53,7 +53,8 @@ ExtraWrites ExtraWritesIn(const std::string& data_dir, const Node* node) {
   engine::Storage& storage = **opened;
   const auto read = [&](uint64_t from, size_t bytes_max) {
     auto slice = storage.ReadLog(from, bytes_max);
-    // A storage drops no record above its checkpoint.
+    // Treat kOutOfRange above the checkpoint as the end of the log, because records above the
+    // checkpoint are never trimmed.
     if (absl::IsOutOfRange(slice.status()) && from > storage.checkpoint())
       slice = engine::LogSlice{};
     return slice;
@@ -61,7 +62,9 @@ ExtraWrites ExtraWritesIn(const std::string& data_dir, const Node* node) {
   if (const auto first = read(1, 1); first.ok() && first->first == 0) return ExtraWrites::kNoLog;
   const auto state = replication::MemberStateIn(storage.ReadMeta().value_or(engine::MetaMap{}));
   uint64_t common = 0;
-  // An epoch names the identity of its leader, so equal epochs mean equal records in any lineage.
+  // Find the last record that the log in `data_dir` shares with the log of `node`. Comparing epochs
+  // and indexes is enough even for unrelated data sets, because an epoch includes the unique ID of
+  // its leader.
   if (node != nullptr && state.ok()) {
     NodeParts& parts = PartsOf(*node);
     common = CommonIndex(state->history, UINT64_MAX, parts.replicator->log_facts().history,

@@ -26,9 +26,9 @@
 namespace vigil {
 namespace {
 
-// Identifies the present boot of the machine: after another boot, data that was
-// not synced may be gone. If the system has no such word, returns a new one each
-// time, which is safe: it looks like another boot.
+// Returns an ID of the machine's current boot. If the ID changes, data that was not synced may be
+// lost. If the system provides no boot ID, returns a new random ID on each call. That is safe,
+// because it looks like a reboot.
 std::string BootIdentity() {
   const std::string line = ReadWholeFile("/proc/sys/kernel/random/boot_id").value_or("");
   const std::string word = line.substr(0, line.find('\n'));
@@ -36,8 +36,8 @@ std::string BootIdentity() {
 }
 
 CommandExecutor::Options MakeCommandOptions(const Options& options, const engine::Engine& engine) {
-  // Blocking calls count as forwarded writes, too, although the option is not
-  // meant to limit them: so allow one for each slot.
+  // Allow at least as many forwarded writes as can be in flight at once (kSessionSlots). The
+  // forwarder also counts blocking calls, which a low max_async_operations must not limit.
   const size_t forwarded_max = std::max<size_t>(options.max_async_operations, kSessionSlots);
   const bool forwards = options.forward_writes && !options.is_private();
   return {.writer = {.sync_all = options.fsync == Fsync::kAlways,
@@ -56,8 +56,8 @@ CommandExecutor::Options MakeCommandOptions(const Options& options, const engine
           .default_ack = options.default_ack};
 }
 
-// The route to the master, even if that is this node: a write that was sent to
-// another master before may end here.
+// Returns the route to the master, or nullopt if no master is ready. The route may lead to this
+// node itself, which must then finish the writes that it had forwarded to the previous master.
 std::optional<ForwardRoute> RouteTo(const replication::ReplicatorStatus& status) {
   if (status.view.role == replication::Role::kMaster && !status.settled_master) return std::nullopt;
   if (status.master_address.empty()) return std::nullopt;
@@ -65,7 +65,7 @@ std::optional<ForwardRoute> RouteTo(const replication::ReplicatorStatus& status)
       .epoch = status.view.epoch, .address = status.master_address, .here = status.settled_master};
 }
 
-// Whether a write would be applied, and seen here, without waiting for a
+// Returns true if a write would be applied, and become visible on this node, without waiting for a
 // failover or a sync.
 bool ReachesMaster(const replication::Replicator& replicator) {
   if (replicator.write_terms().epoch) return true;
@@ -73,13 +73,12 @@ bool ReachesMaster(const replication::Replicator& replicator) {
   return view.caught_up && view.exact && (view.formed || !view.relay.empty());
 }
 
-// For a master that could not hand over. A failover would lose the writes that it
-// has accepted but a quorum does not hold yet: those of the last few milliseconds
-// that did not wait for a quorum. So wait for the quorum now. (Redis:
-// shutdown-timeout.)
+// Waits until a quorum has all records of this master, or until `deadline`. This matters if the
+// master could not hand over. The coming failover would lose the writes of the last few
+// milliseconds that did not wait for a quorum. Redis' shutdown-timeout has the same purpose.
 void AwaitQuorumBeforeClose(const engine::Engine& engine, replication::Replicator& replicator,
                             const Clock& clock, MonoTime deadline) {
-  // Isolation does not wake this thread, so it polls.
+  // This thread is not woken when the master becomes isolated, so it polls.
   constexpr absl::Duration kPollInterval = absl::Milliseconds(50);
   const Epoch epoch = replicator.master_epoch();
   const uint64_t last = engine.last_index();
@@ -95,8 +94,9 @@ void AwaitQuorumBeforeClose(const engine::Engine& engine, replication::Replicato
   }
 }
 
-// Acknowledged writes may still be in memory only, while the disk lacks space or
-// descriptors for a moment. A disk that is merely slow is waited for later.
+// Waits until `deadline` for a shortage of disk space or file descriptors to end. During a
+// shortage, acknowledged writes may exist only in memory. Does not wait for a disk that is merely
+// slow, because SyncAndMarkClean() does that later.
 void OutlastShortage(engine::Engine& engine, const engine::Shortage& shortage, const Clock& clock,
                      MonoTime deadline) {
   // Long enough for the sync to run into a shortage, if there is one.
@@ -144,12 +144,12 @@ absl::Status NodeParts::Start(const OpenStorage& open_storage, const Limit& limi
   if (absl::Status s = OpenNetwork(); !s.ok()) return s;
   if (absl::Status s = OpenReplicator(); !s.ok()) return s;
   OpenOperations();
-  // Before this node can be promoted, or reached.
+  // Procedures must be registered before this node can be promoted or receive calls.
   if (absl::Status s = RegisterProcedures(); !s.ok()) return s;
   if (absl::Status s = OpenMonitor(); !s.ok()) return s;
   live_options.emplace(options, std::bind_front(&NodeParts::ApplyOptions, this), callbacks.logger);
   if (absl::Status s = limit.Check(); !s.ok()) return s;
-  PublishRole();  // before other nodes can change the role
+  PublishRole();  // Publish the initial role before other nodes can change it.
   if (promotion) promotion->Advance(replicator->status().view);
   if (!options.is_private()) {
     const absl::Status listens =
@@ -160,18 +160,20 @@ absl::Status NodeParts::Start(const OpenStorage& open_storage, const Limit& limi
       [this] { Tick(); },
       [this] { return changes->has_subscribers() || commands->admission().has_bounds(); });
   started_ = true;
-  // Before the sentinel starts, which would compete with it.
+  // A lone node promotes itself before its sentinel starts, so that the two do not compete.
   if (promotion) {
     if (absl::Status s = AwaitMastership(limit); !s.ok()) return s;
   }
-  // Only now: whoever opens a node wants an answer.
+  // From now on the storage waits for a shortage of disk space or file descriptors to end. During
+  // Open a shortage is an error, because the caller needs an answer.
   if (shortage_ != nullptr) shortage_->BeginWaits();
   if (monitor) monitor->Start();
   if (monitor) handovers.emplace(*replicator, *monitor, clock, callbacks.logger);
   return absl::OkStatus();
 }
 
-// Writes are still admitted meanwhile: this node may become their master.
+// Stops only the forwarding of new writes. This node must still be able to apply writes, because it
+// may become master during the wait and then has to apply its forwarded writes itself.
 absl::Duration NodeParts::DrainWrites() {
   const absl::Duration half = options.close_timeout / 2;
   const MonoTime begun = clock.Mono();
@@ -180,9 +182,8 @@ absl::Duration NodeParts::DrainWrites() {
 }
 
 void NodeParts::EndCallbacks() {
-  // 1. Writes and asynchronous operations: those that wait get kCancelled.
-  //    Writes come first: a callback may be waiting in one, and the other Stop()
-  //    calls wait for the callback thread.
+  // 1. End waiting writes and asynchronous operations with kCancelled. Writes come first, because a
+  //    callback may be blocked in a write, and the other Stop() calls wait for the callback thread.
   if (commands) commands->Close();
   if (caches) caches->Stop();
   backups.Stop();
@@ -193,16 +194,17 @@ void NodeParts::EndCallbacks() {
   if (monitor) monitor->CancelRecovery();
   if (reader) reader->Stop();
   if (commands) commands->acks()->Stop();
-  admin_server.Stop();  // last: it waits for the calls that were just cancelled
-  // 2. The callback thread: from now on only the application's logger and
-  //    on_progress are called.
+  admin_server.Stop();  // Comes last, because it waits for the calls that were just cancelled.
+  // 2. Stop the callback thread. From now on only the application's logger and on_progress are
+  //    called.
   callbacks.executor.Stop();
 }
 
 NodeParts::~NodeParts() {
   EndCallbacks();
-  Stop().IgnoreError();  // it is logged
-  // 8. The members, in reverse, once no task that hangs in the disk uses them.
+  Stop().IgnoreError();  // Stop() logs its error.
+  // 8. Wait for the tasks that may be blocked on the disk, because they use the parts. The parts
+  //    are then destroyed in reverse order. (Steps 3 to 7 are in StopOnce().)
   backups.StopAndAwait();
   checkpoints.StopAndAwait();
   syncs.StopAndAwait();
@@ -242,31 +244,33 @@ void NodeParts::HandOver(absl::Duration timeout) {
     shared_port->OnHandedOver(successor->address);
 }
 
-// Each step ends what could still call into the parts that end after it.
+// Continues the shutdown after steps 1 and 2 in EndCallbacks(). Each step stops a part that could
+// still call into the parts that are stopped later.
 absl::Status NodeParts::StopOnce() {
   const absl::Duration half = options.close_timeout / 2;
   const MonoTime halfway = clock.Mono() + (half - drained_for_);
-  // No write begins any more, and the replicas still have their master.
+  // Hand over now, when new writes are refused but the replicas are still connected.
   if (started_ && handovers) HandOver((half - drained_for_) / 2);
   if (started_) AwaitQuorumBeforeClose(*engine, *replicator, clock, halfway);
   if (shortage_ != nullptr) {
     if (started_) OutlastShortage(*engine, *shortage_, clock, halfway);
-    shortage_->EndWaits();  // the threads that end below may be waiting
+    // Stop waiting for disk space, to unblock the threads that are stopped below.
+    shortage_->EndWaits();
   }
-  // 3. The sentinel: it asks nobody any more, and answers that it is closing.
+  // 3. Stop the sentinel. It sends no more requests, and replies that this node is closing.
   if (monitor) monitor->Stop();
-  // 4. The services: running handlers are cancelled and waited for. Then the
-  //    connection for forwarded writes is closed.
+  // 4. Stop the services, which cancels the running handlers and waits for them. Then close the
+  //    connection for forwarded writes.
   if (commands) commands->server().Stop();
   admin_server.Close();
   if (network) network->Shutdown();
   if (network) network->to_master().Close();
-  // 5. The replicator: its links and its thread end, and the write gate closes.
-  //    It calls nobody back from now on.
+  // 5. Stop the replicator. Its connections and its thread end, and the engine accepts no more
+  //    writes. The replicator runs no callbacks from now on.
   if (replicator) replicator->Stop();
-  // 6. The change stream: it reads the log for the application no more.
+  // 6. Stop the change stream, which reads the log for the application.
   if (changes) changes->Stop();
-  // 7. The disk: everything is synced, and the state is marked as clean.
+  // 7. Sync everything to disk, and record that the shutdown was clean.
   if (!started_) return absl::OkStatus();
   const absl::Status clean = SyncAndMarkClean(*engine, *replicator, clock.Mono() + half);
   if (!clean.ok()) {
@@ -323,7 +327,7 @@ void NodeParts::MakeNetwork() {
       MakeGrpcNetwork(options, security->credentials(), clock, callbacks.logger, shared_port.get());
 }
 
-// Binds the port before any part is told this node's address.
+// Binds the port. This must happen before any part is given this node's address.
 absl::Status NodeParts::OpenNetwork() {
   if (options.is_private()) return absl::OkStatus();
   const std::string own = AddressOf(options, options.node_id);
@@ -336,7 +340,8 @@ absl::Status NodeParts::OpenNetwork() {
   MakeNetwork();
   if (absl::Status s = network->Bind(listen); !s.ok()) return s;
   if (absl::Status s = network->CheckProtectedMode(options.security); !s.ok()) return s;
-  // With a port of 0, this node is the only one in the list.
+  // Replace port 0 with the bound port. members[0] is this node, because port 0 is allowed only if
+  // this node is the only entry of `members`.
   if (any_port) options.members[0].address = WithPort(own, network->port());
   return absl::OkStatus();
 }
@@ -395,7 +400,7 @@ absl::Status NodeParts::OpenReplicator() {
   return absl::OkStatus();
 }
 
-// The parts that serve the application's calls.
+// Builds the parts that serve the application's calls.
 void NodeParts::OpenOperations() {
   Executor& executor = callbacks.executor;
   presence.emplace(*engine, *replicator);
@@ -420,8 +425,9 @@ void NodeParts::OpenOperations() {
                 options.is_private() ? "" : options.node_id);
 }
 
-// They stay registered while the node closes, so that no late call is told that its procedure is
-// missing. The gate keeps a thread that is left behind from calling the application.
+// Registers Options::procedures. They stay registered while the node closes, so that a late call is
+// not told that its procedure is missing. Once `callbacks.gate` is closed, such a call returns
+// kCancelled instead of running the application's code.
 absl::Status NodeParts::RegisterProcedures() {
   for (const auto& [name, procedure] : options.procedures) {
     auto registered = commands->writer().procedures().Register(
@@ -441,12 +447,14 @@ absl::Status NodeParts::RegisterProcedures() {
 
 replication::Options NodeParts::ReplicationOptionsOf(const Options& from) const {
   replication::Options to = MakeReplicationOptions(from);
-  // It belongs to the boot identity that was saved at the start.
+  // Keep the value that all_synced had at Open, even if the fsync option has changed since. Open
+  // used that option to decide whether to save the machine's boot ID, which detects the loss of
+  // unsynced data in a reboot.
   to.all_synced = MakeReplicationOptions(options).all_synced;
   to.rollback_until = rollback_until_;
   to.policy = PolicyOf(from, options);
   to.inherits_spared = InheritsEviction(from, options);
-  // Keys in a database that does not exist would be missed by flushes and exports.
+  // Keep every database that has keys. Otherwise flushes and exports would miss those keys.
   to.policy.limits->databases = std::max(from.databases, databases_in_use_);
   to.policy.founded_ms = static_cast<uint64_t>(clock.Wall().ms);
   if (shared_port) ApplyRoute(shared_port->route(), to);
@@ -525,7 +533,7 @@ absl::Status NodeParts::Detach(const Limit& limit) {
 }
 
 absl::Status NodeParts::AwaitReady(absl::Duration timeout) {
-  // To catch up is no change of the role, so it does not wake this thread.
+  // Catching up does not change the role, so it does not wake this thread. The thread must poll.
   constexpr absl::Duration kPollInterval = absl::Milliseconds(10);
   const MonoTime deadline = clock.Mono() + timeout;
   for (;;) {
@@ -547,7 +555,8 @@ void NodeParts::ApplyOptions(const Options& changed) {
   policy->SetOptions(changed);
   commands->writer().set_sync_all(changed.fsync == Fsync::kAlways);
   commands->SetBounds(BoundsIn(changed));
-  // After the bounds: this wakes the replicator, which asks whether there are any.
+  // Update the replicator after SetBounds(), because this call wakes the replicator, which then
+  // checks whether a max_unreplicated_* limit is set.
   replicator->SetOptions(ReplicationOptionsOf(changed));
   if (shared_port && network) network->SetSeed(shared_port->route().operators_seed);
   if (monitor) monitor->SetOptions(SentinelOptionsOf(changed));
@@ -558,8 +567,8 @@ void NodeParts::Tick() {
   ReportReads();
   if (const uint64_t index = engine->TakeUnreportedFlush())
     Announce(LogSeverity::kNotice, sentinel::event_names::kFlush, absl::StrCat("at index ", index));
-  // These start the threads whose work is due, and those that the system has
-  // refused.
+  // These calls start the background threads that have work due, including threads that the system
+  // could not create earlier.
   security->Tick();
   callbacks.reporter.Retry();
   callbacks.executor.Retry();
@@ -572,7 +581,8 @@ void NodeParts::ReportReads() {
       engine->evicts() && !replicator->write_terms().epoch && ReachesMaster(*replicator);
   const auto touch = commands->recent_reads().Take(wanted);
   if (touch == nullptr) return;
-  // Not on the replicator's thread: whoever calls the forwarder may do all its work.
+  // Send the report from the callback thread, so as not to delay the replicator's thread. A thread
+  // that calls the forwarder may have to send and complete other callers' writes too.
   callbacks.executor.Post([this, touch] {
     commands->Send(*touch, [this](const auto&) { commands->recent_reads().OnAnswered(); });
   });

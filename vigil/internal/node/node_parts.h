@@ -1,5 +1,5 @@
-// NodeParts: builds the parts of a node, connects them, and ends them in order.
-// It decides nothing itself.
+// NodeParts: builds the parts of a node, connects them, and shuts them down in order. It makes no
+// decisions of its own.
 //
 //   CommandExecutor ─▶ Engine ◀─ Replicator ◀─ gRPC ─▶ other members
 //                        │           ▲          │
@@ -8,9 +8,9 @@
 //
 // A private store has no network and no monitor.
 //
-// Thread-safety: Start(), EndCallbacks() and the destructor are called one after
-// the other. In between the pointers do not change, and the parts are
-// thread-safe. No part calls back before Start() has built them all.
+// Thread-safety: Start(), EndCallbacks() and the destructor must be called one after the other.
+// Between these calls the pointers do not change, and the parts are thread-safe. No part runs a
+// callback before Start() has built all parts.
 #ifndef VIGIL_INTERNAL_NODE_NODE_PARTS_H_
 #define VIGIL_INTERNAL_NODE_NODE_PARTS_H_
 
@@ -72,7 +72,7 @@ struct NodeCallbacks {
         on_dropped_writes(CallbackGate::Guard(gate, options.on_dropped_writes)),
         events(executor, CallbackGate::Guard(gate, options.on_event)) {}
 
-  // Once it is closed, on_event, on_dropped_writes and Options::procedures are not called.
+  // After this gate is closed, on_event, on_dropped_writes and Options::procedures are not called.
   const std::shared_ptr<CallbackGate> gate = std::make_shared<CallbackGate>();
   const Reporter reporter;
   const Logger logger = reporter.logger();
@@ -87,18 +87,21 @@ struct NodeCallbacks {
 
 class NodeParts;
 
-// As NodeStatus::last_backup (backup.cc).
+// Returns the time of the node's last backup, for NodeStatus::last_backup. Defined in backup.cc.
 std::optional<absl::Time> LastBackupOf(const engine::Engine& engine);
 
-// What a node reports about itself (node_status.cc).
+// The following functions build a node's reports about itself. They are defined in node_status.cc.
 RoleView ToRoleView(const replication::ReplicatorStatus& status);
 
-// `opened`: when the node began to open. REQUIRES: the parts have started.
+// Returns the full status. `opened` is the time at which the node began to open.
+// REQUIRES: the parts have started.
 NodeStatus CollectStatus(NodeParts& parts, MonoTime opened);
-// What clients follow: far cheaper. REQUIRES: also, it is no private store.
+// Returns the short report that clients poll to track the group. Far cheaper than CollectStatus().
+// REQUIRES: the parts have started, and the node is not a private store.
 admin::NodeReport CollectReport(NodeParts& parts);
-// Whether a rolling restart may go on to the next node. A caller that only wants to use this
-// node needs less: NodeReport::ready. REQUIRES: as for CollectReport.
+// Returns true if a rolling restart may continue with the next node. A caller that only wants to
+// use this node can check the weaker NodeReport::ready.
+// REQUIRES: the parts have started, and the node is not a private store.
 bool IsReadyForProbes(NodeParts& parts);
 
 using OpenStorage = std::function<absl::StatusOr<std::unique_ptr<engine::Storage>>(
@@ -108,57 +111,63 @@ class NodeParts {
  public:
   NodeParts(const Options& valid, const Clock* other_clock)
       : options(valid), clock(other_clock ? *other_clock : system_clock), callbacks(valid) {}
-  // Ends all parts, however long the disk takes.
+  // Shuts down all parts. Waits for the disk without a time limit.
   ~NodeParts();
 
-  // Call it once. After an error only some of the parts exist: destroy them.
+  // Builds and starts the parts. Must be called only once. After an error only some of the parts
+  // exist, and the caller must destroy this object.
   absl::Status Start(const OpenStorage& open_storage, const Limit& limit);
-  // Before the destructor: gives the writes that are being forwarded up to half of
-  // close_timeout to end. Returns how long that took.
+  // Waits up to half of close_timeout for forwarded writes to finish, and returns the time spent.
+  // Call this before the destructor.
   absl::Duration DrainWrites();
-  // The first steps of the destructor: those that do not wait for the disk.
-  // Idempotent.
+  // Runs the first steps of the shutdown, which do not wait for the disk: cancels waiting calls and
+  // stops the callback thread. Idempotent.
   void EndCallbacks();
-  // Instead of the destructor, for a process that exits: syncs, and ends all use
-  // of gRPC, OpenSSL and RocksDB. The parts stay, so they may still be called.
-  // Does not wait for the callback thread. REQUIRES: Start() has succeeded.
+  // Syncs the log and ends all use of gRPC, OpenSSL and RocksDB. An exiting process calls this in
+  // place of the destructor. The parts are not destroyed, so they may still be called. Does not
+  // wait for the callback thread.
+  // REQUIRES: Start() has succeeded.
   void Halt();
-  // For a staged crash: ends all writes. The end of the node will then neither hand over,
-  // nor wait for a quorum, nor sync.
+  // Simulates a crash for tests. Ends all writes, and makes the shutdown skip the handover, the
+  // wait for a quorum and the sync.
   void Abandon();
-  // The steps of the destructor after EndCallbacks(), except that the parts stay. Returns
-  // whether all is on the disk. Idempotent.
+  // Runs the shutdown steps that follow EndCallbacks(), but does not destroy the parts. Returns OK
+  // if all data is on the disk. Idempotent.
   absl::Status Stop();
-  // As Node::WaitUntilReady.
+  // Implements Node::WaitUntilReady.
   absl::Status AwaitReady(absl::Duration timeout);
-  // As Detach in server_node.h.
+  // Implements Detach() of server_node.h: leaves the group and becomes the master of a new group.
   absl::Status Detach(const Limit& limit);
-  // The error that names the master.
+  // Returns the kFailedPrecondition error that names the current master.
   absl::Status NotMaster() const;
-  // With that of the start.
+  // Returns how often this node has repaired its data, including a repair during Start().
   uint64_t CountRepairs(const replication::ReplicatorStatus& status) const {
     return status.counters.repairs + repaired_at_start_;
   }
 
-  // In the order of construction. Each uses only those above it, except through
-  // the replicator's callbacks, so once stopped they are destroyed in reverse.
-  // As at Open; only Start() changes them: it fills in a port of 0.
+  // The parts are listed in the order of construction. A part uses only the parts above it, except
+  // through the replicator's callbacks. Once stopped, they can be destroyed in reverse order.
+  //
+  // `options` holds the options given to Open, except that Start() replaces a port of 0 with the
+  // port that was bound.
   Options options;
   const SystemClock system_clock{};
   const Clock& clock;
   NodeCallbacks callbacks;
-  Published<std::string> alarm{""};  // see HookedNode::SetAlarm
-  // Calls the parts below only once the node is open.
+  Published<std::string> alarm{""};  // The text that the status reports as NodeStatus::alarm.
+  // As an exception to the order described above, the admin server calls the parts declared below
+  // it, but only after the node is open.
   admin::AdminServer admin_server{[this] { return CollectReport(*this); },
                                   [this] { return IsReadyForProbes(*this); }};
   std::optional<LiveSecurity> security;
   std::unique_ptr<engine::Engine> engine;
-  std::shared_ptr<SharedPort> shared_port;  // may be set before Start()
-  std::unique_ptr<NodeNetwork> network;     // gRPC, unless set before Start()
+  std::shared_ptr<SharedPort> shared_port;  // May be set before Start().
+  std::unique_ptr<NodeNetwork> network;     // Uses gRPC, unless it is set before Start().
   NoNetwork no_network;
   std::optional<replication::Replicator> replicator;
   std::optional<DataPresence> presence;
-  std::optional<replication::SelfPromotion> promotion;  // if it starts alone
+  // Set if this node starts as the only member of its group.
+  std::optional<replication::SelfPromotion> promotion;
   std::optional<GroupNow> now;
   std::optional<ChangeStream> changes;
   std::optional<MessageRouter> messages;
@@ -170,12 +179,12 @@ class NodeParts {
   ExclusiveTask backups{"vigil-backup", "backup"};
   ExclusiveTask checkpoints{"vigil-save", "checkpoint"};
   ExclusiveTask syncs{"vigil-save", "sync of the log"};
-  std::stop_source closing;  // ends the waits for handovers and changes of members
+  std::stop_source closing;  // Cancels the calls that wait for a handover or a membership change.
   std::optional<AsyncImpl> async;
   std::optional<sentinel::Monitor> monitor;
   std::optional<LivePolicy> policy;
   std::optional<LiveOptions> live_options;
-  std::optional<Handovers> handovers;  // once the monitor runs
+  std::optional<Handovers> handovers;  // Set once the monitor is running.
 
  private:
   absl::Status StopOnce();
@@ -197,18 +206,22 @@ class NodeParts {
   void PublishRole();
   void Announce(LogSeverity severity, const std::string& name, const std::string& text);
 
-  engine::Shortage* shortage_ = nullptr;  // that of the engine's storage
-  bool started_ = false;                  // and not abandoned
-  std::once_flag stop_once_;              // exit() may come during Close()
+  // Tracks whether the engine's storage lacks disk space or file descriptors. May be null.
+  engine::Shortage* shortage_ = nullptr;
+  bool started_ = false;  // True if the parts have started and Abandon() has not been called.
+  // Runs StopOnce() only once, even if exit() is called while Close() is running.
+  std::once_flag stop_once_;
   absl::Status stopped_;
-  bool restored_ = false;     // at the start: replication::AwaitsRestoredGroup
-  int databases_in_use_ = 0;  // at the start
+  // True if the node was restored from a backup, and its new group had not recorded its members yet
+  // when the node started.
+  bool restored_ = false;
+  int databases_in_use_ = 0;  // The result of Engine::DatabasesInUse at startup.
   MonoTime rollback_until_;
   bool repaired_at_start_ = false;
   absl::Duration drained_for_;
-  std::vector<Subscription> procedures_;  // those of the options
+  std::vector<Subscription> procedures_;  // Keeps Options::procedures registered.
   Signal role_published_;
-  CheckEvents check_events_;  // of PublishRole()
+  CheckEvents check_events_;  // Used only by PublishRole().
 };
 
 }  // namespace vigil

@@ -18,7 +18,7 @@ namespace {
 
 uint64_t Behind(uint64_t ahead, uint64_t here) { return ahead > here ? ahead - here : 0; }
 
-// What `member` is in the group. Members are compared by identity, not by name.
+// Returns the kind of membership that `member` has. Members are compared by identity, not by name.
 MemberKind KindOf(const replication::Configuration& configuration,
                   const replication::Member& member) {
   const auto is_in = [&](const std::vector<replication::Member>& members) {
@@ -54,7 +54,8 @@ void ReportReplicas(const replication::ReplicatorStatus& from, MonoTime now, Nod
                            .linked = progress.linked,
                            .syncing = progress.linked && !progress.formed,
                            .match_index = progress.held,
-                           // Both values are of the replicator's last step.
+                           // Measure against the log end in `from`, which was sampled together with
+                           // the replica's progress.
                            .lag = Behind(from.view.position.index, progress.held),
                            .heartbeat_age = now - progress.heard,
                            .durable_index = progress.durable});
@@ -93,8 +94,8 @@ void ReportProfiles(const sentinel::Status& from, const Options& options, NodeSt
   }
 }
 
-// What a sentinel does not see: the group has a master, and yet this node's writes
-// fail.
+// Returns why this node's writes fail although the group has a master, or an empty string. These
+// are the causes that the sentinel cannot see.
 std::string UnavailableReasonOfNode(const replication::ReplicatorStatus& from,
                                     const Options& options) {
   if (from.view.role == replication::Role::kReplica) {
@@ -112,7 +113,8 @@ std::string UnavailableReasonOfNode(const replication::ReplicatorStatus& from,
   return from.isolated ? "this node is master, but too few members follow it for a quorum" : "";
 }
 
-// A stalled master still serves reads and takes writes without a quorum, so it stays ready.
+// Sets `unavailable_reason` if this node is a master that cannot commit. Such a master still counts
+// as ready, because it serves reads and accepts writes that need no quorum.
 void ReportStall(const replication::ReplicatorStatus& from, std::string& unavailable_reason) {
   if (!from.stalled || !unavailable_reason.empty()) return;
   unavailable_reason =
@@ -121,7 +123,7 @@ void ReportStall(const replication::ReplicatorStatus& from, std::string& unavail
       "members";
 }
 
-// REQUIRES: `to` has the sentinel's part.
+// REQUIRES: ReportSentinel() has been called on `to`.
 void ReportUnavailability(const NodeParts& parts, const replication::ReplicatorStatus& from,
                           const Options& options, NodeStatus& to) {
   if (std::string why = parts.commands->admission().suspension(); !why.empty())
@@ -129,7 +131,8 @@ void ReportUnavailability(const NodeParts& parts, const replication::ReplicatorS
   if (to.unavailable_reason.empty()) to.unavailable_reason = UnavailableReasonOfNode(from, options);
 }
 
-// The lineage alone is not enough: a group that is restored from a backup keeps the lineage.
+// Returns an ID that is unique to the group. The lineage (the ID of the data set) is not enough,
+// because a group that is restored from a backup keeps the lineage.
 std::string GroupIdOf(const replication::MemberView& view) {
   if (!view.lineage || !view.configuration.policy) return {};
   return absl::StrCat(ToString(view.lineage), "-", view.configuration.policy->founded_ms);
@@ -145,7 +148,7 @@ ServerStatus ServerStatusOf(const Options& options, absl::Duration uptime) {
 }
 
 void ReportEngine(const engine::Engine& engine, NodeStatus& to) {
-  constexpr size_t kHotKeys = 16;  // as many as fit on a screen
+  constexpr size_t kHotKeys = 16;  // This many keys fit on a screen.
   const engine::EngineStatus status = engine.status();
   static_cast<StoreStatus&>(to) = status;
   to.cache_entries = status.cache_entries;
@@ -159,7 +162,8 @@ void ReportEngine(const engine::Engine& engine, NodeStatus& to) {
   to.tasks = engine.tasks();
 }
 
-// `rule` describes the queue or lock whose key begins with `prefix`.
+// Appends the status of the queues or locks whose keys begin with `prefix`. `rule` is the engine
+// operation that returns the status of one queue or lock.
 template <typename Status>
 void ReportRecipes(engine::Engine& engine, const char* prefix, internal::RuleId rule,
                    std::vector<Status>& to) {
@@ -175,7 +179,7 @@ void ReportRecipes(engine::Engine& engine, const char* prefix, internal::RuleId 
   }
 }
 
-// REQUIRES: `to` has the engine's part, to which this adds.
+// REQUIRES: ReportEngine() has been called on `to`. This function adds to the engine's counts.
 void ReportWrites(CommandExecutor& commands, NodeStatus& to) {
   to.unreplicated = commands.admission().unreplicated();
   to.back_pressure = commands.admission().back_pressure(to.back_pressure);
@@ -190,10 +194,12 @@ void ReportWrites(CommandExecutor& commands, NodeStatus& to) {
 }  // namespace
 
 RoleView ToRoleView(const replication::ReplicatorStatus& status) {
-  // The promised epoch is the present one, whether or not it has a master.
+  // Report the highest epoch that this node has promised to follow, even if that epoch has no
+  // master yet.
   RoleView view{.epoch = status.view.promise.number, .reason = status.reason};
-  // A new master that has not caught up yet is not reported, not even by
-  // itself. Nor is an interim master.
+  // Report this node as master only once it has committed a record in its epoch, or was promoted by
+  // witnesses (`settled_master`). Never do so if it is an interim master, which only passes its log
+  // on to a successor.
   const bool master = status.settled_master && !status.view.interim;
   if (master) view.role = NodeRole::kMaster;
   if (master || status.view.role == replication::Role::kReplica) {
@@ -206,7 +212,7 @@ RoleView ToRoleView(const replication::ReplicatorStatus& status) {
 NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   const std::shared_ptr<const Options> options = parts.live_options->get();
   const replication::ReplicatorStatus from = parts.replicator->status();
-  // Read before the engine's status, so that it is not above last_index.
+  // Read the commit index before the engine's status, so that it cannot exceed last_index.
   const uint64_t commit = from.view.role == replication::Role::kMaster
                               ? std::max(from.view.commit, parts.replicator->commit_point().index)
                               : from.view.commit;
@@ -305,7 +311,9 @@ admin::NodeReport CollectReport(NodeParts& parts) {
 
 bool IsReadyForProbes(NodeParts& parts) {
   if (!CollectReport(parts).ready) return false;
-  // No quorum waits for a read replica.
+  // Also require that this node has at some point had a vote, all committed records, and contact
+  // with every live member (`established`). Skip this for a read replica, which is not part of any
+  // quorum.
   const replication::MemberView view = parts.replicator->view();
   return view.configuration.IsReader(view.id) || parts.monitor->status().established;
 }

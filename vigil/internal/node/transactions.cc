@@ -31,25 +31,31 @@ struct Transactions::Call {
   TransactOptions options;
   absl::Span<const KeyName> keys;
   absl::Status valid;
-  bool from_source = false;  // these two as in TransactionScope
+  // from_source and manual_flush are passed on to engine::TransactionScope.
+  bool from_source = false;
   bool manual_flush = false;
-  // Of the last run of the body: what it returned, and the Ack that it needs.
+  // The status that the last run of the body returned, and the Ack that the run needs.
   absl::Status verdict;
   Ack ack;
   bool popped = false;
   bool touches = true;
-  uint64_t gate = 0;  // as in TransactionScope
+  // Lets the engine refuse the write if this node has stopped accepting writes since the write was
+  // admitted (TransactionScope::gate).
+  uint64_t gate = 0;
   Epoch epoch;
-  bool in_loop = false;  // see CommitAndContinue
+  bool in_loop = false;  // True if the body may call CommitAndContinue (hooks.h).
 };
 
 absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
                                            const Deadline& deadline, Proposal* proposal) {
-  bool given_up = false;  // by the body alone
+  bool given_up = false;  // True if the body returned an error although the engine had none.
   const bool writes = mode == TransactionMode::kWrite;
   const auto run = [&](engine::Transaction* transaction) -> absl::Status {
     TransactionImpl handle(*transaction, call.options);
-    // The bounds count every write. The data cannot go while their shards are locked.
+    // Let the body commit several times (CommitAndContinue) only if nothing must be checked between
+    // the commits. For a writer, no max_unreplicated_* limit may be set, because those are checked
+    // for every write. For a reader, the node must have its data now. The data cannot be freed
+    // while the transaction holds its locks.
     Writer& writer = ports_.commands.writer();
     if (call.in_loop && (writes ? !writer.admission().has_bounds() : ports_.presence.HasData())) {
       handle.AllowCommits({.receipt = {ToLogPosition({call.epoch, 0}), Ack::kMemory},
@@ -64,7 +70,8 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
       call.verdict = handle.misuse();
       call.ack = call.options.ack;
     }
-    // It was admitted for a weaker Ack. A proposal is admitted by the master.
+    // If the body has asked for a stronger Ack, check that this master can honour it. For a dry run
+    // on a replica, the master does this check later.
     if (mode == TransactionMode::kWrite && call.ack != call.options.ack) {
       const auto admitted = ports_.commands.admission().CheckAck(call.ack);
       if (!admitted.ok()) return admitted.status();
@@ -84,7 +91,8 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
                                                            .from_source = call.from_source,
                                                            .manual_flush = call.manual_flush},
                                                           run, deadline);
-  // A node that fails has dropped its keys, perhaps before the body looked.
+  // If the engine has failed, report the body's error as a failure of the call, not as an answer
+  // about the data. A failed node drops its keys, and may have done so before the body read them.
   if (mode == TransactionMode::kWrite && given_up && !ports_.engine.health().ok()) return index;
   if (given_up) return 0;
   return index;
@@ -101,7 +109,7 @@ absl::Status Transactions::RunReadOnly(Call& call) {
   if (call.touches) {
     for (const auto& key : call.keys) ports_.commands.recent_reads().Note(key);
   }
-  // A full sync may have freed the data meanwhile.
+  // Check again, because a full sync may have freed the data while the body ran.
   if (!has_data()) return presence.NoData();
   return std::move(call.verdict);
 }
@@ -166,7 +174,8 @@ absl::StatusOr<Receipt> Transactions::Update(absl::Span<const KeyName> keys, Tra
   return ports_.commands.AwaitAck(*written);
 }
 
-// Makes a Proposal on a replica: Run() within a read of FreshnessAfter(), then Take().
+// Builds a Proposal on a replica by running the body without applying its writes. Call Run() inside
+// a read that has the freshness FreshnessAfter(). Then call Take().
 class Transactions::DryRunner {
  public:
   DryRunner(Transactions& owner, Call& call, MonoTime deadline)
@@ -190,7 +199,8 @@ class Transactions::DryRunner {
     proposal_.point = *point;
     proposal_.verdict = call_.verdict;
     proposal_.ack = call_.ack;
-    // `point` may be after the body, and the master looks for swaps only after that.
+    // Force a retry if databases were swapped since the body began. The master checks only for
+    // swaps after `point`, which may be later than the run of the body.
     proposal_.stale = owner_.ports_.engine.last_swap_index() != swapped_at_;
     return std::move(proposal_);
   }
@@ -207,7 +217,9 @@ class Transactions::DryRunner {
 absl::StatusOr<Receipt> Transactions::RunOnReplica(Call& call, MonoTime deadline) {
   DryRunner dry_run(*this, call, deadline);
   const auto propose = [&](int losses) {
-    std::exception_ptr thrown;  // must not unwind the reader
+    // Catch an exception of the body and rethrow it below, because it must not unwind through
+    // FreshReader.
+    std::exception_ptr thrown;
     const auto run = [&] {
       try {
         dry_run.Run();
@@ -225,8 +237,9 @@ absl::StatusOr<Receipt> Transactions::RunOnReplica(Call& call, MonoTime deadline
       deadline);
 }
 
-// Owns the arguments of an Async::Update. On a replica each of its steps is an asynchronous
-// operation with a permit, as in steps.cc, and owns it in turn.
+// The state of one Async::Update, including copies of its arguments. On a replica, each step (dry
+// run, commit, pause) is a separate asynchronous operation. The callback of the current step keeps
+// this object alive.
 class Transactions::AsyncUpdate final : public Cancellable,
                                         public std::enable_shared_from_this<AsyncUpdate> {
  public:
@@ -284,7 +297,7 @@ class Transactions::AsyncUpdate final : public Cancellable,
       BackOff();
     }
   }
-  // It is too short to need cancelling.
+  // Pauses before the next attempt. The pause is so short that it need not be cancellable.
   void BackOff() {
     const AsyncOperation pause = async_.Await(
         {.kind = CallStep::kPause, .until = clock_.Mono() + loop_.Pause(RandomFromSystem())},

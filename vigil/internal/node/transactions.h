@@ -1,10 +1,12 @@
-// Transactions: Node::Transact, Node::Update and Async::Update.
+// Transactions: implements Node::Transact, Node::Update and Async::Update. The *body* is the
+// application's function that reads and writes.
 //
 //   read_only ─────▶ the body, on this node's data
 //   on the master ─▶ Writer ─▶ the body ─▶ one record ─▶ (Update: its Ack)
 //   on a replica ──▶ (Update only) the body, not applied ─▶ a Proposal ─▶ the master
 //
-// Thread-safety: thread-safe. Lifetime: all that `Ports` refers to outlives it.
+// Thread-safety: thread-safe.
+// Lifetime: everything that `Ports` refers to must outlive this object.
 #ifndef VIGIL_INTERNAL_NODE_TRANSACTIONS_H_
 #define VIGIL_INTERNAL_NODE_TRANSACTIONS_H_
 
@@ -35,13 +37,15 @@ class Transactions {
 
   explicit Transactions(const Ports& ports) : ports_(ports) {}
 
-  // The last arguments are for TransactInLoop and UpdateFromSource (hooks.h).
+  // These implement Node::Transact and Node::Update. With `manual_flush`, the caller flushes the
+  // log itself. `from_source` marks writes that this node copies from an external Redis server. See
+  // hooks.h for both.
   absl::StatusOr<CommitResult> Transact(absl::Span<const KeyName> keys, Transaction::Body body,
                                         const TransactOptions& options, bool manual_flush = false);
   absl::StatusOr<Receipt> Update(absl::Span<const KeyName> keys, Transaction::Body body,
                                  const TransactOptions& options, bool from_source = false);
 
-  // As Async::Update. `async` is that of the same node.
+  // Implements Async::Update. `async` must belong to the same node as this object.
   AsyncOperation Begin(HookedAsync& async, absl::Span<const KeyName> keys, Async::Body body,
                        const TransactOptions& options, Async::Done<Receipt> done);
 
@@ -50,8 +54,8 @@ class Transactions {
   class DryRunner;
   class AsyncUpdate;
 
-  // Runs the body. An error is the engine's; the body's is in call.verdict.
-  // Returns the index of the record, or 0.
+  // Runs the body. Returns the index of the record that was written, 0 if there is none, or an
+  // error of the engine. The status that the body returned is stored in the Call.
   absl::StatusOr<uint64_t> Run(Call& call, engine::TransactionScope::Mode mode,
                                const Deadline& deadline, Proposal* proposal = nullptr);
   absl::Status RunReadOnly(Call& call);

@@ -1,5 +1,5 @@
-// DataPresence: whether this node has the data of its group, so that a key which
-// it does not find does not exist.
+// DataPresence: reports whether this node has the data of its group. Only then does a failed lookup
+// mean that the key does not exist.
 //
 // Thread-safe.
 // Lifetime: `engine` and `replicator` must outlive it.
@@ -20,8 +20,8 @@ namespace vigil {
 
 class DataPresence {
  public:
-  // A node that begins empty cannot tell whether its group is new or whether it has
-  // lost its data, until it has formed the group or caught up with it.
+  // A node that starts empty cannot tell whether its group is new or the node has lost its data. It
+  // counts as having no data until it has founded the group or caught up with the master.
   // REQUIRES: the replicator has not been started.
   DataPresence(const engine::Engine& engine, const replication::Replicator& replicator)
       : replicator_(replicator),
@@ -29,18 +29,19 @@ class DataPresence {
         absent_(engine.absent()),
         awaits_data_(engine.last_index() == 0) {}
 
-  // Every Get asks this.
+  // Returns true if this node has the group's data. Must be fast, because every Get calls it.
   bool HasData() const { return !AwaitsData() && absent_ == 0 && !loads_from_source(); }
 
-  // Then even a key that is found may be incomplete.
+  // Returns true while this node replicates an external Redis server and is still loading that
+  // server's data. During that time, even a key that is found may be incomplete.
   bool loads_from_source() const {
     return external_replica_phase_ == engine::ExternalReplicaPhase::kLoading;
   }
 
-  // Whether a lookup has seen all keys. `had_data` is what HasData() said before
-  // it: the data may have arrived since then.
+  // Returns true if the node had its data during a whole lookup. `had_data` is the result of
+  // HasData() before the lookup, and is needed because the data may have arrived since then.
   bool SawAll(bool had_data) const { return had_data && HasData(); }
-  // The answer to a miss.
+  // Returns the error for a failed lookup: kNotFound if the node had its data, else kUnavailable.
   absl::Status NotFound(bool had_data) const {
     if (SawAll(had_data)) return Miss<kNoSuchKey>();
     return NoData();
@@ -55,7 +56,9 @@ class DataPresence {
  private:
   static constexpr char kNoSuchKey[] = "no such key";
 
-  // Keeps the answer, because the replicator's cache lines change with every write.
+  // Returns true if this node started empty and has never caught up. A false result is cached here.
+  // Asking the replicator each time would be slow, because every write invalidates its CPU cache
+  // lines.
   bool AwaitsData() const {
     if (!awaits_data_) return false;
     if (replicator_.has_caught_up()) awaits_data_ = false;
@@ -65,7 +68,7 @@ class DataPresence {
   const replication::Replicator& replicator_;
   const std::atomic<engine::ExternalReplicaPhase>& external_replica_phase_;
   const std::atomic<int>& absent_;
-  // The group may have data that this node has not received yet.
+  // True while the group may have data that this node has not received yet.
   mutable std::atomic<bool> awaits_data_;
 };
 

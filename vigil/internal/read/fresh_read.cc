@@ -66,8 +66,8 @@ void FreshRead::Cancel(const absl::Status& why) {
   });
 }
 
-// For a question to the replicator. Its answer is passed to `then`, unless the read has
-// ended meanwhile.
+// Returns a callback for a request to the replicator. The callback passes the answer to `then`,
+// unless the read has ended meanwhile.
 replication::Replicator::ReadAnswered FreshRead::Then(Step then) {
   return [self = shared_from_this(), then](const ReadAnswer& answer) {
     self->request_.run([self, then, answer] {
@@ -79,7 +79,7 @@ replication::Replicator::ReadAnswered FreshRead::Then(Step then) {
 
 void FreshRead::Start() {
   if (ended_) return;
-  // The replicator would answer only when the data are loaded.
+  // Fail at once, because the replicator would not answer until the data is loaded.
   if (node_.engine.loading()) return Finish(DataNotLoaded());
   const Freshness& freshness = request_.freshness;
   switch (freshness.level) {
@@ -120,14 +120,14 @@ void FreshRead::OnRecord(const ReadAnswer& answer) {
   ReadNow();
 }
 
-// Returns false if this node's data are not in memory: then the read has ended.
-// Even if its log has what the read asked for, `read` would find nothing.
+// Calls the application's `read`. If this node's data is not in memory, ends the read with an error
+// and returns false. `read` would then find nothing, even if the log is fresh enough.
 bool FreshRead::CallRead() {
-  // What this node gets during `read`, `read` may not see.
+  // Record the freshness first, because `read` may not see records that arrive while it runs.
   as_of_ = node_.replicator.fresh_as_of();
   const bool loading = node_.engine.loading();
   if (!loading && request_.read) request_.read();
-  // They may have been freed during `read`.
+  // Check again, because a full sync may have freed the data during `read`.
   if (!loading && !node_.engine.loading()) return true;
   Finish(DataNotLoaded());
   return false;
@@ -144,7 +144,8 @@ void FreshRead::ReadNow() {
   const History history = node_.replicator.log_facts().history;
   if (node_.replicator.switches() != switches) return Start();
   const Freshness& freshness = request_.freshness;
-  // A rewind may have removed the record before `read` ran.
+  // Start over if the log no longer has the record that the read waited for. The record may have
+  // been rolled back after a failover, before `read` ran.
   if (freshness.level == Freshness::kAtLeast && freshness.index != 0 &&
       (seen < freshness.index ||
        history.EpochAt(freshness.index) != LeastPosition(freshness).epoch)) {
@@ -156,7 +157,8 @@ void FreshRead::ReadNow() {
 void FreshRead::AwaitCommit(const Epoch& epoch) {
   if (!CallRead()) return;
   seen_ = ReadPoint(ToLogPosition({epoch, node_.engine.visible_index()}));
-  // The commit needs the acknowledgements of this node and of others.
+  // Persist and replicate the log at once, so that the records just read are committed without
+  // delay.
   node_.engine.PersistNow();
   node_.replicator.ReplicateNow();
   waits_for_ = node_.replicator.AskCommit(epoch, seen_.index, request_.deadline,
@@ -174,8 +176,8 @@ void FreshRead::OnCommitted(const ReadAnswer& answer) {
 void FreshRead::Finish(absl::StatusOr<ReadPoint> result) {
   ended_ = true;
   request_.done(std::move(result));
-  // Free what the callbacks hold now: steps that are left may keep the read
-  // alive.
+  // Destroy the callbacks' captures now, because queued steps may keep this object alive for
+  // longer.
   request_.read = nullptr;
   request_.done = nullptr;
 }

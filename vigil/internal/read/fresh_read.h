@@ -1,10 +1,10 @@
-// FreshRead: one read of this node's memory, step by step, that is as fresh as
-// asked for.
+// FreshRead: the state machine of one read from this node's memory that waits until the data is as
+// fresh as the caller asked for.
 //
 //   local            ───────────────────────────────────────────▶ read ─▶ done
-//   max staleness    asked lately, or ask the master ───────────▶ read ─▶ done
+//   max staleness    recently confirmed, or ask the master ─────▶ read ─▶ done
 //   at least         the log has the record ────────────────────▶ read ─▶ done
-//   linearizable  ┌▶ ask the master; it asks a quorum; the log is there ─▶ read
+//   linearizable  ┌▶ ask the master, which asks a quorum ─▶ catch up ─▶ read
 //                 │    ─▶ what was seen is committed, in the same epoch ─▶ done
 //                 └────── no: the master has changed
 //
@@ -31,16 +31,17 @@
 
 namespace vigil {
 
-// The answer to reads while the data are on disk only (Engine::loading).
+// Returns the error for reads while the data is only on disk (Engine::loading).
 absl::Status DataNotLoaded();
 
-// What the reads of a node share.
+// The parts of a node that all of its reads use.
 struct FreshNode {
   engine::Engine& engine;
   replication::Replicator& replicator;
   const Clock& clock;
 
-  // The age of data that are as fresh as Replicator::fresh_as_of() said.
+  // Returns the age of the data, given a time from Replicator::fresh_as_of(). The age is infinite
+  // if the data was never confirmed to be fresh.
   absl::Duration AgeOf(MonoTime as_of) const;
 };
 
@@ -51,15 +52,15 @@ class FreshRead : public std::enable_shared_from_this<FreshRead> {
   struct Request {
     Freshness freshness;
     MonoTime deadline;
-    std::function<void()> read;  // may be empty
+    std::function<void()> read;  // Reads the data. May be empty.
     Run run;
-    Done done;  // called exactly once, as a step
+    Done done;  // Called exactly once, in a step that `run` executes.
   };
 
   FreshRead(FreshNode& node, Request request) : node_(node), request_(std::move(request)) {}
 
   MonoTime deadline() const { return request_.deadline; }
-  // Call it once.
+  // Starts the read. Must be called only once.
   void Begin();
   // Ends the read with `why`, unless it has ended already.
   void Cancel(const absl::Status& why);
@@ -82,7 +83,7 @@ class FreshRead : public std::enable_shared_from_this<FreshRead> {
   Request request_;
   bool ended_ = false;
   replication::Token waits_for_ = 0;
-  MonoTime as_of_;  // Replicator::fresh_as_of() before request_.read
+  MonoTime as_of_;  // The value of Replicator::fresh_as_of() just before request_.read ran.
   ReadPoint seen_;
 };
 

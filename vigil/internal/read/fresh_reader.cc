@@ -13,7 +13,7 @@ absl::Status Closing() { return absl::CancelledError("this node is being destroy
 
 absl::Status NoAnswer() { return absl::DeadlineExceededError("no answer came in time"); }
 
-// The steps of a read whose caller waits: the caller's thread runs them.
+// The queue of steps of a blocking read. The caller's thread runs the steps.
 class StepsHere {
  public:
   void Add(std::function<void()> step) {
@@ -44,7 +44,8 @@ absl::StatusOr<ReadPoint> FreshReader::Read(const Freshness& freshness,
                                             const std::function<void()>& read,
                                             absl::Duration timeout) {
   const auto steps = std::make_shared<StepsHere>();
-  // An answer may come when the caller has left. Weak, because a step owns its read.
+  // A step may be posted after the caller has returned. The pointer is weak to avoid a reference
+  // cycle, because each queued step owns the read.
   const auto run = [weak = std::weak_ptr(steps)](std::function<void()> step) {
     if (const auto waiting = weak.lock()) waiting->Add(std::move(step));
   };
@@ -55,7 +56,7 @@ absl::StatusOr<ReadPoint> FreshReader::Read(const Freshness& freshness,
                                .read = read,
                                .run = run,
                                .done = [&](auto point) { result = std::move(point); }});
-  // If `read` throws, nobody runs the remaining steps.
+  // If `read` throws, the remaining steps never run, so the read must be unregistered here.
   const absl::Cleanup forget = [&] {
     if (!result.has_value()) Forget(number);
   };
@@ -105,7 +106,8 @@ uint64_t FreshReader::Add(FreshRead::Request request) {
     reads_.emplace(number, added);
     stopped = stopped_;
   }
-  // Cancel() ends the read in a step, as every other end does.
+  // After Stop(), cancel the read instead of calling `done` directly, so that `done` runs on its
+  // usual thread.
   if (stopped) {
     added->Cancel(Closing());
   } else {
@@ -119,8 +121,8 @@ void FreshReader::Cancel(uint64_t number) {
 }
 
 void FreshReader::Cancel(uint64_t number, const absl::Status& why) {
-  // Under the lock: Stop() waits for every read in `reads_`, so the executor is
-  // still there.
+  // Cancel while holding the lock. Stop() waits for every read in `reads_`, so the executor cannot
+  // have been destroyed yet.
   MutexLock lock(mu_);
   if (const auto it = reads_.find(number); it != reads_.end()) it->second->Cancel(why);
 }

@@ -36,11 +36,11 @@ class FreshReader final : public Cancellable {
         late_(executor, clock, [this](MonoTime due) { return EndLate(due); }) {}
   ~FreshReader() override { Stop(); }
 
-  // As Node::Read: `read` runs on the caller's thread.
+  // Implements Node::Read. `read` runs on the caller's thread.
   absl::StatusOr<ReadPoint> Read(const Freshness& freshness, const std::function<void()>& read,
                                  absl::Duration timeout);
-  // As Async::Read: `read` and `done` run on the executor. Returns the number
-  // for Cancel(). REQUIRES: the caller bounds the number of reads under way.
+  // Implements Async::Read. `read` and `done` run on the executor. Returns the number for Cancel().
+  // REQUIRES: the caller bounds the number of reads in progress.
   uint64_t Begin(const Freshness& freshness, std::function<void()> read, absl::Duration timeout,
                  FreshRead::Done done);
   void Cancel(uint64_t number) override;
@@ -63,7 +63,7 @@ class FreshReader final : public Cancellable {
   uint64_t numbers_ ABSL_GUARDED_BY(mu_) = 0;
   std::map<uint64_t, std::shared_ptr<FreshRead>> reads_ ABSL_GUARDED_BY(mu_);
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
-  DeadlineTimer late_;  // last: it uses the rest
+  DeadlineTimer late_;  // Declared last, because its callback uses the other members.
 };
 
 }  // namespace vigil

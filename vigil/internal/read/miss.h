@@ -10,8 +10,9 @@
 
 namespace vigil {
 
-// Copies of a status share a reference count, so threads copy different ones. They are never
-// freed: a node may be read during exit().
+// Returns a preallocated kNotFound status with the message `kMessage`. Threads are spread over 256
+// status objects, because copies of one status would contend on its reference count. The objects
+// are never freed, because a node may be read during exit().
 template <const char* kMessage>
 const absl::Status& Miss() {
   struct Copy {

@@ -26,7 +26,7 @@ std::shared_ptr<const Command> RecentReads::Take(bool wanted) {
   count_ = 0;
   ++seed_;
   for (std::atomic<bool>& each : seen_) each.store(false, std::memory_order_relaxed);
-  // A short time-out, because a node that closes waits for it.
+  // The timeout is short, because a closing node waits for this command.
   return CopyCommand({.kind = Command::Kind::kTouch,
                       .more_keys = std::exchange(keys_, {}),
                       .timeout = absl::Milliseconds(500)});

@@ -1,10 +1,10 @@
-// RecentReads: the keys that a replica has read since it last told the master. Only the
-// master evicts, and it would otherwise take them for unused.
+// RecentReads: the keys that a replica has read since its last report to the master. Only the
+// master evicts keys, and without these reports it would consider the keys unused.
 //
 //   Get ─▶ Note ─▶ a batch, each key once ─▶ Take, at each tick ─▶ kTouch ─▶ master
 //
-// A full batch takes no more keys, and one at most is under way. So under load the master
-// gets a sample, in which a key is the more likely the more often it is read.
+// A full batch accepts no more keys, and at most one batch is in flight. Under load the master
+// therefore gets a sample, in which frequently read keys are more likely to appear.
 //
 // Thread-safety: thread-safe. Note() takes a lock only for a key that it adds.
 #ifndef VIGIL_INTERNAL_READ_RECENT_READS_H_
@@ -24,7 +24,8 @@ namespace vigil {
 
 class RecentReads {
  public:
-  // Of one batch, which occupies the master's network thread for less than a millisecond.
+  // The limits of one batch. A full batch occupies the master's network thread for less than a
+  // millisecond.
   static constexpr size_t kKeysMax = 1024;
   static constexpr size_t kKeyBytesMax = 64 << 10;
 
@@ -33,8 +34,8 @@ class RecentReads {
   }
   bool open() const { return open_.load(std::memory_order_relaxed); }
 
-  // Returns the command to send, or null; call OnAnswered() when it has ended. Reads are
-  // noted from now on if they are `wanted`.
+  // Returns the kTouch command to send, or null if there is none. Call OnAnswered() when the
+  // command has finished. `wanted` decides whether Note() records keys from now on.
   std::shared_ptr<const Command> Take(bool wanted);
   void OnAnswered() { under_way_ = false; }
 
@@ -42,12 +43,13 @@ class RecentReads {
   void Add(const KeyName& key);
 
   std::atomic<bool> open_{false};
-  // Changes with each batch, so that two keys do not collide in `seen_` for good.
+  // The hash seed. It changes with each batch, so that two keys do not collide in `seen_` for ever.
   std::atomic<uint64_t> seed_{0};
-  std::array<std::atomic<bool>, 16 * kKeysMax> seen_{};  // by hash
+  // Marks the keys that are already in the batch. Indexed by the hash of the key.
+  std::array<std::atomic<bool>, 16 * kKeysMax> seen_{};
   std::atomic<bool> under_way_{false};
   Mutex mu_;
-  std::string keys_ ABSL_GUARDED_BY(mu_);  // as Command::more_keys
+  std::string keys_ ABSL_GUARDED_BY(mu_);  // The batch, encoded like Command::more_keys.
   size_t count_ ABSL_GUARDED_BY(mu_) = 0;
 };
 

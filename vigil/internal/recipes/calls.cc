@@ -7,7 +7,8 @@ constexpr absl::Duration kClosePatience = absl::Seconds(5);
 
 }  // namespace
 
-// All guards of a store are stopped before the first is waited for.
+// A closing store first runs on_closing_ of all its guards, and only then waits for each guard in
+// on_close_. All guarded work therefore stops in parallel.
 CloseGuard::CloseGuard(Store& store, const std::stop_token& cancel)
     : on_cancel_(cancel, [this] { stop_.request_stop(); }),
       on_closing_(HooksOf(store).closing.get_token(),
@@ -17,7 +18,8 @@ CloseGuard::CloseGuard(Store& store, const std::stop_token& cancel)
                     stop_.request_stop();
                   }),
       on_close_(store.OnClose([this] {
-        if (std::this_thread::get_id() == thread_) return;  // the work itself closes the store
+        // Do not wait if the guarded work is itself closing the store.
+        if (std::this_thread::get_id() == thread_) return;
         const MutexLock lock(mu_);
         while (SystemClock().Mono() < open_until_) changed_.WaitUntil(mu_, open_until_);
       })) {}

@@ -1,4 +1,5 @@
-// How the recipes call their rules (engine/types/recipes/), and wait.
+// Code shared by the recipes (locks, queues and so on) for calling their engine operations
+// (engine/types/recipes/) and for waiting.
 #ifndef VIGIL_INTERNAL_RECIPES_CALLS_H_
 #define VIGIL_INTERNAL_RECIPES_CALLS_H_
 
@@ -18,14 +19,15 @@ namespace vigil::recipes {
 using internal::Command;
 using internal::Outcome;
 
-// Whether a call that may wait tries again after this error, and how soon: in a fraction
-// of a failover.
+// Returns true if a call that is allowed to wait should retry after `error`. The retry follows
+// after kBackOff, which is a fraction of the duration of a failover.
 inline bool IsTransient(const absl::Status& error) {
   return absl::IsUnavailable(error) || absl::IsDeadlineExceeded(error) ||
          absl::IsResourceExhausted(error);
 }
 inline constexpr absl::Duration kBackOff = absl::Milliseconds(100);
-// Of a CallStep::undo. A store that closes waits for it.
+// The timeout of a command that cleans up after an abandoned call (CallStep::undo), for example by
+// releasing a lock. Closing the store may wait this long for the command.
 inline constexpr absl::Duration kUndoTimeout = absl::Seconds(1);
 
 inline absl::Status InvalidOption(const std::string& option, const std::string& value,
@@ -33,7 +35,7 @@ inline absl::Status InvalidOption(const std::string& option, const std::string& 
   return absl::InvalidArgumentError(option + " is " + value + "; allowed: " + allowed);
 }
 
-// Returns `options`, with the Ack that the recipe's writes on `target` wait for.
+// Returns `options` with `ack` resolved to the Ack that the recipe's writes on `target` wait for.
 template <typename Options>
 Options WithResolvedAck(const WriteCommands& target, Options options) {
   options.ack = internal::Access::Resolve(target, options.ack, internal::kRecipeAck);
@@ -42,7 +44,7 @@ Options WithResolvedAck(const WriteCommands& target, Options options) {
 
 inline HookedAsync& HooksOf(Store& store) { return Hooks(store.async()); }
 
-// One command, or why there is none; and what makes a result of its outcome.
+// A command (or the error from building it), with the function that converts its outcome to a T.
 template <typename T>
 struct OneCall {
   absl::StatusOr<T> Run(WriteCommands& target) const {
@@ -51,7 +53,8 @@ struct OneCall {
     if (absl::Status s = internal::Access::Execute(target, **command, outcome); !s.ok()) return s;
     return convert(outcome);
   }
-  // REQUIRES: `store` is null only if there is no command.
+  // Returns the call in its asynchronous form.
+  // REQUIRES: `store` is not null if `command` is OK.
   Deferred<T> Defer(Store* store) const {
     return [store, call = *this](Async::Done<T> done) {
       if (!call.command.ok()) return OperationOf(call.command.status());
@@ -66,9 +69,9 @@ struct OneCall {
   std::function<absl::StatusOr<T>(const Outcome&)> convert;
 };
 
-// Tells the application's work on this thread to stop, if the caller cancels it or the store
-// closes. Then the store stays open until this object ends, for some seconds at most, so that
-// the work can give up its lock or its job.
+// Asks the application's work on this thread to stop when `cancel` is triggered or the store
+// closes. A closing store then waits up to a few seconds for this guard to be destroyed, so that
+// the work can release its lock or its job.
 class CloseGuard {
  public:
   CloseGuard(Store& store, const std::stop_token& cancel);

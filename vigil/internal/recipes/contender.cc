@@ -33,7 +33,8 @@ CallStep Contender::OnOutcome(absl::StatusOr<Outcome> outcome, MonoTime now) {
   const SharedCommand release = Abort(late).undo;
   CallStep next = TryAgain(late, now);
   next.undo = release;
-  caller_ = random_() | 1;  // however late that release comes, it must not end a later grant
+  // Use a new caller ID, so that a delayed `release` cannot end a later grant.
+  caller_ = random_() | 1;
   return next;
 }
 
@@ -42,7 +43,9 @@ CallStep Contender::OnHeartbeat(internal::TupleReader& answer, MonoTime now) {
   const auto ttl = answer.Read<absl::Duration>(), age = answer.Read<absl::Duration>();
   if (beat != beat_) {
     free_at_ = beat == 0 ? MonoTime::InfiniteFuture() : now + ttl;
-    // Or else callers that do not wait would never get the lock of a dead holder.
+    // If the first heartbeat that this call sees is already older than the holder's ttl, extend the
+    // deadline to free_at_, when the lock may be taken from that holder. Otherwise a call with no
+    // waiting time could never get a dead holder's lock.
     deadline_ = since_ + wait_;
     if (beat_ == 0 && beat != 0 && age >= ttl) deadline_ = std::max(deadline_, free_at_);
     beat_ = beat;

@@ -1,11 +1,12 @@
-// Contender: one call of Lock::Acquire.
+// Contender: the state machine of one call of Lock::Acquire.
 //
-//   ask ─┬─ taken ─▶ the grant
-//    ▲   └─ in the line, behind heartbeat 7 ─▶ wait for its turn, or for a fifth of the ttl
-//    └───────────────────────────────────────────┘
+//   request ─┬─ acquired ─▶ return the grant
+//      ▲     └─ queued; the holder is at heartbeat 7 ─▶ wait for our turn, or a fifth of the ttl
+//      └──────────────────────────────────────────────────┘
 //
-// Each asking keeps its place in the line. Once it has seen the same heartbeat for the holder's
-// whole ttl, it names that heartbeat, and the master frees the lock (lease.h).
+// Each request refreshes the contender's place in the wait queue. If the holder's heartbeat stays
+// the same for the holder's whole ttl, the next request includes that heartbeat, and the master
+// frees the lock (see lease.h).
 //
 // Pure. Thread-safety: thread-compatible.
 #ifndef VIGIL_INTERNAL_RECIPES_CONTENDER_H_
@@ -22,7 +23,8 @@
 
 namespace vigil::recipes {
 
-// The commands of engine/types/recipes/lock.cc. REQUIRES: options.ack is resolved.
+// Builds the commands that engine/types/recipes/lock.cc executes.
+// REQUIRES: options.ack has been resolved by WithResolvedAck().
 struct LockCommands {
   SharedCommand Renew(uint64_t grant) const { return Make({.rule = "lock.renew"}, grant); }
   SharedCommand Release(uint64_t caller, uint64_t grant, absl::Duration timeout) const {
@@ -52,7 +54,7 @@ struct LockGrant {
 
 class Contender final : public StepMachine {
  public:
-  // `random` never returns the same number twice, in any process.
+  // REQUIRES: `random` never returns the same number twice, even across processes.
   Contender(LockCommands commands, absl::Duration wait, std::function<uint64_t()> random,
             std::function<MonoTime()> lease_clock)
       : commands_(std::move(commands)),
@@ -80,11 +82,12 @@ class Contender final : public StepMachine {
   MonoTime since_;
   MonoTime deadline_;
   uint64_t caller_ = random_() | 1;
-  // Of the last asking.
+  // The next three fields describe the latest request.
   uint64_t grant_ = 0;
   MonoTime sent_;
   bool waits_ = false;
-  // The holder's last heartbeat, and when it will have stood for its ttl.
+  // The holder's last heartbeat, and the time at which that heartbeat will have been unchanged for
+  // the holder's ttl.
   uint64_t beat_ = 0;
   MonoTime free_at_ = MonoTime::InfiniteFuture();
 };

@@ -16,7 +16,7 @@ LeaseKeeper& LeaseKeeper::OfThisProcess() {
   if (present != nullptr && !present->fork_.forked()) return *present;
   auto fresh = std::make_unique<LeaseKeeper>();
   if (!instance.compare_exchange_strong(present, fresh.get())) return *present;
-  // exit() destroys static stores without a call of OnClose.
+  // Stop renewing at exit, because exit() destroys static stores without running OnClose callbacks.
   std::atexit([] { instance.load()->RemoveAll(); });
   return *fresh.release();
 }
@@ -30,7 +30,8 @@ MonoTime LeaseKeeper::Now() {
 absl::StatusOr<LeaseKeeper::Id> LeaseKeeper::Add(Entry entry) {
   if (absl::Status s = timer_.Hold(); !s.ok()) return s;
   MutexLock lock(mu_);
-  // The timer runs within Worker::kLinger anyway, and most leases have ended by then.
+  // Wake the timer thread only if this lease needs it before its next run. The thread runs at least
+  // once per Worker::kLinger, and most leases are released sooner than that.
   if (std::min(entry.lease.renew_at(), entry.limit) < std::min(timer_at_, Now() + Worker::kLinger))
     timer_.Wake();
   entries_.emplace(++last_id_, std::move(entry));
@@ -86,7 +87,7 @@ MonoTime LeaseKeeper::OnTimer() {
       next = std::min(
           {next, entry.limit, entry.lease.ends_at(), waits ? entry.lease.renew_at() : next});
       if (waits || entry.under_way || sending_.contains(entry.store)) continue;
-      // Otherwise the timer tries again within Worker::kLinger.
+      // If TryPost() fails, the timer retries within Worker::kLinger.
       if (senders_.TryPost(std::bind_front(&LeaseKeeper::Renew, this, entry.store)).ok())
         sending_.insert(entry.store);
     }
@@ -114,7 +115,8 @@ void LeaseKeeper::Renew(HookedAsync* store) {
 }
 
 auto LeaseKeeper::TakeDue(HookedAsync* store, MonoTime now) -> std::vector<Renewals> {
-  // A batch locks most shards, for about a tenth of a millisecond.
+  // Keep the batches small, because a batch locks most of the store's shards while it is applied
+  // (for about 0.1 ms at this size).
   constexpr size_t kLeasesPerBatch = 64, kBatchBytes = 16 << 10;
   std::vector<Renewals> batches;
   MutexLock lock(mu_);
@@ -130,7 +132,7 @@ auto LeaseKeeper::TakeDue(HookedAsync* store, MonoTime now) -> std::vector<Renew
     Renewals& batch = batches.back();
     batch.ids.push_back(id);
     internal::TupleWriter(batch.commands).Add(renewal);
-    // Short enough to try again within the lease.
+    // Cap the timeout at two thirds of the remaining lease, to leave time for a retry.
     batch.timeout = std::min(batch.timeout, (entry.lease.ends_at() - now) * 2 / 3);
     entry.under_way = true;
   }

@@ -1,8 +1,8 @@
 // LeaseKeeper: renews the leases of all locks and jobs of this process, and reports their loss.
 //
-// Renewals that are due at about the same time share a batch, and nobody waits for its answer.
-// The timer never calls a store, so a store that hangs delays no report. Each store has its own
-// thread for sending, so that stores do not delay each other.
+// Renewals that are due at about the same time are sent as one asynchronous batch. The timer thread
+// never calls a store, so a hung store cannot delay the report of a loss. Each store has its own
+// sending thread, so that stores do not delay each other.
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_INTERNAL_RECIPES_LEASE_KEEPER_H_
@@ -30,23 +30,24 @@ class LeaseKeeper {
   struct Entry {
     Lease lease;
     HookedAsync* store;
-    SharedCommand renewal;  // its result is whether the lease still holds
+    SharedCommand renewal;  // The command returns true if the lease is still held.
     std::stop_source lost;
-    MonoTime limit = MonoTime::InfiniteFuture();  // it ends then, however renewed
+    MonoTime limit = MonoTime::InfiniteFuture();  // The lease ends at this time despite renewals.
     bool under_way = false;
   };
   using Id = uint64_t;
 
-  // It is never destroyed, since a lock may be a static object.
+  // Returns the singleton. It is never destroyed, because a lock may be a static object.
   static LeaseKeeper& OfThisProcess();
-  // The clock of leases. Unlike SystemClock, it goes on while the machine is suspended.
+  // Reads the clock for leases. Unlike SystemClock, this clock advances while the machine is
+  // suspended.
   static MonoTime Now();
 
-  // kResourceExhausted: no thread can be started.
+  // Starts renewing a lease. Returns kResourceExhausted if the timer thread cannot be started.
   absl::StatusOr<Id> Add(Entry entry);
   bool IsValid(Id id);
-  // Ends the lease, reports that, and returns when its store is no longer used for it. False:
-  // it was removed before, or belongs to the parent of this process.
+  // Ends the lease, triggers Entry::lost, and waits until no renewal is being sent to the lease's
+  // store. Returns false if the lease was already removed, or was inherited through fork().
   bool Remove(Id id);
 
  private:
@@ -65,7 +66,8 @@ class LeaseKeeper {
                  const absl::StatusOr<internal::Outcome>& outcome);
 
   const ForkDetector fork_;
-  Mutex mu_;  // Now() is read under it, so that a loss is final
+  // Validity checks read Now() under this mutex, so that a lease that was seen as lost stays lost.
+  Mutex mu_;
   CondVar sent_;
   Id last_id_ ABSL_GUARDED_BY(mu_) = 0;
   std::map<Id, Entry> entries_ ABSL_GUARDED_BY(mu_);

@@ -27,12 +27,13 @@ class Holder {
     return LockGuard(std::move(holder));
   }
 
-  // Ends the lease. The call is an error if that was done before.
+  // Ends the lease, and returns the call that releases the lock. That call fails if the lease had
+  // already ended.
   OneCall<Receipt> End() {
     const bool held = keeper_.IsValid(id_);
     const absl::Status lost = absl::AbortedError("the lock had been lost, or released before");
     if (!keeper_.Remove(id_)) return {lost, nullptr};
-    // Even after a loss, since it may spare the next holder its wait.
+    // Send the release even if the lease was lost, since it may save the next holder from waiting.
     return {ReleaseCommand(), [held, lost](const Outcome& outcome) -> absl::StatusOr<Receipt> {
               if (!held || !outcome.As<bool>()) return lost;
               return outcome.receipt;
@@ -57,11 +58,13 @@ class Holder {
       return id.status();
     }
     id_ = *id;
-    // No release: the application may still be at work.
+    // Closing the store stops the renewals but does not release the lock, because the application
+    // may still be in its critical section.
     on_close_ = store_.OnClose([this] { keeper_.Remove(id_); });
     return absl::OkStatus();
   }
-  // After a ttl, others need no release.
+  // Returns the command that releases the lock. Its timeout is at most the ttl, because after that
+  // time waiters can take the lock without a release.
   SharedCommand ReleaseCommand() const {
     const LockOptions& options = commands_.options;
     return commands_.Release(grant_.caller, grant_.grant, std::min(options.ttl, options.timeout));
@@ -112,7 +115,8 @@ absl::StatusOr<LockGuard> Lock::Acquire(Duration wait, const std::stop_token& ca
   return recipes::Holder::Of(*store_, **contender, cancel);
 }
 
-// As a write that changes nothing, so that the master answers, by its clock.
+// Sends the query as a write that changes nothing, so that the master answers it and measures the
+// heartbeat's age by its own clock.
 absl::StatusOr<LockStatus> Lock::status() const {
   const recipes::LockCommands commands{name_, {.ack = Ack::kMemory, .timeout = options_.timeout}};
   const SharedCommand command = commands.Make({.rule = "lock.status"});

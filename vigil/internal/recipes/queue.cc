@@ -51,7 +51,7 @@ OneCall<Receipt> PushAsBatch(const QueueCommands& queue, Items<std::string_view>
       &Outcome::As<Receipt>};
 }
 
-// For the calls that only a store has.
+// Makes `call` fail if `target` is a transaction rather than a store.
 template <typename T>
 OneCall<T> OnStore(const StoreOrTransaction& target, OneCall<T> call) {
   if (absl::Status s = target.RequireStore(); !s.ok()) call.command = s;
@@ -72,7 +72,8 @@ absl::StatusOr<HookedAsync*> HooksToPop(const StoreOrTransaction& target,
   return &recipes::HooksOf(*target.store);
 }
 
-// Not beyond those that are dead at first: a job may die again at once.
+// Requeues or removes dead letters. Moves at most as many jobs as were dead at the start, because a
+// requeued job may fail again immediately.
 absl::StatusOr<uint64_t> MoveDeadLetters(const StoreOrTransaction& target,
                                          const QueueCommands& queue, bool removes,
                                          std::optional<std::string_view> id) {
@@ -97,7 +98,8 @@ absl::Status RunHandler(const Queue::Handler& handler, const Job& job, std::stop
   }
 }
 
-// Exponential, with "equal jitter", so that jobs that failed together do not return together.
+// Returns an exponential back-off with "equal jitter", so that jobs that failed together are not
+// retried together.
 absl::Duration BackoffAfter(int attempt, const QueueOptions& options) {
   const absl::Duration most = std::min<absl::Duration>(
       options.backoff * std::exp2(std::min(attempt - 1, 62)), options.max_backoff);
@@ -115,7 +117,8 @@ absl::Status WorkOn(const recipes::Popper& popper, const Queue::Handler& handler
   const auto id = keeper.Add(
       {recipes::Lease(queue.options.lease, sent), &hooks, *queue.Extend(job).command, stop, limit});
   if (!id.ok()) return id.status();
-  // The handler may outlast the store. That cannot end while `using_store` is held.
+  // Record when the store closes, because the handler may outlive the store. The store is used
+  // below only under `using_store`, which keeps it from finishing its close meanwhile.
   Mutex using_store;
   bool closed = false;
   const Subscription on_close = store.OnClose([&] {
@@ -133,7 +136,8 @@ absl::Status WorkOn(const recipes::Popper& popper, const Queue::Handler& handler
             ? queue.Release(job)
             : queue.Retry(job, BackoffAfter(job.attempt, queue.options), late + result.ToString()))
            .command;
-  // If all this fails, the job comes back when its lease ends.
+  // Report the job's result to the queue, and retry after transient errors. If that fails, the job
+  // is redelivered when its lease expires.
   const MutexLock lock(using_store);
   while (!closed && recipes::IsTransient(hooks.Finish(*end, ending).status()) &&
          !stop.stop_requested())
@@ -151,7 +155,7 @@ Queue::Queue(StoreOrTransaction target, std::string_view name, const QueueOption
 
 Queue Queue::In(Transaction& transaction) const {
   QueueOptions options = commands_->options;
-  options.timeout = QueueOptions().timeout;  // that of the transaction counts
+  options.timeout = QueueOptions().timeout;  // The transaction's own timeout applies instead.
   return Queue(transaction, commands_->name, options);
 }
 
@@ -159,14 +163,18 @@ KeyName Queue::key() const { return {commands_->key, {kProtectedDatabase}}; }
 
 absl::Status Queue::Push(std::string_view data, const PushOptions& options) const {
   OneCall<Receipt> call = commands_->Push(data, WithId(options));
-  if (target_.transaction != nullptr) call.convert = &Outcome::As<Receipt>;  // there is no result
+  // In a transaction, do not turn a duplicate id into an error. The push may run only at commit, so
+  // its result is not known yet.
+  if (target_.transaction != nullptr) call.convert = &Outcome::As<Receipt>;
   return call.Run(target_.commands()).status();
 }
 
 absl::Status Queue::PushMany(Items<std::string_view> jobs, const PushOptions& options) const {
   if (target_.store != nullptr)
     return PushAsBatch(*commands_, jobs, options).Run(*target_.store).status();
-  // One by one, so that a replica leaves each to the master. The transaction makes them one.
+  // In a transaction, push the jobs one by one instead of as a batch. A replica leaves single
+  // pushes for the master to run at commit, so they cause no conflict. The transaction makes them
+  // atomic.
   const auto pushes = PushesOf(*commands_, jobs, options);
   if (!pushes.ok()) return pushes.status();
   for (const SharedCommand& push : *pushes) {

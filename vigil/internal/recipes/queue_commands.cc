@@ -24,7 +24,8 @@ absl::Status Validate(const QueueOptions& options) {
   return CheckFinite("backoff or max_backoff", std::max(options.backoff, options.max_backoff));
 }
 
-// For a rule whose result is whether it was applied.
+// Returns a converter for an operation whose result says whether it was applied. The converter
+// turns false into the given error.
 auto OrElse(absl::StatusCode code, const char* message) {
   return [=](const Outcome& outcome) -> absl::StatusOr<Receipt> {
     if (!outcome.As<bool>()) return absl::Status(code, message);
@@ -39,7 +40,7 @@ QueueCommands::QueueCommands(std::string_view queue, const QueueOptions& given)
 
 OneCall<Receipt> QueueCommands::Push(std::string_view data, const PushOptions& push) const {
   absl::Status s = CheckFinite("delay", push.delay);
-  // Or a client could not push it in a transaction.
+  // The size is limited so that a client can push any job inside a transaction.
   if (data.size() > Queue::kMaxJobBytes)
     s = InvalidOption("the size of the job", std::to_string(data.size()), "up to 256 KiB");
   if (push.id.size() > 256) s = InvalidOption("id", "too long", "up to 256 bytes");

@@ -1,7 +1,7 @@
-// QueueCommands: the commands of engine/types/recipes/queue.cc, for one queue. Popper: one call
-// of Queue::Pop.
+// QueueCommands builds the commands that engine/types/recipes/queue.cc executes for one queue.
+// Popper is the state machine of one call of Queue::Pop.
 //
-// Pure.
+// Both are pure: they use no thread, lock or clock.
 #ifndef VIGIL_INTERNAL_RECIPES_QUEUE_COMMANDS_H_
 #define VIGIL_INTERNAL_RECIPES_QUEUE_COMMANDS_H_
 
@@ -25,7 +25,7 @@ auto TupleMembers(MaybeConst<Job> auto& s) { return std::tie(s.data, s.id, s.att
 namespace vigil::recipes {
 
 struct QueueCommands {
-  // REQUIRES: given.ack is resolved.
+  // REQUIRES: given.ack has been resolved by WithResolvedAck().
   QueueCommands(std::string_view queue, const QueueOptions& given);
 
   // REQUIRES: `push` has an id.
@@ -35,7 +35,8 @@ struct QueueCommands {
   OneCall<Receipt> Release(const Job& job) const { return End("queue.give_back", job); }
   OneCall<Receipt> Extend(const Job& job) const;
 
-  // Fills in the key and the Ack, and the time-out unless `command` has one. An error is that of the options.
+  // Fills in the key and the Ack, and the timeout unless `command` has one. Fails only if the
+  // queue's options are invalid.
   absl::StatusOr<SharedCommand> Make(Command command, const auto&... arguments) const {
     if (!valid.ok()) return valid;
     command.key = {key, {kProtectedDatabase}};
@@ -51,16 +52,19 @@ struct QueueCommands {
   const std::string key;
   const QueueOptions options;
   absl::Status valid;
-  // A hint: the last pop has found a job, so the next one need not look first.
+  // True if the last pop found a job. The next Popper then pops at once, without first checking
+  // locally that a job is ready. This is only a hint.
   mutable std::atomic<bool> busy{false};
 };
 
-// A pop that finds nothing costs a record. So while it may wait, it pops only when a dry run on
-// its node has found a job. That node may lag, or be cut off. So in the end it has the master count
-// the jobs, which costs no record.
+// Pops one job, and waits for one if necessary. Even a pop that finds no job writes a log record.
+// So a waiting Popper pops only when a read-only check on its node has found a job. That node may
+// lag or be partitioned, so at the end of the wait the Popper asks the master to count the jobs,
+// which writes no record.
 class Popper final : public StepMachine {
  public:
-  // REQUIRES: the options are valid. `random` as for a Contender.
+  // REQUIRES: the queue's options are valid, and `random` never returns the same number twice, even
+  // across processes.
   Popper(std::shared_ptr<const QueueCommands> queue, absl::Duration wait,
          std::function<uint64_t()> random)
       : queue_(std::move(queue)), wait_(wait), random_(std::move(random)) {}
@@ -74,7 +78,7 @@ class Popper final : public StepMachine {
   }
 
   absl::StatusOr<Job> result = absl::NotFoundError("no job is ready");
-  MonoTime sent;  // the last pop
+  MonoTime sent;  // The time at which the last pop was sent.
 
  private:
   CallStep Step(CallStep::Kind kind) const;

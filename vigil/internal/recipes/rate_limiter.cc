@@ -21,7 +21,8 @@ recipes::OneCall<Decision> TakeCall(const std::string& name, const RateLimiterOp
   if (cost < 1 || cost > limit)
     return {InvalidOption("cost", std::to_string(cost), "1 to the limit"), nullptr};
 
-  // With the name's size, so that no two pairs of a name and a key meet.
+  // The counter's key includes the length of the name, so that different (name, key) pairs cannot
+  // collide.
   const std::string counter =
       absl::StrCat(internal::kRatePrefix, window, ":", name.size(), ":", name).append(key);
   internal::Request request({.rule = "rate.take",

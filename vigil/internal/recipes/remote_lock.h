@@ -1,8 +1,10 @@
-// RemoteLock: the steps of a Lock, for a holder in another process that keeps the lease itself:
-// a client of the Redis port. As with vigil/internal/hooks.h, this header is not installed, but a
-// shared libvigil exports what it declares.
+// RemoteLock: the individual operations of a Lock, for a holder in another process (a client of the
+// Redis port) that renews the lease itself. Like vigil/internal/hooks.h, this header is not
+// installed, but a shared libvigil exports its declarations.
 //
-// Thread-safety: thread-safe. Lifetime: the store outlives it. Errors: those of Lock.
+// Thread-safety: thread-safe.
+// Lifetime: the store must outlive the RemoteLock.
+// Errors: the same as for Lock.
 #ifndef VIGIL_INTERNAL_RECIPES_REMOTE_LOCK_H_
 #define VIGIL_INTERNAL_RECIPES_REMOTE_LOCK_H_
 
@@ -17,7 +19,7 @@ namespace vigil {
 
 class __attribute__((visibility("default"))) RemoteLock {
  public:
-  // Names one acquisition, on any node.
+  // Identifies one acquisition of the lock. A ticket is valid on every node.
   struct Ticket {
     uint64_t caller = 0;
     uint64_t grant = 0;
@@ -25,17 +27,19 @@ class __attribute__((visibility("default"))) RemoteLock {
   struct Grant {
     Ticket ticket;
     uint64_t token = 0;
-    // How long the holder may rely on this acquisition, and on each renewal. It must count from
-    // before it has asked, on its own monotonic clock (lease.h).
+    // How long the holder may rely on this acquisition, and on each renewal. The holder must
+    // measure this time on its own monotonic clock, starting before it sends the request (see
+    // lease.h).
     absl::Duration lease;
   };
 
   RemoteLock(Store& store, std::string_view name, const LockOptions& options)
       : store_(&store), name_(name), options_(options) {}
 
-  // As AsyncLock::Acquire, but nobody renews the lock.
+  // Like AsyncLock::Acquire, but the lock is not renewed automatically.
   Deferred<Grant> Acquire(Duration wait) const;
-  // Both tell whether the ticket still held the lock. REQUIRES: the Ack is a quorum.
+  // Renew() and Release() yield true if the ticket still held the lock.
+  // REQUIRES: the Ack in the options is kQuorum or kQuorumDurable.
   Deferred<bool> Renew(const Ticket& ticket) const;
   Deferred<bool> Release(const Ticket& ticket) const;
 

@@ -8,15 +8,16 @@
 namespace vigil::internal {
 namespace {
 
-// The renewals that are in flight in this process. Until a renewal is applied, each read of its key
-// finds the old expiry and would send another renewal.
+// Tracks the keys for which this process has a renewal of a sliding TTL in flight, to avoid
+// duplicates. Until a renewal is applied, each read of its key finds the old expiry and would send
+// another renewal.
 class TtlRenewals {
  public:
   using Key = std::pair<int, std::string>;
 
   // Returns false if the key is being renewed already, or if the store has too many renewals.
   bool Begin(const void* store, const Key& key) {
-    // This bounds the work that is queued before the other writes of a store that has no master.
+    // Limits how many renewals can queue up ahead of other writes while a store has no master.
     constexpr size_t kInFlightMax = 4096;
     const MutexLock lock(mu_);
     std::set<Key>& keys = stores_[store];
@@ -34,16 +35,17 @@ class TtlRenewals {
   std::map<const void*, std::set<Key>> stores_ ABSL_GUARDED_BY(mu_);
 };
 
-// A node of a group answers by its own clock, which testing::Group can move. A client would ask the
-// master, so the machine's clock is used for a store without a name.
+// Returns the key's remaining TTL. A node of a group uses its own clock, which testing::Group can
+// advance. A client or a private store (both have no name) uses the system clock, because
+// TimeToLive() would cost a client a round trip to the master.
 absl::Duration TimeLeft(Store& store, std::string_view name, int database, absl::Time expires_at) {
   if (!recipes::HooksOf(store).name().empty())
     return store.TimeToLive(name, {database}).value_or(absl::ZeroDuration());
   return expires_at - absl::FromUnixMillis(SystemClock().Wall().ms);
 }
 
-// Whether the time that is left differs from `ttl` by a tenth or more. Too much is left if the key
-// was written with a longer ttl, or with none.
+// Returns true if `left` differs from `ttl` by a tenth or more. `left` can exceed `ttl` if the key
+// was written with a longer TTL or without a TTL.
 bool IsRenewalDue(absl::Duration left, absl::Duration ttl) {
   if (ttl == absl::InfiniteDuration()) return left != ttl;
   return absl::AbsDuration(ttl - left) >= ttl / 10;

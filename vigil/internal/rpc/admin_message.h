@@ -31,13 +31,15 @@ using replication::Access;
 
 struct Method {
   const char* name;
-  std::optional<Access> access;  // nullopt: even a stranger may call it
+  std::optional<Access> access;  // If nullopt, even an unauthenticated client may call the method.
   const char* service = "vigil.admin.v1.Admin";
 };
 
-inline constexpr size_t kRequestBytesMax = 1 << 20;  // sixteen of the longest keys
+// The maximum size of a request. It is enough for sixteen keys of the maximum length.
+inline constexpr size_t kRequestBytesMax = 1 << 20;
 
-// A client must not make the node copy all its data at once.
+// The maximum size of the values in one reply. It keeps a client from making the node copy all its
+// data at once.
 inline constexpr size_t kValuesBytesMax = 16 << 20;
 
 struct Empty {};
@@ -52,31 +54,34 @@ struct NodeReport {
   std::string group = {};
   std::string name = {};
   std::string address = {};
-  std::string master = {};  // empty: none is known
+  std::string master = {};  // The master's name. Empty if no master is known.
   std::string master_address = {};
-  uint64_t epoch = 0;  // of that master
+  uint64_t epoch = 0;  // The epoch of `master`.
   uint64_t epoch_leader = 0;
   std::vector<MemberStatus> members = {};
   uint64_t members_version = 0;
-  std::vector<std::string> sdown = {};  // names
+  std::vector<std::string> sdown = {};  // The names of the nodes that this node considers down.
   std::string unavailable_reason = {};
-  bool ready = false;  // it has the group's data, and takes writes
+  bool ready = false;  // True if the node has the group's data and accepts writes.
   uint64_t command_bytes_max = 0;
-  bool leads = false;     // it is master, if only an interim one
-  uint64_t protocol = 0;  // the newest that it knows
-  // The group lets one node take over, so it cannot keep a quorum Ack. Version 0.4 always says false.
+  // True if the node is master, even if only to pass its log on to a successor.
+  bool leads = false;
+  uint64_t protocol = 0;  // The newest protocol version that the node supports.
+  // True if the group lets a single member become master without a majority, and so cannot honour a
+  // quorum Ack. Version 0.4 always reports false.
   bool refuses_quorum_acks = false;
 };
 
 struct PollReply {
-  uint64_t run = 0;  // differs after each start of the node; never 0
+  uint64_t run = 0;  // A random ID that changes at each start of the node. Never 0.
   uint64_t version = 0;
-  uint64_t next_event = 0;  // number of the event that follows `events`
+  uint64_t next_event = 0;  // The number of the first event after `events`.
   std::vector<Event> events = {};
   NodeReport report = {};
 };
 
-// Has the numbers of the last reply. It waits while they are still true.
+// A long poll. The fields repeat the values of the previous PollReply. The node answers as soon as
+// those values are out of date, or after kWaitMax.
 struct PollRequest {
   static constexpr Method kMethod{"Poll", Access::kRead};
   static constexpr absl::Duration kWaitMax = absl::Seconds(1);
@@ -107,7 +112,7 @@ struct FoundEntry {
 };
 
 struct GetManyReply {
-  std::vector<FoundEntry> found;  // each key once
+  std::vector<FoundEntry> found;  // Each key appears at most once.
 };
 
 struct GetManyRequest {
@@ -131,7 +136,7 @@ struct InspectRequest {
 
 struct ScanReply {
   ScanPage page;
-  uint64_t run = 0;  // in which the cursor is valid
+  uint64_t run = 0;  // The run of the node (PollReply::run) in which the cursor is valid.
 };
 
 struct ScanRequest {
@@ -155,7 +160,7 @@ struct QueryReply {
   std::string result;
 };
 
-// A read of a handle.
+// Runs a read command, such as the read methods of a hash or list handle.
 struct QueryRequest {
   static constexpr Method kMethod{"Query", Access::kRead};
   using Reply = QueryReply;
@@ -166,10 +171,12 @@ struct AwaitReply {
   bool ready = false;
 };
 
-// A node does not notice that the caller of a long poll has gone.
+// The longest wait of an AwaitRequest. It is limited because a node does not notice that the caller
+// of a long poll has gone.
 inline constexpr absl::Duration kAwaitMax = absl::Seconds(5);
 
-// A step of a WaitLoop: of a read, or, with Access::kWrite, of a pop.
+// Waits until another attempt of a blocking command may succeed (write/wait_loop.h). `kAccess` is
+// Access::kRead for a blocking read, and Access::kWrite for a blocking pop.
 template <Access kAccess>
 struct AwaitRequest {
   static constexpr Method kMethod{kAccess == Access::kRead ? "Await" : "AwaitTurn", kAccess};
@@ -180,13 +187,15 @@ struct AwaitRequest {
 };
 
 struct ChangesReply {
-  std::vector<ChangeBatch> batches;  // one for each watch
+  std::vector<ChangeBatch> batches;  // One batch for each watch of the request.
 };
 
-// As ChangePoll::Request. Only a master answers: another node may be behind a position.
+// A long poll for changes. See ChangePoll::Request for the fields. Only the master answers, because
+// another node may not have reached the client's position.
 struct ChangesRequest {
   static constexpr Method kMethod{"Changes", Access::kRead};
-  // Enough to scan a hundred million keys for WatchOptions::initial.
+  // The upper limit of `wait`. It is long enough to scan a hundred million keys for
+  // WatchOptions::initial.
   static constexpr absl::Duration kWaitMax = absl::Minutes(1);
   using Reply = ChangesReply;
   std::vector<WatchOptions> watches = {};
@@ -201,31 +210,31 @@ struct NamedKey {
 };
 
 struct FoundKey {
-  std::optional<KeyInfo> info = {};  // nullopt: there is no such key
+  std::optional<KeyInfo> info = {};  // Nullopt if the key does not exist.
   std::string data = {};
 };
 
 struct DryRunReply {
-  std::string proposal = {};  // Proposal::commands, with this step
-  // Of the step: its outcome, or its error with the Reason.
+  std::string proposal = {};  // The transaction's Proposal::commands, including this step.
+  // The result of the step: either its outcome, or its error (`refusal`) and that error's Reason.
   std::string outcome = {};
   bool popped = false;
   absl::Status refusal = {};
   uint64_t reason = 0;
-  std::vector<FoundKey> found = {};  // for each of `reads`, after the step
+  std::vector<FoundKey> found = {};  // The state of each key of `reads` after the step.
   absl::Time now = {};
   ReadPoint point = {};
-  uint64_t swapped_at = 0;  // index of the last swap of databases
+  uint64_t swapped_at = 0;  // The log index of the last swap of databases.
 };
 
 // A step of a client's transaction (dry_run.h).
 struct DryRunRequest {
   static constexpr Method kMethod{"DryRun", Access::kWrite};
   using Reply = DryRunReply;
-  std::vector<NamedKey> keys = {};  // that it has declared
+  std::vector<NamedKey> keys = {};  // The keys that the transaction has declared.
   bool all_keys = false;
-  std::string proposal = {};           // these two of the last reply
-  std::optional<absl::Time> now = {};  // nullopt: this is the first step
+  std::string proposal = {};           // Copied from the previous DryRunReply.
+  std::optional<absl::Time> now = {};  // Copied from the previous reply. Nullopt in the first step.
   SharedCommand step = {};
   std::vector<NamedKey> reads = {};
 };
@@ -306,7 +315,8 @@ struct HealthReply {
   Serving status = Serving::kUnknown;
 };
 
-// Kubernetes' probes cannot authenticate.
+// The standard gRPC health check. It needs no credentials, because Kubernetes' probes cannot
+// authenticate.
 struct HealthRequest {
   static constexpr Method kMethod{"Check", std::nullopt, "grpc.health.v1.Health"};
   using Reply = HealthReply;
@@ -333,7 +343,7 @@ inline std::string PathOf(const Request& request) {
   return absl::StrCat("/", method.service, "/", method.name);
 }
 
-// One request of each method, with its defaults.
+// Returns one default-constructed request for each method.
 inline std::vector<Request> AllRequests() {
   return []<typename... Each>(std::variant<Each...>*) {
     return std::vector<Request>{Each{}...};

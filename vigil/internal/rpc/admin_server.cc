@@ -26,11 +26,12 @@ void AdminServer::Open(Node& node, const Parts& parts) {
   node_ = &node;
 }
 
-// False: too many are waiting.
+// Begins the wait for `request`. Returns false if too many requests are waiting already.
 template <Access kAccess>
 bool AdminServer::Await(uint64_t call, const AwaitRequest<kAccess>& request,
                         absl::Duration timeout) {
-  // In the queues, a request with many short keys takes fifty times its size.
+  // The maximum total size of the waiting requests. It is low, because a request with many short
+  // keys takes fifty times its size in the engine's wait queues.
   constexpr size_t kAwaitingBytesMax = 4 << 20;
   Command command = request.command != nullptr ? *request.command : Command{};
   command.kind = kAccess == Access::kRead ? Command::Kind::kRead : Command::Kind::kWrite;

@@ -8,7 +8,7 @@
 //          └─ others ─▶ Executor ─▶ NodeCalls ─▶ Node
 //
 // Thread-safety: thread-safe.
-// Lifetime: the node is used from Open() to Stop(); `report` and `ready` until Close() and
+// Lifetime: the node is used from Open() to Stop(). `report` and `ready` are used until Close() and
 // every Serve() have returned.
 // Invariant: each request is answered exactly once, by Close() at the latest.
 #ifndef VIGIL_INTERNAL_RPC_ADMIN_SERVER_H_
@@ -43,18 +43,20 @@ class AdminServer {
   using Answer = std::function<void(absl::StatusOr<Reply>)>;
   using SharedReservation = std::shared_ptr<ReplyBudget::Reservation>;
 
-  // What the node's API does not offer.
+  // The internal parts of the node, for requests that its public API cannot serve.
   struct Parts {
     TurnWaiter* turns = nullptr;
     ChangeStream* changes = nullptr;
     engine::Engine* engine = nullptr;
   };
 
-  // Neither function may block. `ready` answers the health service of that name.
+  // `report` returns the node's view of its group. `ready` answers health checks for the service
+  // name "ready". Neither function may block.
   AdminServer(std::function<NodeReport()> report, std::function<bool()> ready);
   ~AdminServer() { Stop(); }
 
-  // Until then requests get kUnavailable. Stop `turns` before this object.
+  // Begins to serve requests, which get kUnavailable before this call. `parts.turns` must be
+  // stopped before this object is stopped.
   void Open(Node& node, const Parts& parts);
   // Does not block. `answer` is called on any thread, under no lock.
   void Serve(Request request, absl::Duration timeout, Answer answer,
@@ -65,7 +67,7 @@ class AdminServer {
 
   // Answers the requests that wait, and refuses later ones. Idempotent.
   void Close();
-  // Also waits until no call of the node is running: cancel those first.
+  // Calls Close(), and waits for the running calls into the node. Cancel those calls first.
   void Stop();
 
  private:
@@ -78,15 +80,16 @@ class AdminServer {
   const uint64_t run_;
   const std::function<NodeReport()> report_;
   const std::function<bool()> ready_;
-  std::atomic<Node*> node_{nullptr};  // null: not open, or closed
+  std::atomic<Node*> node_{nullptr};  // Null before Open() and after Close().
   PendingCalls<absl::StatusOr<Reply>> calls_;
-  Parts parts_;                // set before node_
-  CallbackGate from_changes_;  // they end after this server
+  Parts parts_;  // Set before node_ is set.
+  // Guards the callbacks from the ChangeStream, which is stopped later than this server.
+  CallbackGate from_changes_;
   std::atomic<size_t> awaiting_bytes_{0};
   ReplyBudget replies_;
   LongPolls polls_;
-  // Three pools, so that readers cannot keep an operator out. The first is for calls
-  // that never wait.
+  // The thread pools are separate, so that reads cannot starve an operator's requests. reports_ runs
+  // the requests that never wait, and changes_ runs the requests that need admin access.
   Executor reports_{{.thread = "vigil-admin", .threads_max = 8, .queues = false}};
   Executor reads_{{.thread = "vigil-admin", .threads_max = 32, .queues = false}};
   Executor changes_{{.thread = "vigil-admin", .threads_max = 8, .queues = false}};

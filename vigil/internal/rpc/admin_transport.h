@@ -18,15 +18,17 @@ namespace vigil::admin {
 struct RpcResult {
   enum class Fate {
     kNotSent,
-    kLost,      // the node may have got the request
-    kAnswered,  // `reply` is the node's, even if it is an error
+    kLost,      // No answer came, but the node may have received the request.
+    kAnswered,  // `reply` comes from the node, even if it is an error.
   };
   Fate fate;
   absl::StatusOr<Reply> reply;
-  // Of a failure: the host has no endpoint yet, or one that has not been tried.
+  // True if a failure does not prove that the node is unreachable: its host name is not resolved
+  // yet, or has another IP address that has not been tried.
   bool tentative = false;
 
-  // Of a failure: whether the same read may succeed later. kCancelled: the node is closing.
+  // Returns true if the failure is transient, so that the same read may succeed later. That
+  // includes kCancelled, which means that the node is closing.
   bool MayPass() const {
     const absl::Status& error = reply.status();
     if (absl::IsUnauthenticated(error) || absl::IsUnimplemented(error)) return false;
@@ -38,9 +40,9 @@ class AdminTransport {
  public:
   virtual ~AdminTransport() = default;
 
-  // Does not block. `done` is called once, on another thread and under no lock, at
-  // the latest a moment after `timeout`. Returns the number for Cancel(), or 0 after
-  // Close(): then `done` is not called.
+  // Sends `request` without blocking, and returns a number for Cancel(). `done` is called once, on
+  // another thread and with no lock held, at the latest shortly after `timeout`. After Close(),
+  // returns 0 and does not call `done`.
   virtual uint64_t Call(const std::string& address, Request request, absl::Duration timeout,
                         std::function<void(RpcResult)> done) = 0;
   virtual void Cancel(uint64_t call) = 0;

@@ -47,7 +47,8 @@ absl::Status DryRunIn(engine::Transaction& transaction, const DryRunRequest& req
   const absl::Status read = DryRunReads(request.reads, databases, transaction, reply);
   if (!read.ok()) return read;
 
-  // The time of the first step stands, even while nothing is written.
+  // Return the transaction's time even if nothing was written yet. The client sends that time back
+  // with each later step, so that all steps see the same time.
   reply.now = absl::FromUnixMillis(transaction.now().ms);
   reply.proposal = transaction.EncodeProposal();
   return absl::OkStatus();

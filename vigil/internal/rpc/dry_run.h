@@ -1,6 +1,6 @@
-// The master's side of a client's transaction (client/remote_transaction.h). It repeats
-// the proposal so far, takes one more step, and applies nothing. So it keeps no state and
-// holds no lock between two steps.
+// The master's side of a client's transaction (client/remote_transaction.h). For each step, the
+// master replays the transaction's earlier commands and then executes the new step, all without
+// applying anything. The master therefore keeps no state and holds no lock between two steps.
 #ifndef VIGIL_INTERNAL_RPC_DRY_RUN_H_
 #define VIGIL_INTERNAL_RPC_DRY_RUN_H_
 
@@ -10,8 +10,9 @@
 
 namespace vigil::admin {
 
-// Fills in all but `point` and `swapped_at`. An error fails the whole run; kAborted: a key that it has read
-// has changed.
+// Runs one step, and fills in all fields of the reply except `point` and `swapped_at`. An error
+// ends this run of the transaction. Returns kAborted if a key that the transaction has read has
+// changed.
 absl::StatusOr<DryRunReply> DryRun(const DryRunRequest& request, engine::Engine& engine);
 
 }  // namespace vigil::admin

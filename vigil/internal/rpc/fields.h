@@ -22,7 +22,8 @@
 
 namespace vigil::admin {
 
-// google.protobuf.Duration and Timestamp, Error, and entries of maps.
+// The following structs mirror helper messages. Seconds stands for google.protobuf.Duration and
+// Timestamp, and Error for an absl::Status. MapEntry and NamedCounter are entries of maps.
 struct Seconds {
   int64_t seconds = 0;
   int nanos = 0;
@@ -46,7 +47,7 @@ struct AnyValue {
   operator T() const;  // NOLINT: it initializes any member.
 };
 
-// Whether the aggregate has at least as many members as there are indexes.
+// Returns true if the aggregate `Struct` has at least sizeof...(kIndex) members.
 template <typename Struct, size_t... kIndex>
 constexpr bool HasMembers(std::index_sequence<kIndex...>) {
   return requires { Struct{AnyValue<kIndex>{}...}; };

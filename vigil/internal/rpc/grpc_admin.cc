@@ -32,7 +32,7 @@ using Fate = RpcResult::Fate;
 using replication::GrpcConnection;
 using replication::UnaryResult;
 
-// The words of the layers below are those of one node about another.
+// Rewords a connection error for a client. The lower layers assume that the caller is a node.
 absl::Status ExplainToClient(const GrpcConnection& connection, const absl::Status& why) {
   if (absl::IsUnimplemented(why)) {
     return absl::UnimplementedError(
@@ -82,7 +82,8 @@ class GrpcAdminTransport final : public AdminTransport {
       connection.Reached();
     } else if (!result.cancelled) {
       MutexLock lock(mu_);
-      // A connection that was redirected says nothing against its endpoint.
+      // Record the endpoint as failed, unless the address now resolves to a different endpoint. The
+      // failure stays tentative while the next endpoint to dial has not failed yet.
       const bool outdated = connection.IsOutdated();
       if (!failure.tentative && !outdated) failed_endpoints_.insert(connection.endpoint());
       connection.Failed();
@@ -103,10 +104,11 @@ using replication::Authenticator;
 using replication::GrpcService;
 using replication::UnaryMethod;
 
-// Of strangers, and of reflection.
+// The size limit for requests that need no authentication, and for reflection requests.
 constexpr size_t kSmallRequestBytesMax = 4 << 10;
 
-// A little less than the caller waits, so that the node's own error reaches it.
+// Returns a timeout a little shorter than the caller's, so that the node's own error reaches the
+// caller in time.
 absl::Duration TimeoutOf(const grpc::ServerContext& context) {
   if (context.deadline() == std::chrono::system_clock::time_point::max()) return absl::Minutes(1);
   const absl::Duration left =
@@ -114,7 +116,9 @@ absl::Duration TimeoutOf(const grpc::ServerContext& context) {
   return left - std::min(left / 10, absl::Milliseconds(200));
 }
 
-// What a sentinel of Redis can do, too. The status is not among it, because it names keys.
+// Returns true if a witness (a monitoring process without data) may make `request`. A witness may
+// do what a Redis Sentinel can do. It may not read the status, because the status contains key
+// names.
 bool IsForWitnesses(const Request& request) {
   if (const auto* const set = std::get_if<SetOptionsRequest>(&request)) {
     return std::ranges::all_of(set->options, [](const auto& each) {
@@ -168,10 +172,11 @@ absl::Status AdmitCaller(Authenticator& authenticator, const grpc::ServerContext
   return as_witness ? absl::OkStatus() : status;
 }
 
-// Serves the method of `like`.
+// Returns the handler for requests of the same type as `like`.
 UnaryMethod MakeMethod(const Request& like, AdminServer& server, Authenticator& authenticator) {
   const std::optional<Access> access = MethodOf(like).access;
-  // Whether a witness may make a change is known only when the request is decoded.
+  // For a method that needs admin access, admit witnesses at first, and check again once the
+  // request is decoded. Whether a witness may make the request depends on its contents.
   const bool changes = access == Access::kAdmin;
   const bool or_witness = changes || IsForWitnesses(like);
   UnaryMethod method;

@@ -1,8 +1,8 @@
 // The admin service over gRPC, with health checking and reflection: both ends of
 // proto/admin/.
 //
-// gRPC's own health service and reflection are switched on for all servers of a
-// process, have threads of their own, and answer strangers. So they are not used.
+// gRPC's built-in health and reflection services are not used. They are enabled for all servers of
+// a process at once, start their own threads, and answer unauthenticated clients.
 #ifndef VIGIL_INTERNAL_RPC_GRPC_ADMIN_H_
 #define VIGIL_INTERNAL_RPC_GRPC_ADMIN_H_
 
@@ -22,12 +22,12 @@ namespace vigil::admin {
 
 class AdminServer;
 
-// The client's end. `loop` and `credentials` must outlive it.
+// Returns the client's side. `loop` and `credentials` must outlive the result.
 std::unique_ptr<AdminTransport> MakeGrpcAdminTransport(replication::GrpcLoop& loop,
                                                        const replication::Credentials& credentials,
                                                        size_t message_bytes_max);
 
-// The node's end. Both arguments must outlive it.
+// Returns the node's side. Both arguments must outlive the result.
 std::unique_ptr<replication::GrpcService> MakeAdminService(
     AdminServer& server, replication::Authenticator& authenticator);
 

@@ -53,7 +53,8 @@ MonoTime LongPolls::AnswerDue() {
     }
   }
   if (due.empty()) return next;
-  const NodeReport report = report_();  // only now: it is as new as the version
+  // Build the report after reading version_, so that the report is at least as new as that version.
+  const NodeReport report = report_();
   for (auto& [answer, reply] : due) {
     reply.report = report;
     answer(std::move(reply));

@@ -1,8 +1,8 @@
-// LongPolls: the clients that wait for news of this node, and its recent events.
+// LongPolls: holds the clients' polls until this node's state changes, and keeps the recent events.
 //
-// A client asks again when it has its answer. So a slow client costs nothing: no
-// queue is kept for it, and it learns how many events it has missed. And because a
-// poll is answered after a second in any case, the client notices a frozen node.
+// A client polls again after it has received an answer. A slow client therefore costs nothing: the
+// node keeps no queue for it, and the client learns how many events it has missed. Every poll is
+// answered after a second at the latest, so that a client notices a frozen node.
 //
 // Time: the machine's monotonic clock.
 // Thread-safety: thread-safe. `report` and the answers are called under no lock.
@@ -25,21 +25,22 @@ namespace vigil::admin {
 
 class LongPolls {
  public:
-  static constexpr size_t kEventsMax = 256;  // a dozen failovers
+  static constexpr size_t kEventsMax = 256;  // Enough for the events of a dozen failovers.
   using Answer = std::function<void(PollReply)>;
 
   LongPolls(uint64_t run, std::function<NodeReport()> report)
       : run_(run), report_(std::move(report)) {}
 
-  // These three do not block. False: there is no thread, and no answer will come.
+  // Add(), OnEvent() and OnChange() do not block. Add() returns false if the thread cannot be
+  // started, and `answer` is then never called.
   bool Add(const PollRequest& request, Answer answer);
 
   void OnEvent(Event event);
 
-  // Of what `report` returns.
+  // Call this when the result of `report` may have changed.
   void OnChange();
 
-  // No answer is given after this. Idempotent.
+  // Stops the thread. No poll is answered after Stop() has returned. Idempotent.
   void Stop() { worker_.Stop(); }
 
  private:
@@ -60,7 +61,8 @@ class LongPolls {
   std::deque<Event> events_ ABSL_GUARDED_BY(mu_);
   uint64_t next_event_ ABSL_GUARDED_BY(mu_) = 0;
   std::vector<Waiting> waiting_ ABSL_GUARDED_BY(mu_);
-  // Held by each waiting poll. Last: it uses the rest.
+  // Each waiting poll keeps this thread alive with Hold(). Declared last, because the thread uses
+  // the other members.
   Worker worker_{"vigil-poll", [this] { return AnswerDue(); }};
 };
 

@@ -84,7 +84,8 @@ NodeCalls::Result NodeCalls::operator()(const KeyCountRequest& request) const {
 }
 
 NodeCalls::Result NodeCalls::operator()(const QueryRequest& request) const {
-  // Any one element.
+  // The maximum size of a query's result. It is large enough for any single element of a
+  // collection.
   constexpr size_t kQueryBytesMax = kKeyBytesMax + kValueBytesMax;
   internal::Command read = request.command != nullptr ? *request.command : internal::Command{};
   read.kind = internal::Command::Kind::kRead;
@@ -109,7 +110,8 @@ NodeCalls::Result NodeCalls::operator()(const DryRunRequest& request) const {
       Freshness::Local(), [&] { reply = DryRun(request, engine); },
       std::min(timeout, kReadWaitMax));
   if (!point.ok()) return absl::UnavailableError(point.status().message());
-  // The master looks for swaps only after `point`.
+  // Have the client retry if databases were swapped during the dry run. The check at commit would
+  // miss such a swap, because it covers only swaps after `point`.
   if (engine.last_swap_index() != swapped_at)
     return absl::UnavailableError("databases were swapped; try again");
   if (!reply.ok()) return reply.status();
@@ -143,7 +145,7 @@ NodeCalls::Result NodeCalls::operator()(const CheckRequest&) const {
 }
 
 NodeCalls::Result NodeCalls::operator()(const BackupRequest& request) const {
-  // A client does not know the node's working directory.
+  // Require an absolute path, because a client does not know the node's working directory.
   if (!request.dir.starts_with('/')) {
     return absl::InvalidArgumentError(absl::StrCat(
         "dir is '", request.dir, "'; allowed: an absolute path on the node's machine"));

@@ -1,5 +1,5 @@
-// NodeCalls: the requests of the admin service, as calls of the node's public API.
-// They may wait, up to `timeout`.
+// NodeCalls: executes the requests of the admin service by calling the node's public API. A call
+// may block for up to `timeout`.
 #ifndef VIGIL_INTERNAL_RPC_NODE_CALLS_H_
 #define VIGIL_INTERNAL_RPC_NODE_CALLS_H_
 
@@ -19,7 +19,8 @@ struct NodeCalls {
   using Result = absl::StatusOr<Reply>;
 
   static constexpr size_t kScanCountMax = 1000;
-  // A read that waits holds a thread, also if its caller has gone.
+  // The longest time that a read waits for fresh data. It is short, because a waiting read occupies
+  // a thread even if its caller has gone.
   static constexpr absl::Duration kReadWaitMax = absl::Seconds(1);
 
   static Result EmptyIfOk(const absl::Status& status) {
@@ -45,8 +46,8 @@ struct NodeCalls {
   Result operator()(const ListDroppedRequest&) const;
 
   Node& node;
-  engine::Engine& engine;  // for dry runs only
-  uint64_t run;            // as in PollReply
+  engine::Engine& engine;  // Used only for DryRunRequest.
+  uint64_t run;            // Identifies this start of the node (PollReply::run).
   absl::Duration timeout;
   // A call acquires it before it copies a large result.
   std::shared_ptr<ReplyBudget::Reservation> reservation;

@@ -27,7 +27,7 @@ namespace {
 namespace pb = google::protobuf;
 using Field = pb::FieldDescriptor;
 
-// The map in which a counter of the status travels if it has no field of its own.
+// The name of the map field that holds the status counters without a protobuf field of their own.
 constexpr char kMoreCounters[] = "more_counters";
 
 // The types of proto/admin/, in a pool of their own: the application may have
@@ -38,18 +38,20 @@ struct Schema {
     static constexpr unsigned char kBytes[] = {
 #include "proto/admin_descriptors.inc"
     };
-    // The compiler made these bytes, and every test of the wire reads them.
+    // Parsing cannot fail: protoc generated these bytes, and every test of the wire format reads
+    // them.
     static_cast<void>(files.ParseFromArray(kBytes, sizeof(kBytes)));
     for (const pb::FileDescriptorProto& file : files.file()) pool.BuildFile(file);
   }
 
-  pb::FileDescriptorSet files;  // each after those that it imports
+  pb::FileDescriptorSet files;  // Each file comes after the files that it imports.
   pb::DescriptorPool pool;
   pb::DynamicMessageFactory factory;
 };
 
 Schema& TheSchema() {
-  static Schema* const schema = new Schema;  // threads may outlive exit()
+  // Never freed, because other threads may still run during exit().
+  static Schema* const schema = new Schema;
   return *schema;
 }
 
@@ -66,7 +68,7 @@ const pb::MethodDescriptor& DescriptorOf(const Request& request) {
   return *TheSchema().pool.FindMethodByName(absl::StrCat(method.service, ".", method.name));
 }
 
-// As Table 3-7 of the Unicode standard has it.
+// Returns true if `text` is well-formed UTF-8, as defined by Table 3-7 of the Unicode standard.
 bool IsUtf8(std::string_view text) {
   for (size_t i = 0; i < text.size();) {
     const auto first = static_cast<unsigned char>(text[i++]);
@@ -97,7 +99,7 @@ class Encoder {
       if (Find(kMoreCounters)) Put(NamedCounter{name, from});
     }
   }
-  // For a message that has no struct.
+  // Returns an encoder for the nested message `name`. Used for messages that have no C++ struct.
   Encoder Inner(const char* name) {
     Find(name);
     return Inner();
@@ -261,7 +263,7 @@ class Decoder {
   const pb::Reflection& how_;
   bool& valid_;
   const Field* field_ = nullptr;
-  int index_ = 0;  // in a repeated field
+  int index_ = 0;  // The index of the current element of a repeated field.
 };
 
 template <typename Variant>
@@ -281,7 +283,7 @@ absl::StatusOr<Variant> Decode(const pb::Descriptor* type, std::string_view byte
       absl::StrCat("not a valid ", type->full_name(), " (is it from another version of Vigil?)"));
 }
 
-// --- JSON. Protobuf's own would quote every 64-bit number.
+// --- JSON. Protobuf's JSON printer is not used, because it quotes every 64-bit number.
 
 std::string JsonOf(const std::string& text) {
   std::string json = "\"";
@@ -327,7 +329,7 @@ std::string JsonOf(const pb::Message& message, const Field* field) {
     case Field::CPPTYPE_MESSAGE:
       return JsonOf(how.GetMessage(message, field));
     default:
-      return "null";  // no struct has another type
+      return "null";  // No field of the status has any other type.
   }
 }
 
@@ -347,7 +349,8 @@ std::string JsonOf(const pb::Message& message) {
     const std::string json = JsonOf(message, field);
     if (field->name() != kMoreCounters) {
       members.push_back(absl::StrCat("\"", field->name(), "\":", json));
-    } else if (json != "{}") {  // its entries are members like the others
+    } else if (json != "{}") {
+      // Print the entries of more_counters as ordinary members of the enclosing object.
       members.push_back(json.substr(1, json.size() - 2));
     }
   }

@@ -11,14 +11,15 @@
 
 namespace vigil::admin {
 
-// Of `like` only the method counts. kInvalidArgument: not a valid message.
+// In these functions, the type of `like` selects the method, and its contents are ignored. The
+// decoders return kInvalidArgument if `bytes` is not a valid message.
 std::string EncodeRequest(const Request& request);
 absl::StatusOr<Request> DecodeRequest(const Request& like, std::string_view bytes);
-// REQUIRES: `reply` is of that method.
+// REQUIRES: `reply` has the reply type of `like`.
 std::string EncodeReply(const Request& like, const Reply& reply);
 absl::StatusOr<Reply> DecodeReply(const Request& like, std::string_view bytes);
 
-// The ServerReflectionResponse to a ServerReflectionRequest.
+// Takes a serialized ServerReflectionRequest, and returns the serialized ServerReflectionResponse.
 std::string Reflect(std::string_view request);
 
 }  // namespace vigil::admin

@@ -1,14 +1,13 @@
-// BlockingTask: runs work that may hang, mostly in the disk, on a thread of its own, so that
-// the caller waits no longer than a limit.
+// BlockingTask: runs work that may hang, usually in disk I/O, on a separate thread, so that the
+// caller can stop waiting at a deadline or on cancellation.
 //
 //   Begin ─▶ work ──ended──────────────▶ Await: its result
 //              │
 //              └─ limit, cancelled ────▶ Await: kDeadlineExceeded, kCancelled
-//                   └─ the work goes on until it sees the limit, and its result is undone
+//                   └─ the work continues until it notices the limit, and its result is undone
 //
-// A thread that is blocked on a disk that does not answer cannot be
-// interrupted. So the caller leaves, and the thread stays until the disk
-// answers or the process ends.
+// A thread that is blocked on an unresponsive disk cannot be interrupted. The caller therefore
+// returns, and the thread remains until the disk responds or the process ends.
 //
 // Thread-safety: thread-safe.
 // Lifetime: the thread keeps the task alive, and destroys `work` and `undo`
@@ -36,8 +35,9 @@ class BlockingTask {
  public:
   using Work = std::function<absl::Status(const Limit& limit)>;
 
-  // `what` names the work in errors, as in "the backup". `undo` may be empty.
-  // If there is no thread for it, its result is kResourceExhausted.
+  // Starts `work` on a new thread named `thread`. `what` names the work in errors, for example "the
+  // backup". `undo` may be empty. If the thread cannot be started, the result is
+  // kResourceExhausted.
   static std::shared_ptr<BlockingTask> Begin(const std::string& thread, std::string what,
                                              Limit limit, Work work,
                                              std::function<void()> undo = nullptr);
@@ -48,9 +48,9 @@ class BlockingTask {
   absl::Status Await();
   void Cancel() { stop_.request_stop(); }
 
-  // Whether the work is not done yet, or not undone yet.
+  // Returns true while the work is running or is being undone.
   bool running();
-  // Waits until the thread has done everything.
+  // Waits until the thread has finished, including any undo, or until `deadline`.
   void AwaitEnd(MonoTime deadline = MonoTime::InfiniteFuture()) {
     ended_.Await({.deadline = deadline, .stop = {}});
   }
@@ -61,30 +61,29 @@ class BlockingTask {
   const std::string what_;
   std::stop_source stop_;
   const Limit limit_;
-  // The work and Await() race for it. Nullopt: Await() has given up.
+  // The work and Await() race to set this value. Await() sets nullopt when it gives up.
   OneShot<std::optional<absl::Status>> result_;
   OneShot<std::monostate> ended_;
-  // Cancels the task when the caller's token is cancelled. Last: it uses
-  // stop_.
+  // Cancels the task when the caller's token is cancelled. Declared last, because it uses stop_.
   const std::stop_callback<std::function<void()>> linked_;
 };
 
-// ExclusiveTask: admits the blocking tasks of one kind  one at a time, so
-// that a disk that hangs does not collect threads.
+// ExclusiveTask: runs at most one BlockingTask of a kind at a time, so that threads do not pile up
+// on a hung disk.
 //
-// Thread-safety: thread-safe. Lifetime: a call that Stop() has ended touches it no more.
+// Thread-safety: thread-safe.
+// Lifetime: a call of Do() that Stop() has cancelled does not access this object again.
 class ExclusiveTask {
  public:
   // `thread` names the thread; `what` names the work in errors, as in "backup".
   ExclusiveTask(std::string thread, std::string what)
       : thread_(std::move(thread)), what_(std::move(what)) {}
 
-  // Runs the work and waits for it. Errors: those of the work, and
-  //   kUnavailable       another task is under way, perhaps one that was
-  //                      given up and hangs in the disk
-  //   kDeadlineExceeded  the task was given up; it is undone when the disk has
-  //                      answered
-  //   kCancelled         likewise, by the token of `limit` or by Stop()
+  // Runs the work and waits for it. Returns the status of the work, or:
+  //   kUnavailable       Another task is in progress. That may be an abandoned task
+  //                      that is blocked on the disk.
+  //   kDeadlineExceeded  The task was abandoned. It is undone once the disk responds.
+  //   kCancelled         The token of `limit` or Stop() cancelled the task. It is also undone.
   absl::Status Do(const Limit& limit, BlockingTask::Work work,
                   std::function<void()> undo = nullptr) {
     std::shared_ptr<BlockingTask> task;
@@ -101,15 +100,16 @@ class ExclusiveTask {
     return task->Await();
   }
 
-  // Lets no task begin any more, and ends the wait for the present one with
-  // kCancelled. Does not wait for the disk. Returns the last task, or null. Idempotent.
+  // Refuses new tasks, and ends the wait for the current task with kCancelled. Does not wait for
+  // the disk. Returns the last task, or null. Idempotent.
   std::shared_ptr<BlockingTask> Stop() {
     const MutexLock lock(mu_);
     stopped_ = true;
     if (last_ != nullptr) last_->Cancel();
     return last_;
   }
-  // Also waits until the last task is over, or undone, for as long as that takes.
+  // Calls Stop(), and then waits without a time limit until the last task has finished or is
+  // undone.
   void StopAndAwait() {
     if (const auto last = Stop()) last->AwaitEnd();
   }

@@ -1,6 +1,6 @@
-// CallbackGate: lets callbacks through to the application until it is closed. So a
-// subscription can end while it is being called, and a thread that is left behind,
-// because its disk does not answer, can no longer call the application.
+// CallbackGate: lets callbacks through to the application until the gate is closed. This allows a
+// subscription to end while its callback is running. It also keeps a thread that was abandoned on a
+// hung disk from calling the application later.
 //
 // Thread-safety: thread-safe. No lock is held during a call.
 #ifndef VIGIL_INTERNAL_TASKS_CALLBACK_GATE_H_
@@ -18,8 +18,8 @@ namespace vigil {
 
 class CallbackGate {
  public:
-  // Returns a function that calls `call` if `gate` is open; an empty function
-  // if `call` is empty.
+  // Returns a function that calls `call` if `gate` is open. Returns an empty function if `call` is
+  // empty.
   template <typename... Args>
   static std::function<void(Args...)> Guard(std::shared_ptr<CallbackGate> gate,
                                             std::function<void(Args...)> call) {
@@ -42,15 +42,15 @@ class CallbackGate {
     call();
   }
 
-  // Lets no more calls through, and waits for those that are running, unless
-  // the caller is inside one. Idempotent.
+  // Lets no more calls through. Waits for the running calls, unless Close() is called from inside
+  // one of them. Idempotent.
   void Close() {
     MutexLock lock(mu_);
     closed_ = true;
     while (calls_ > 0 && !IsInside()) left_.Wait(mu_);
   }
 
-  // Whether this thread is in a call that the gate has let through.
+  // Returns true if this thread is in a call that the gate has let through.
   bool IsInside() const {
     for (const Passage* each = innermost_; each != nullptr; each = each->outer) {
       if (each->gate == this) return true;
@@ -59,7 +59,8 @@ class CallbackGate {
   }
 
  private:
-  // A call may pass further gates, and close an outer one from there.
+  // An entry in this thread's stack of entered gates. A stack is needed because a callback may
+  // enter other gates, and close an outer gate from there.
   struct Passage {
     const CallbackGate* gate;
     const Passage* outer;

@@ -1,8 +1,7 @@
 // DeadlineTimer: ends waits whose answer is overdue.
 //
-// Usually the replicator ends late waits, at its ticks. But it has no ticks
-// while its disk hangs, and a wait without a thread of its own would then
-// outlast its time-out.
+// Normally the replicator ends overdue waits at its periodic ticks. But the replicator does not
+// tick while the disk hangs, and an asynchronous wait would then outlast its timeout.
 //
 // Thread-safety: thread-safe. Lifetime: `executor` and `clock` must outlive it.
 #ifndef VIGIL_INTERNAL_TASKS_DEADLINE_TIMER_H_
@@ -22,9 +21,9 @@ namespace vigil {
 
 class DeadlineTimer {
  public:
-  // How long after its deadline a wait is left to the replicator.
+  // After a wait's deadline, the replicator has this long to end the wait before the timer does.
   static constexpr absl::Duration kGrace = absl::Milliseconds(500);
-  // Ends the waits that were due by `due`. Returns whether others still wait.
+  // Ends the waits whose deadline is at or before `due`. Returns true if any waits remain.
   using EndLate = std::function<bool(MonoTime due)>;
 
   DeadlineTimer(Executor& executor, const Clock& clock, EndLate end_late)
@@ -34,7 +33,7 @@ class DeadlineTimer {
         check_(CallbackGate::Guard(gate_, std::function([this] { Check(); }))) {}
   ~DeadlineTimer() { gate_->Close(); }
 
-  // To be called when a wait has begun and `end_late` can find it.
+  // Call this after a wait has begun and is visible to `end_late`.
   void Began() {
     if (!posted_.exchange(true)) executor_.PostAfter(kGrace, check_);
   }
@@ -50,7 +49,7 @@ class DeadlineTimer {
   const EndLate end_late_;
   const std::shared_ptr<CallbackGate> gate_ = std::make_shared<CallbackGate>();
   const std::function<void()> check_;
-  std::atomic<bool> posted_{false};  // a check is in the queue of the executor
+  std::atomic<bool> posted_{false};  // True while a Check() is queued on the executor.
 };
 
 }  // namespace vigil

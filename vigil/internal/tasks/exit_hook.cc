@@ -16,7 +16,7 @@ extern "C" [[gnu::visibility("hidden")]] void* __dso_handle;
 namespace vigil {
 
 struct ExitHook::State {
-  // Calls `end` if nobody has begun to end the object.
+  // Calls `end` and returns true on the first call. Later calls do nothing and return false.
   bool EndOnce(absl::FunctionRef<void()> end) {
     if (begun.exchange(true)) return false;
     end();
@@ -32,8 +32,8 @@ struct ExitHook::State {
   const ForkDetector origin{};
   std::atomic<bool> begun{false};
   OneShot<std::monostate> ended{};
-  // All states stay reachable, so that leak checkers report neither them nor
-  // what `at_exit` has left.
+  // Links all states into a list that stays reachable. Leak checkers then report neither the states
+  // nor the objects that `at_exit` does not free.
   State* previous = nullptr;
 };
 
@@ -41,7 +41,7 @@ ExitHook::ExitHook(std::function<void()> at_exit, absl::Duration patience)
     : state_(new State{std::move(at_exit), patience}) {
   static constinit std::atomic<State*> latest{nullptr};
   state_->previous = latest.exchange(state_);
-  // atexit() with an argument: what the compiler calls for a static object.
+  // Register the handler with __cxa_atexit, because atexit() cannot pass it an argument.
   abi::__cxa_atexit([](void* state) { static_cast<State*>(state)->AtExit(); }, state_,
                     &__dso_handle);
 }

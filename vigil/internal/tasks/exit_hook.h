@@ -1,13 +1,13 @@
-// ExitHook: ends an object at exit(), unless its owner has ended it before.
+// ExitHook: shuts an object down at exit(), unless its owner has already done so.
 //
-// exit() destroys static objects in the reverse order of their construction,
-// while other threads run on. RocksDB and OpenSSL construct theirs at their first
-// use. So these are gone before a global of the application that came first, and
-// under the threads of an object that is never destroyed. A hook that is
-// constructed after that first use runs while they are still there.
+// exit() destroys static objects in the reverse order of their construction, while other threads
+// keep running. RocksDB and OpenSSL construct their static objects on first use. Those objects are
+// therefore destroyed before an older global of the application, which may own a node. They are
+// also destroyed while the threads of a leaked node still use them. A hook that is constructed
+// after the libraries' first use runs while their static objects still exist.
 //
 // Thread-safety: thread-safe. A forked child does not run the hook.
-// Memory: exit handlers cannot be taken back, so some 200 bytes stay.
+// Memory: an exit handler cannot be unregistered, so each hook leaks about 200 bytes.
 #ifndef VIGIL_INTERNAL_TASKS_EXIT_HOOK_H_
 #define VIGIL_INTERNAL_TASKS_EXIT_HOOK_H_
 
@@ -20,18 +20,18 @@ namespace vigil {
 
 class ExitHook {
  public:
-  // If another thread is in Preempt(), exit() waits `patience` for it.
+  // Registers `at_exit`. If another thread is in Preempt(), exit() waits up to `patience` for it.
   ExitHook(std::function<void()> at_exit, absl::Duration patience);
   ExitHook(const ExitHook&) = delete;
   ExitHook& operator=(const ExitHook&) = delete;
 
-  // Calls `instead`, and `at_exit` is never called; or does nothing, if `at_exit`
-  // has been called already.
+  // Calls `instead`, and ensures that `at_exit` is never called. Does nothing if `at_exit` has
+  // already been called.
   void Preempt(absl::FunctionRef<void()> instead);
 
  private:
   struct State;
-  State* const state_;  // never freed
+  State* const state_;  // Never freed, because the exit handler refers to it.
 };
 
 }  // namespace vigil

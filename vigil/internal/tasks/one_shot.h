@@ -3,8 +3,8 @@
 // supply the value, and the wait can be cancelled.
 //
 // Thread-safety: thread-safe.
-// Lifetime: it may be destroyed once it is ready. Share it with a supplier that may come
-// after the wait has been given up.
+// Lifetime: the object may be destroyed once it has a value. If Set() may be called after the
+// waiter has given up, both threads must share ownership.
 #ifndef VIGIL_INTERNAL_TASKS_ONE_SHOT_H_
 #define VIGIL_INTERNAL_TASKS_ONE_SHOT_H_
 
@@ -20,7 +20,7 @@ namespace vigil {
 template <typename T>
 class OneShot {
  public:
-  // The first value stays. Returns whether this is the first.
+  // Stores `value` and returns true. Returns false and does nothing if a value is already set.
   bool Set(T value) {
     const MutexLock lock(mu_);
     if (value_) return false;
@@ -34,7 +34,7 @@ class OneShot {
     return value_.has_value();
   }
 
-  // Waits until it is ready. Returns false if the limit comes first.
+  // Waits until a value is set. Returns false if `limit` expires or is cancelled first.
   bool Await(const Limit& limit) {
     const std::stop_callback wake(limit.stop, [this] {
       const MutexLock lock(mu_);

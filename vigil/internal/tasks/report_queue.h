@@ -1,6 +1,5 @@
-// ReportQueue: takes reports (log lines, progress) to a function of the
-// application that may be slow, or block for good. Whoever reports never
-// waits for it.
+// ReportQueue: delivers reports (log lines, progress) to a *sink*, a function of the application
+// that may be slow or may block for ever. The reporting thread never waits for the sink.
 //
 //   Put ─▶ queue ─▶ a BlockingTask, while the queue is not empty ─▶ sink
 //            └─ full: the oldest report is dropped, and counted
@@ -8,8 +7,8 @@
 // Time: the machine's monotonic clock.
 // Thread-safety: thread-safe. The sink is called under no lock, for one report
 // at a time, in their order.
-// Lifetime: owned by a shared_ptr, which the task shares: so it can be left
-// behind in a sink that does not return.
+// Lifetime: must be owned by a shared_ptr. The delivering task shares ownership, so the task can be
+// abandoned if the sink never returns.
 #ifndef VIGIL_INTERNAL_TASKS_REPORT_QUEUE_H_
 #define VIGIL_INTERNAL_TASKS_REPORT_QUEUE_H_
 
@@ -33,12 +32,13 @@ namespace vigil {
 template <typename Report>
 class ReportQueue : public std::enable_shared_from_this<ReportQueue<Report>> {
  public:
-  // If it returns false, the report counts as dropped. Must not throw.
+  // Receives one report. If the sink returns false, the report counts as dropped. Must not throw.
   using Sink = std::function<bool(const Report&)>;
-  // Makes the report which says that so many were dropped.
+  // Builds the report that says how many reports were dropped.
   using Notice = std::function<Report(uint64_t dropped)>;
 
-  // The sink gets a `notice`, unless that is empty, when it has caught up.
+  // After reports were dropped, the sink gets a report built by `notice` once it has caught up.
+  // `notice` may be empty.
   ReportQueue(const char* thread, size_t reports_max, Sink sink, Notice notice = nullptr)
       : thread_(thread),
         reports_max_(reports_max),
@@ -56,7 +56,7 @@ class ReportQueue : public std::enable_shared_from_this<ReportQueue<Report>> {
     Start();
   }
 
-  // Starts the thread if the system has refused it before.
+  // Starts the delivery thread, if an earlier attempt to start it has failed.
   void Retry() {
     MutexLock lock(mu_);
     Start();
@@ -73,8 +73,8 @@ class ReportQueue : public std::enable_shared_from_this<ReportQueue<Report>> {
     if (delivery != nullptr) delivery->AwaitEnd(deadline);
   }
 
-  // Delivers what waits for up to half of `timeout`, and then begins no more
-  // calls. The other half is for the last call to return. Idempotent.
+  // Delivers queued reports for up to half of `timeout`, and then discards the rest. Uses the other
+  // half to wait for the last call of the sink to return. Idempotent.
   void Close(absl::Duration timeout) {
     const MonoTime now = SystemClock().Mono();
     Flush(now + timeout / 2);
@@ -84,8 +84,9 @@ class ReportQueue : public std::enable_shared_from_this<ReportQueue<Report>> {
       reports_.clear();
     }
     Flush(now + timeout);
-    // The application's objects in it should not be left to a thread that ends
-    // later. They are destroyed under no lock.
+    // Destroy the sink here, so that the application's objects that it captures are not destroyed
+    // later on another thread. `sink` is declared first, so it is destroyed after the lock is
+    // released.
     Sink sink;
     MutexLock lock(mu_);
     if (!running_) sink.swap(sink_);
@@ -99,7 +100,8 @@ class ReportQueue : public std::enable_shared_from_this<ReportQueue<Report>> {
     delivery_ = BlockingTask::Begin(
         thread_, "the delivery", Limit{},
         [self = this->shared_from_this()](const Limit&) { return self->Run(); });
-    // Without a thread it has ended already, and the reports wait for the next attempt.
+    // If no thread could be started, the task has already ended. The reports then stay queued until
+    // the next attempt.
     running_ = delivery_->running();
   }
 
@@ -114,7 +116,7 @@ class ReportQueue : public std::enable_shared_from_this<ReportQueue<Report>> {
     return absl::OkStatus();
   }
 
-  // Empty: the thread must end.
+  // Returns the next report, or nullopt if the queue is empty and the thread must end.
   std::optional<Report> Take() {
     MutexLock lock(mu_);
     running_ = !reports_.empty();
@@ -131,13 +133,14 @@ class ReportQueue : public std::enable_shared_from_this<ReportQueue<Report>> {
 
   const char* const thread_;
   const size_t reports_max_;
-  Sink sink_;  // the thread's own while running_
+  Sink sink_;  // While running_ is true, only the delivery thread may use the sink.
   const Notice notice_;
   std::atomic<uint64_t> dropped_{0};
-  uint64_t noticed_ = 0;  // of these: the sink was told. The thread's own.
+  // The number of dropped reports that the sink was notified of. Used only by the delivery thread.
+  uint64_t noticed_ = 0;
 
   Mutex mu_;
-  std::shared_ptr<BlockingTask> delivery_ ABSL_GUARDED_BY(mu_);  // the last one
+  std::shared_ptr<BlockingTask> delivery_ ABSL_GUARDED_BY(mu_);  // The most recent delivery task.
   std::deque<Report> reports_ ABSL_GUARDED_BY(mu_);
   bool running_ ABSL_GUARDED_BY(mu_) = false;
   bool closed_ ABSL_GUARDED_BY(mu_) = false;

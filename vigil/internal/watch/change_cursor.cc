@@ -17,9 +17,10 @@ std::optional<ChangeGap> ChangeCursor::Settle(const replication::LogFacts& facts
   generation_ = facts.generation;
   if (IsOn(facts.history, last, position_)) return std::nullopt;
 
-  // Of the log that the subscriber has followed, only the epoch at `position_`
-  // is known. If this log has records of that epoch, both logs are equal up to
-  // the last record of the epoch that they share.
+  // The subscriber has followed a log that diverges from this one. Begin the gap after the last
+  // record that both logs are known to share. That is their last common record of the epoch of
+  // `position_`, the only known epoch of the other log. Without such a record, the gap begins at
+  // index 1.
   const uint64_t common =
       CommonIndex(facts.history, last, History({{position_.epoch, 1}}), position_.index);
   const ChangeGap gap{.first_missing = common + 1, .last_missing = std::max(last, position_.index)};

@@ -29,7 +29,7 @@ class ChangeCursor {
   // gap.
   std::optional<ChangeGap> Settle(const replication::LogFacts& facts, uint64_t last);
 
-  // Moves to `index`: everything up to there was read.
+  // Moves to `index`, after all records up to and including `index` were read.
   void Advance(uint64_t index, const History& history) { position_ = history.PositionAt(index); }
   // Skips the records before `first`, which cannot be read, and returns the
   // gap. REQUIRES: first > next().
@@ -40,7 +40,8 @@ class ChangeCursor {
 
  private:
   Position position_;
-  // LogFacts::generation of the log on which the position was last found.
+  // The generation of the log that Settle() last checked the position against. The generation
+  // changes when the log is replaced or rolled back.
   std::optional<uint64_t> generation_;
 };
 

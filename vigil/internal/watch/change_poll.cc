@@ -7,14 +7,16 @@
 namespace vigil {
 namespace {
 
-// A client must not make the node copy all its data at once.
+// The maximum size of a watch's initial keys. It keeps a client from making the node copy all its
+// data at once.
 constexpr size_t kPollInitialBytesMax = 16 << 20;
-// After so much, the other watches wait for the next poll.
+// Once a reply has reached this size, the remaining watches wait for the next poll.
 constexpr size_t kPollReplyBytes = 1 << 20;
-// A client takes messages of 64 MiB.
+// The maximum size of one batch. It must fit into the 64 MiB message that a client accepts.
 constexpr size_t kPollBatchBytesMax = 48 << 20;
 
-// Returns its size. One that is too large becomes an error.
+// Returns the size of `batch`. If the batch is too large, replaces its changes with an error and
+// returns 0.
 size_t FitToNetwork(ChangeBatch& batch) {
   size_t bytes = 0;
   for (const Change& change : batch.changes) bytes += BytesOf(change);

@@ -1,8 +1,9 @@
-// ChangePoll: one long poll for the watches of a client. It ends as soon as any of them has
-// a batch. The client has the positions, so nothing is kept between two polls, and any
-// master can answer the next one.
+// ChangePoll: one long poll for the watches of a client. The poll ends as soon as any watch has a
+// batch. The client keeps the positions, so the node stores nothing between two polls, and any
+// master can answer the next poll.
 //
-// Thread-safety: Step() is for one thread. Lifetime: as ChangeReader.
+// Thread-safety: only one thread may call Step().
+// Lifetime: `source` must be alive whenever a method is called.
 #ifndef VIGIL_INTERNAL_WATCH_CHANGE_POLL_H_
 #define VIGIL_INTERNAL_WATCH_CHANGE_POLL_H_
 
@@ -22,17 +23,18 @@ namespace vigil {
 
 class ChangePoll {
  public:
-  // Together they make a request of a quarter of a megabyte.
+  // The maximum number of watches in a poll, and the maximum length of a watch's key prefix.
+  // Together they keep a request to about a quarter of a megabyte.
   static constexpr size_t kWatchesMax = 256;
   static constexpr size_t kPrefixBytesMax = 1 << 10;
 
   struct Request {
     std::vector<WatchOptions> watches;
-    // A node does not notice that a caller has gone. So a poll ends the one before it
-    // that has the same number, unless that is 0.
+    // If not 0, this poll ends the previous poll with the same session number. That is needed
+    // because a node does not notice that a caller has gone.
     uint64_t session = 0;
-    MonoTime deadline;  // if it has passed, the poll only tells the positions
-    // Gets one batch for each watch, perhaps with nothing but its position.
+    MonoTime deadline;  // If it has already passed, the poll only reports the positions.
+    // Receives one batch for each watch. A batch may contain only its position.
     std::function<void(std::vector<ChangeBatch>)> done;
   };
   enum class State { kWaits, kMoved, kEnded };
@@ -40,11 +42,12 @@ class ChangePoll {
   static absl::Status Check(const Request& request, int databases);
   ChangePoll(const ChangeReader::Source& source, Request request);
 
-  // REQUIRES: it has not ended.
+  // Reads the log for each watch, and calls `done` if the poll ends. REQUIRES: the poll has not
+  // ended.
   State Step(MonoTime now);
   void Supersede() { superseded_ = true; }
   const Request& request() const { return request_; }
-  // Whether any of its watches has that option.
+  // Returns true if `option` is set for any watch of this poll.
   bool Any(bool WatchOptions::*option) const {
     return std::ranges::any_of(request_.watches, option);
   }

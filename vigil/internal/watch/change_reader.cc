@@ -32,12 +32,12 @@ Change ToChange(const engine::ChangeView& view, bool with_value) {
   return change;
 }
 
-// The database numbers after the record `index`. They are known only at the
-// beginning of the log, and since the last swap.
+// Returns the mapping from stored to logical database numbers after the record `index`. The mapping
+// is known only at the beginning of the log, and from the last swap of databases on.
 std::optional<engine::DatabaseNumbers> NumbersAt(const engine::Engine& engine, uint64_t index) {
   if (index == 0) return engine::DatabaseNumbers();
   if (index > engine.last_index()) return std::nullopt;
-  // Read first, so that a swap in between is noticed.
+  // Read the map before last_swap_index(), so that a swap between the two reads is noticed.
   const std::string map = engine.database_map();
   if (engine.last_swap_index() > index) return std::nullopt;
   return engine::DatabaseNumbers(map);
@@ -82,16 +82,18 @@ ChangeReader::ChangeReader(const Source& source, const WatchOptions& options, No
   MoveTo(options.after);
 }
 
-// nullopt: to what a read would see, committed or not.
+// Moves the cursor to `after`. If `after` is nullopt, moves to the end of the log, including
+// uncommitted records. That is the state that a read would see.
 void ChangeReader::MoveTo(const std::optional<LogPosition>& after) {
-  // First, so that the history has its epoch.
+  // Read the last index before the history, so that the history contains the epoch of that index.
   const uint64_t last = source_.engine.last_index();
   const replication::LogFacts facts = source_.facts();
   const Position to = after ? ToPosition(*after) : facts.history.PositionAt(last);
   cursor_ = ChangeCursor(to);
   delivered_ = to.index;
   numbers_.reset();
-  // Otherwise they would be those of another log.
+  // Use this node's mapping of database numbers only if the position is on this node's log.
+  // Otherwise leave the mapping unknown.
   if (!facts.replacing && facts.history.PositionAt(to.index) == to)
     numbers_ = NumbersAt(source_.engine, to.index);
 }
@@ -112,14 +114,16 @@ ChangeReader::Progress ChangeReader::Step() {
   return loaded;
 }
 
-// A page and a part of the log take turns, so the log need not outlast the scan.
+// Scans one page of the initial keys. Step() alternates between a page and a part of the log, so
+// the log need not retain its records for the whole scan.
 ChangeReader::Progress ChangeReader::Load() {
   const replication::LogFacts facts = source_.facts();
   if (facts.replacing || source_.engine.absent() != 0) {
     keys_.reset();
     return {.moved = false};
   }
-  // The scan may have seen writes that were taken back.
+  // Restart the scan if the log was replaced or rewound, because the scan may have seen undone
+  // writes.
   if (!keys_ || keys_generation_ != facts.generation) {
     MoveTo(std::nullopt);
     keys_.emplace(source_.engine, options_, initial_bytes_max_);
@@ -141,7 +145,8 @@ ChangeReader::Progress ChangeReader::Load() {
 }
 
 ChangeReader::Progress ChangeReader::Follow() {
-  // Before the facts, so that their history has its epoch.
+  // Get the index at which the subscription starts, and wait if it is not known yet. Do so before
+  // reading the history of epochs, so that the history covers that index.
   uint64_t start = 0;
   if (start_) {
     const std::optional<Position> known = start_();
@@ -156,18 +161,20 @@ ChangeReader::Progress ChangeReader::Follow() {
     return Deliver({.gap = gap});
   }
   start_ = nullptr;
-  // The subscriber may have read the data that these records have changed.
+  // Report the records between the cursor and the subscription's start as a gap. The subscriber may
+  // have read this node's data before those records changed it.
   if (start >= cursor_.next()) {
     return Deliver({.gap = cursor_.SkipTo(start + 1, facts.history)});
   }
   const uint64_t end = options_.uncommitted ? last : std::min(facts.commit, last);
   if (cursor_.next() > end) return {.moved = false};
   if (!numbers_) numbers_ = NumbersAt(source_.engine, cursor_.next() - 1);
-  // Messages belong to no database.
+  // Use the default mapping of database numbers for a watch of published messages only. Those
+  // messages belong to no database.
   if (!numbers_ && options_.kinds == static_cast<uint32_t>(ChangeKind::kPublished))
     numbers_.emplace();
   if (numbers_) return Read(facts, end);
-  // The changes up to the last swap would be delivered under wrong numbers.
+  // Report the changes up to the last swap as a gap, because their database numbers are unknown.
   const uint64_t swap = source_.engine.last_swap_index();
   if (swap < cursor_.next() || swap > end) return {.moved = false};
   return Deliver({.gap = cursor_.SkipTo(swap + 1, facts.history)});
@@ -180,12 +187,13 @@ ChangeReader::Progress ChangeReader::Read(const replication::LogFacts& facts, ui
   if (after.generation != facts.generation || after.replacing) return {};
 
   if (!slice.ok()) {
-    // The records are gone from the disk, too, or it cannot be read. Continue
-    // with what is left.
+    // The records are no longer in memory, and the disk has dropped them or cannot be read.
+    // Continue with the records that remain.
     const uint64_t in_memory = source_.engine.status().log_first_index;
     if (in_memory > cursor_.next()) {
-      // The oldest records are the next to go. A subscriber that has
-      // lost them again while it dealt with the last gap would do so for ever.
+      // The first time, skip to the oldest readable record. That record is the next to be trimmed,
+      // so a slow subscriber could get one gap after another. The second time in a row, skip to the
+      // end.
       const uint64_t first = std::exchange(fell_out_, true)
                                  ? std::max(in_memory, end + 1)
                                  : source_.engine.FirstReadable(cursor_.next(), in_memory);

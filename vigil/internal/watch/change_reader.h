@@ -5,7 +5,11 @@
 //                                          ▲            │ with initial: a gap, or a swap
 //                                          └────────────┘
 //
-// Thread-safety: thread-compatible. Lifetime: its source lives while it is called.
+// With WatchOptions::initial, the first batch holds the current keys. The keys are loaded again
+// after a gap in the changes or a swap of databases.
+//
+// Thread-safety: thread-compatible.
+// Lifetime: `source` must be alive whenever a method is called.
 #ifndef VIGIL_INTERNAL_WATCH_CHANGE_READER_H_
 #define VIGIL_INTERNAL_WATCH_CHANGE_READER_H_
 
@@ -31,16 +35,17 @@
 
 namespace vigil {
 
-// Whether a copy of the watched keys cannot follow this batch.
+// Returns true if `batch` has a gap or a swap of databases, so that a copy of the watched keys must
+// be loaded again.
 bool NeedsReload(const ChangeBatch& batch);
 
 class ChangeReader {
  public:
-  // A batch has the changes of this much log that pass the filter, or of one
-  // record if that is larger.
+  // Each batch is made from this many bytes of the log, or from one record if that record is
+  // larger. The batch holds the changes that pass the filter.
   static constexpr size_t kGroupBytes = 256 << 10;
-  // If this many records have no change for a subscriber, it gets an empty
-  // batch, so that its position does not grow old.
+  // After this many records without a matching change, a subscriber gets an empty batch. That keeps
+  // the subscriber's position up to date.
   static constexpr uint64_t kSilentRecordsMax = 100'000;
 
   struct Source {
@@ -48,14 +53,14 @@ class ChangeReader {
     std::function<replication::LogFacts()> facts;
   };
   struct Progress {
-    bool moved = true;  // false: there is nothing to do before the log moves
+    bool moved = true;  // False if there is nothing to do until the log advances.
     std::optional<ChangeBatch> batch = {};
   };
 
-  // kInvalidArgument: an option is out of range.
+  // Returns kInvalidArgument if an option is out of range.
   static absl::Status Check(const WatchOptions& options, int databases);
 
-  // With a `start` it waits until this node has caught up with that.
+  // If `start` is set, the reader waits until this node's log has reached the position it returns.
   // REQUIRES: the options have passed Check().
   ChangeReader(const Source& source, const WatchOptions& options, Now start,
                size_t initial_bytes_max = SIZE_MAX);
@@ -78,18 +83,19 @@ class ChangeReader {
   engine::ChangeFilter filter_;
   ChangeCursor cursor_{{}};
   Now start_;
-  bool fell_out_ = false;  // of the log, and has read nothing since
+  // True if the reader has fallen behind the oldest available record, and has read nothing since.
+  bool fell_out_ = false;
   uint64_t delivered_ = 0;
-  // The database numbers at the cursor, if they are known.
+  // The mapping from stored to logical database numbers at the cursor, if it is known. Swaps of
+  // databases change the mapping.
   std::optional<engine::DatabaseNumbers> numbers_;
-  bool loads_;  // the next batch is an initial one
+  bool loads_;  // True if the next batch must hold the initial keys.
   std::optional<InitialKeys> keys_;
-  uint64_t keys_generation_ = 0;  // of the log to which they belong
+  uint64_t keys_generation_ = 0;  // LogFacts::generation at the time when keys_ was created.
 };
 
-// A kElement effect as change streams and dropped writes report it.
-//
-// Fills in `element` and `value` of a Change or a DroppedWrite.
+// Decodes `effect`, the change to a collection in a kElement record, into the fields `element` and
+// `value` of `report`. `Report` is Change or DroppedWrite.
 template <typename Report>
 void DecodeElement(ValueType type, std::string_view effect, bool with_value, Report& report) {
   engine::ElementEffect from = engine::ElementEffect::Decode(effect);

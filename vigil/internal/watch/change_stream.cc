@@ -22,15 +22,15 @@ struct ChangeStream::Watcher {
 
   const Callback callback;
   CallbackGate gate;
-  ChangeReader reader;  // only the stream's thread touches it
+  ChangeReader reader;  // Used only on the stream's thread.
   // The index up to which changes were delivered, and the number of gaps. Other
   // threads read them, too.
   std::atomic<uint64_t> delivered;
   std::atomic<uint64_t> gaps{0};
-  // A group waits for the callback, or is in it. Guarded by State::mu.
+  // True while a batch is queued for the callback or is being handled. Guarded by State::mu.
   bool in_flight = false;
-  // Only the stream's thread: a batch is on its way from the reader, or was lost there for lack of
-  // memory.
+  // True while Step() reads and posts a batch. It stays true if Step() runs out of memory, and the
+  // next Step() then reports the lost batch as a gap. Used only on the stream's thread.
   bool undelivered = false;
 };
 
@@ -42,9 +42,9 @@ struct ChangeStream::State {
   std::vector<std::shared_ptr<Watcher>> watchers ABSL_GUARDED_BY(mu);
   std::vector<std::shared_ptr<ChangePoll>> polls ABSL_GUARDED_BY(mu);
   bool stopped ABSL_GUARDED_BY(mu) = false;
-  // The thread sleeps on `log`, the engine's signal, while a subscriber wants
-  // uncommitted changes, and otherwise in `worker`, so that writers do not pay
-  // for waking it.
+  // True if the thread sleeps on `log`, which the engine notifies at each append. The thread does
+  // so only while a subscriber wants uncommitted changes. Otherwise it sleeps in `worker`, so that
+  // writers do not pay for waking it.
   bool sleeps_on_log ABSL_GUARDED_BY(mu) = false;
   Signal& log;
   Worker worker;
@@ -88,10 +88,11 @@ absl::StatusOr<Subscription> ChangeStream::Watch(const WatchOptions& options, Ca
 }
 
 absl::Status ChangeStream::Poll(ChangePoll::Request request) {
-  // Two for each connection of a client, and as many that their callers have left.
+  // The maximum number of waiting polls. It allows two polls for each client connection, and as
+  // many again that callers have abandoned.
   constexpr size_t kPollsMax = 512;
-  constexpr size_t kWatchesMax = 16'384;  // of a few kilobytes each
-  constexpr size_t kLoadsMax = 4;         // of many megabytes each
+  constexpr size_t kWatchesMax = 16'384;  // Each watch takes a few kilobytes.
+  constexpr size_t kLoadsMax = 4;         // Each load of initial keys may take many megabytes.
   if (absl::Status s = ChangePoll::Check(request, source_.engine.limits().databases); !s.ok())
     return s;
   const auto added = std::make_shared<ChangePoll>(source_, std::move(request));
@@ -153,14 +154,14 @@ void ChangeStream::Stop() {
 MonoTime ChangeStream::Run() {
   State& state = *state_;
   while (true) {
-    std::optional<uint64_t> seen;  // of the log, if the thread sleeps on it
+    std::optional<uint64_t> seen;  // The count of `state.log`, if the thread will sleep on it.
     std::vector<std::shared_ptr<Watcher>> ready;
     std::vector<std::shared_ptr<ChangePoll>> polls;
     {
       MutexLock lock(state.mu);
       state.sleeps_on_log = false;
-      // So a callback that ends after Stop() does not touch the engine's
-      // signal.
+      // Return with sleeps_on_log false, so that a callback that ends after Stop() does not notify
+      // `state.log`. The engine that owns that signal may be gone by then.
       if (state.stopped) return Worker::kIdle;
       for (const std::shared_ptr<Watcher>& watcher : state.watchers) {
         if (watcher->reader.options().uncommitted) state.sleeps_on_log = true;
@@ -186,7 +187,7 @@ MonoTime ChangeStream::Run() {
   }
 }
 
-// Returns false if there is nothing to do for it now.
+// Reads and posts the next batch for `watcher`. Returns false if there is nothing to do for now.
 bool ChangeStream::Step(const std::shared_ptr<Watcher>& watcher) {
   const LogPosition at = watcher->reader.position();
   ChangeReader::Progress progress;

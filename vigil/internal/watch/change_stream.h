@@ -2,13 +2,13 @@
 // its own position.
 //
 //                  ┌───────── commit, log appended: Wake ─────────┐
-//   Engine::ReadLog ─▶ vigil-watch: read, filter, one group a subscriber ─▶ Executor
+//   Engine::ReadLog ─▶ vigil-watch: read, filter, a batch per subscriber ─▶ Executor
 //                  └──────────── the call has ended: Wake ◀───────────────────┘
 //
-// Only one group of changes is under way for each subscriber; the next one is
-// read when the callback has returned. So a slow subscriber needs no memory.
-// The log is read and filtered for each subscriber separately: with many of
-// them, its newest part, which is in memory, is read many times.
+// Each subscriber has at most one batch of changes in flight. The next batch is read when the
+// callback has returned, so no changes pile up for a slow subscriber. The log is read and filtered
+// separately for each subscriber. With many subscribers, the newest part of the log, which is in
+// memory, is therefore read many times.
 //
 // Thread-safety: thread-safe. Callbacks run on the executor's thread, under no
 // lock.
@@ -41,26 +41,29 @@ class ChangeStream {
   using Facts = std::function<replication::LogFacts()>;
   using Callback = std::function<void(const ChangeBatch&)>;
 
-  // `facts` may be called from any thread, and never blocks. Without
-  // `ask_now`, "now" is the end of this log.
+  // `facts` returns the state of the log. It may be called from any thread, and must not block.
+  // `ask_now` finds the position at which a new watch begins (group_now.h). If it is null, a watch
+  // begins at the end of this node's log.
   ChangeStream(engine::Engine& engine, Facts facts, Executor& executor, AskNow ask_now = nullptr);
   ~ChangeStream() { Stop(); }
 
-  // kInvalidArgument: an option is out of range.
+  // Adds a subscriber. Returns kInvalidArgument if an option is out of range.
   absl::StatusOr<Subscription> Watch(const WatchOptions& options, Callback callback);
-  // Does not block. After OK, `done` is called at once or on the stream's thread, unless
-  // Stop() comes first. kUnavailable: there are too many polls.
+  // Begins a client's long poll without blocking. If the result is OK, `done` is called either at
+  // once or later on the stream's thread, unless Stop() comes first. Returns kUnavailable if there
+  // are too many polls.
   absl::Status Poll(ChangePoll::Request request);
 
   // To be called when the facts have changed: more is committed, or a full sync
   // has begun or ended. Does not block, and does nothing without subscribers.
   void Wake();
-  // Whether Wake() is needed. A new subscriber notifies engine.progress().
+  // Returns true if there is a subscriber or a poll, so that Wake() must be called. Adding a
+  // subscriber notifies engine.progress().
   bool has_subscribers() const;
-  // As Worker::Retry.
+  // Starts the stream's thread, if an earlier attempt to start it has failed (Worker::Retry).
   void Retry();
 
-  // One entry for each subscriber, the oldest first.
+  // Returns one entry for each subscriber, the oldest first.
   std::vector<WatcherStatus> status() const;
 
   // Ends the thread. Does not wait for a running callback. Idempotent.

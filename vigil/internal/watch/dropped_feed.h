@@ -1,5 +1,5 @@
-// DroppedFeed: passes the writes that the replicator reports as dropped to the
-// application, piece by piece, on the callback thread.
+// Delivers dropped writes to the application, in chunks, on the callback thread. A write is
+// *dropped* if a master accepted it and a failover then lost it.
 #ifndef VIGIL_INTERNAL_WATCH_DROPPED_FEED_H_
 #define VIGIL_INTERNAL_WATCH_DROPPED_FEED_H_
 
@@ -11,21 +11,21 @@
 
 namespace vigil {
 
-// How much one call delivers at most. The last write may exceed the bytes.
+// The limits for one call of the listener. The last write of a call may exceed the byte limit.
 inline constexpr size_t kDroppedWritesMax = 1000;
 inline constexpr size_t kDroppedBytesMax = 1 << 20;
 
 using DroppedListener = std::function<void(const DroppedWrites&)>;
 
-// Returns the function that the replicator calls with each report; an empty one
-// if `listener` is empty. `executor` must outlive it. A report counts as
-// delivered when all its calls have returned; otherwise the next start repeats
-// it.
+// Returns the function that the replicator calls with each report, or an empty function if
+// `listener` is empty. `executor` must outlive the result. A report counts as delivered when all
+// its calls of `listener` have returned. Otherwise the report is repeated at the next start of the
+// node.
 std::function<void(const replication::DroppedReport&)> MakeDroppedFeed(Executor& executor,
                                                                        DroppedListener listener);
 
-// Whether `record` is a forwarded write that the group has since decided again,
-// in another record. The session entries (write_session.h) tell.
+// Returns true if `record` is a forwarded write that the group has since executed again in another
+// record. Uses the session entries (write_session.h) to find out.
 bool IsDoneAgain(const engine::Engine& engine, const engine::RecordView& record);
 
 }  // namespace vigil

@@ -74,14 +74,16 @@ size_t SizeOf(const DroppedWrite& write) {
   return bytes;
 }
 
-// Only forwarded writes have a dedup entry (write_session.h).
+// Returns true if `effect` stores the entry by which a master detects a resent write
+// (write_session.h). Only forwarded writes have such an entry.
 bool IsDedupEntry(const RecordView& effect) {
   return effect.database == engine::kOwnDatabase && effect.type == engine::RecordType::kSet &&
          !engine::ConcernsDatabases(effect.key) && !effect.key.starts_with(engine::kMarkPrefix) &&
          !effect.key.starts_with(engine::kExternalReplicaKey);
 }
 
-// The writes of one tail, in their order. The first error ends them.
+// Reads, in log order, the writes of one log tail that a failover has discarded. Stops at the first
+// error.
 class WriteReader {
  public:
   explicit WriteReader(const DroppedSource& source) : reader_(source) {
@@ -91,11 +93,11 @@ class WriteReader {
     numbers_.Set(tail_.databases);
   }
 
-  // The number of records that cannot be reported.
+  // Returns the number of dropped records that cannot be reported.
   uint64_t unread() const { return tail_.unread; }
   const absl::Status& error() const { return error_; }
 
-  // Whether there is another write, which Take() then returns.
+  // Returns true if there is another write for Take() to return.
   bool HasNext() {
     while (read_.empty()) {
       if (!error_.ok()) return false;
@@ -132,11 +134,11 @@ class WriteReader {
   DroppedTail tail_;
   engine::DatabaseNumbers numbers_;
   absl::Status error_;
-  std::deque<DroppedWrite> read_;  // of the last record
+  std::deque<DroppedWrite> read_;  // The writes of the current record that were not taken yet.
 };
 
-// Delivers one report, one piece in each task, so that other tasks get their
-// turn and the node can end in between.
+// Passes the writes of one DroppedReport to the application's listener. Each chunk of writes is a
+// separate task, so that other tasks can run and the node can close between two chunks.
 class Delivery : public std::enable_shared_from_this<Delivery> {
  public:
   Delivery(Executor& executor, DroppedListener listener, replication::DroppedReport report)
@@ -164,7 +166,9 @@ class Delivery : public std::enable_shared_from_this<Delivery> {
     if (piece.more) {
       executor_.Post([self = shared_from_this()] { self->Deliver(0); });
     } else if (!threw_ && (piece.error.ok() || absl::IsDataLoss(piece.error))) {
-      report_.mark_delivered();  // the next start would find the same damage
+      // Mark the report as delivered even if its file is damaged, because a retry at the node's
+      // next start would find the same damage.
+      report_.mark_delivered();
     }
   }
 
@@ -172,7 +176,8 @@ class Delivery : public std::enable_shared_from_this<Delivery> {
   const DroppedListener listener_;
   const replication::DroppedReport report_;
   WriteReader writes_;
-  bool threw_ = false;  // so the application may not know of some writes
+  // True if the listener threw, so that the application may have missed writes.
+  bool threw_ = false;
 };
 
 absl::Status VisitAll(WriteReader& writes, const std::function<void(const DroppedWrite&)>& visit,
@@ -203,7 +208,8 @@ absl::Status ListFilesIn(const std::string& dir, const Limit& limit,
   std::error_code error;
   for (std::filesystem::directory_iterator it(dir, error), end; !error && it != end;
        it.increment(error)) {
-    // The writes in the others may still come back.
+    // List only the files whose writes are lost for good. A failover may still bring back the
+    // others.
     if (it->path().extension() != replication::kSettledExtension) continue;
     files.push_back(CountWritesIn(it->path().string(), limit));
     if (absl::Status s = limit.Check(); !s.ok()) return s;
@@ -219,8 +225,8 @@ absl::Status ReadDroppedWrites(const std::string& file,
                                const std::function<void(const DroppedWrite&)>& visit,
                                const TaskOptions& options) {
   const auto gate = std::make_shared<CallbackGate>();
-  // By reference: the thread may end after this call, and must not keep alive
-  // what `visit` holds.
+  // `visit` is held by reference, because the thread may outlive this call and must not keep the
+  // captures of `visit` alive.
   const auto guarded =
       CallbackGate::Guard(gate, std::function<void(const DroppedWrite&)>(std::cref(visit)));
   const auto blocking =
@@ -265,7 +271,7 @@ std::function<void(const replication::DroppedReport&)> MakeDroppedFeed(Executor&
                                                                        DroppedListener listener) {
   if (!listener) return {};
   return [&executor, listener = std::move(listener)](const replication::DroppedReport& report) {
-    // A Delivery reads the disk when it is made, so the task makes it.
+    // Create the Delivery inside the task, because its constructor reads from the disk.
     executor.Post([&executor, listener, report] {
       std::make_shared<Delivery>(executor, listener, report)->Begin();
     });

@@ -1,4 +1,4 @@
-// The feeds that take news of a node to the application: roles, events, and its end.
+// The feeds that notify the application of a node's role, its events and its shutdown.
 #ifndef VIGIL_INTERNAL_WATCH_FEEDS_H_
 #define VIGIL_INTERNAL_WATCH_FEEDS_H_
 
@@ -38,11 +38,12 @@ class RoleFeed {
   RoleView latest() const;
 
  private:
-  // A delivery that has not begun yet will deliver the latest view, so one at a
-  // time is enough.
+  // Posts a delivery, unless one is already queued. One is enough, because a delivery reads the
+  // latest view when it runs.
   void Post() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Deliver();
-  // The view, unless `seen` is its version, as it is afterwards.
+  // Returns the current view, or nullopt if `seen` is already its version. Sets `seen` to that
+  // version.
   std::optional<RoleView> Unseen(uint64_t& seen) const;
 
   Executor& executor_;
@@ -65,7 +66,7 @@ class RoleFeed {
 // is destroyed.
 class EventFeed {
  public:
-  // About 1 MiB. A failover causes some twenty events.
+  // This many events take about 1 MiB. A failover causes about twenty events.
   static constexpr size_t kEventsMax = 10'000;
   using Listener = std::function<void(const Event&)>;
 
@@ -73,22 +74,24 @@ class EventFeed {
   EventFeed(Executor& executor, Listener listener)
       : executor_(executor), of_options_(Subscribe(std::move(listener), "on_event")) {}
 
-  // As Node::OnEvent. The subscription may outlive the feed. `name` is for the log.
+  // Implements Node::OnEvent. The subscription may outlive the feed. `name` identifies the listener
+  // in the log if it throws.
   Subscription Subscribe(Listener listener, const char* name = "OnEvent");
 
   void Publish(Event event);
 
  private:
-  // Delivers one event; then the other tasks of the executor get their turn.
+  // Delivers one event. The next event gets a new task, so that other tasks can run in between.
   void Deliver();
 
   Executor& executor_;
   Listeners<const Event&> listeners_;
   const Subscription of_options_;
   Mutex mu_;
-  // While there are any, one task is posted.
+  // Invariant: while this queue is not empty, one Deliver() task is posted.
   std::deque<Event> events_ ABSL_GUARDED_BY(mu_);
-  uint64_t missed_ ABSL_GUARDED_BY(mu_) = 0;  // before the first event
+  // The number of events dropped before events_.front().
+  uint64_t missed_ ABSL_GUARDED_BY(mu_) = 0;
 };
 
 // CloseFeed: the listeners of Store::OnClose.

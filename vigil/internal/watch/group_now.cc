@@ -15,7 +15,7 @@ Now GroupNow::Ask(absl::Duration patience) {
 }
 
 Position GroupNow::End() const {
-  // First, so that the history has its epoch.
+  // Read the last index before the history, so that the history contains the epoch of that index.
   const uint64_t last = engine_.last_index();
   return replicator_.log_facts().history.PositionAt(last);
 }
@@ -28,8 +28,9 @@ std::shared_ptr<GroupNow::Answer> GroupNow::AskMaster() {
     if (open_++ == 0) silent_since_ = clock_.Mono();
     newest_ = answer;
   }
-  // Any outcome will do. Without a deadline, the read fails only if this node has
-  // become master or cannot replicate, and then its log is all that there is.
+  // Send a ReadIndex request, and use the end of this node's log when the request completes, even
+  // if it fails. Without a deadline, it fails only if this node has become master or cannot
+  // replicate. The end of its own log is then the best available answer.
   replicator_.AskRead(MonoTime::InfiniteFuture(),
                       [this, answer](const auto&) { OnAnswer(*answer); });
   return answer;

@@ -1,12 +1,12 @@
-// GroupNow: finds the place in the log that is "now" for the group, where a
-// subscription begins. The end of this node's log will not do: after a restart or
-// a partition, all that the node has missed is still to come.
+// GroupNow: finds the log position that is "now" for the group, at which a subscription begins. The
+// end of this node's log is not good enough. After a restart or a partition, the node has yet to
+// receive old records, which would look new to the subscriber.
 //
-//   on the master   the end of its log
-//   on a replica    the end of its log, once it has caught up with a ReadIndex
-//                   that was asked for after the call
-//                   or the beginning of an epoch whose election came after the
-//                   call, if that is earlier: so nothing of a new group is missed
+// - On the master, "now" is the end of its log.
+// - On a replica, "now" is the end of its log once the replica has caught up with a ReadIndex that
+//   was requested after the call. If an election took place after the call and its epoch begins
+//   earlier than that, "now" is the beginning of that epoch. A subscriber therefore misses nothing
+//   in a new group.
 //
 // Time: from `clock`. Thread-safety: thread-safe.
 // Lifetime: the arguments of the constructor must outlive it. It must live until
@@ -29,8 +29,8 @@
 
 namespace vigil {
 
-// The last position that is older than a subscription; nullopt: not known yet.
-// Does not block.
+// Returns the last position that is older than a subscription, or nullopt if that position is not
+// known yet. Does not block.
 using Now = std::function<std::optional<Position>()>;
 using AskNow = std::function<Now(absl::Duration patience)>;
 
@@ -41,17 +41,18 @@ class GroupNow {
            std::function<void()> on_answer)
       : engine_(engine), replicator_(replicator), clock_(clock), on_answer_(std::move(on_answer)) {}
 
-  // Waits for the answer, so that nothing that is written after the return comes
-  // before it. But not once the master has been silent for `patience`: of many
-  // calls without a master, only the first waits.
+  // Returns the Now for a subscription that begins with this call. Waits for the master's answer,
+  // so that every write made after Ask() returns is later than the Now. Stops waiting once the
+  // master has not answered for `patience`. If many calls are made without a master, only the first
+  // waits.
   Now Ask(absl::Duration patience);
 
  private:
-  // Further calls share the newest question: the replicator takes only so many, and
-  // reads need them, too.
+  // The maximum number of ReadIndex requests in flight. Further calls share the newest request. The
+  // replicator accepts only a limited number of such requests, and fresh reads need them too.
   static constexpr size_t kOpenQuestionsMax = 64;
 
-  using Answer = std::optional<Position>;  // guarded by mu_
+  using Answer = std::optional<Position>;  // Every Answer is guarded by mu_.
 
   Position End() const;
 
@@ -68,7 +69,7 @@ class GroupNow {
 
   Mutex mu_;
   CondVar answered_;
-  size_t open_ ABSL_GUARDED_BY(mu_) = 0;  // questions without an answer
+  size_t open_ ABSL_GUARDED_BY(mu_) = 0;  // The number of unanswered ReadIndex requests.
   MonoTime silent_since_ ABSL_GUARDED_BY(mu_);
   std::shared_ptr<Answer> newest_ ABSL_GUARDED_BY(mu_);
 };

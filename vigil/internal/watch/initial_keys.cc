@@ -25,7 +25,8 @@ bool InitialKeys::ScanPage() {
            .expires_at = ToTime(entry.expires_at),
            .element = {.type = entry.type}});
   };
-  // Other subscribers wait for a page: this one takes less than a millisecond.
+  // Scan only 1000 keys at a time, which takes less than a millisecond, because other subscribers
+  // wait meanwhile.
   cursor_ = engine_.ScanStored(
       {.cursor = cursor_, .prefix = options_.prefix, .count = 1000, .database = database}, add);
   if (cursor_ == 0) end_ = engine_.visible_index();

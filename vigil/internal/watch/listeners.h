@@ -32,7 +32,7 @@ class Listeners {
     });
   }
 
-  // Calls each on this thread, the oldest first.
+  // Calls each listener on this thread, the oldest first.
   void Call(Args... args) {
     for (const std::weak_ptr<Listener>& each : Copy()) {
       if (const auto listener = each.lock()) listener->gate.Pass([&] { listener->call(args...); });

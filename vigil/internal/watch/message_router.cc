@@ -26,7 +26,8 @@ struct MessageRouter::Subscriber {
   const Now now;
   CallbackGate gate;
   const Callback call;
-  std::optional<Position> start;  // of the executor's thread
+  // Only messages after this position are delivered. Used only on the executor's thread.
+  std::optional<Position> start;
 };
 
 struct MessageRouter::State {
@@ -51,7 +52,8 @@ struct MessageRouter::State {
 
   void Remove(const std::shared_ptr<Subscriber>& subscriber) {
     subscriber->gate.Close();
-    // Ended after the lock, because that waits for Route().
+    // Declared before the lock, so that the stream is cancelled after `mu` is released. Cancelling
+    // waits for Route(), which needs `mu`.
     Subscription unused;
     MutexLock lock(mu);
     const auto found = channels.find(subscriber->channel);
@@ -64,7 +66,8 @@ struct MessageRouter::State {
   Mutex mu;
   std::unordered_map<std::string, Subscribers, SeededHash> channels ABSL_GUARDED_BY(mu);
   Subscription stream ABSL_GUARDED_BY(mu);
-  // How many have begun. One that is ending must not deliver what the next does.
+  // The number of streams started so far, which identifies the current stream. A stream that is
+  // ending must not deliver messages that its successor also delivers.
   uint64_t streams ABSL_GUARDED_BY(mu) = 0;
 };
 

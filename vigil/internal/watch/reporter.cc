@@ -16,15 +16,15 @@ namespace vigil {
 namespace {
 
 bool TakesALine(int descriptor) {
-  // If the application has closed standard error, its number may belong to one
-  // of the node's files by now. Those are closed on exec; standard error is not.
+  // Do not write if the descriptor is closed or has FD_CLOEXEC set. That flag indicates that the
+  // application has closed standard error, and that one of the node's files has reused its number.
   if (fcntl(descriptor, F_GETFD) != 0) return false;
   pollfd ready{.fd = descriptor, .events = POLLOUT, .revents = 0};
   return poll(&ready, 1, 0) == 1 && ready.revents == POLLOUT;
 }
 
-// A pipe may lose its reader at any moment. The signal then stays pending, and
-// ends with the thread.
+// Blocks SIGPIPE on this thread, because a pipe may lose its reader at any moment. The signal then
+// stays pending, and is discarded when the thread ends.
 void BlockSigpipe() {
   sigset_t signals;
   sigemptyset(&signals);
@@ -45,7 +45,8 @@ bool StandardErrorLog::Write(std::string_view warning, MonoTime now) {
   }
   if (lines_left_ == 0 || !TakesALine(descriptor_)) return false;
   --lines_left_;
-  // A pipe that has any room takes this much at once, and in one piece.
+  // Truncate the line to PIPE_BUF bytes, which a writable pipe accepts atomically and without
+  // blocking.
   std::string line = (prefix_ + std::string(warning)).substr(0, PIPE_BUF - 1);
   line += '\n';
   BlockSigpipe();

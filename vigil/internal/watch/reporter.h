@@ -1,11 +1,12 @@
-// Reporter: takes a node's log lines and progress to Options::logger and
-// on_progress. Each has a queue and a thread of its own (report_queue.h), so
-// neither holds up the node, its callbacks, or the other one.
+// Reporter: delivers a node's log lines to Options::logger, and its progress reports to
+// Options::on_progress. Each of the two has its own queue and thread (report_queue.h), so that it
+// cannot delay the node, the node's callbacks or the other queue.
 //
 // Without a logger, warnings go to standard error (StandardErrorLog).
 //
-// Thread-safety: thread-safe. Lifetime: a handle; copies and the functions that
-// it returns share the queues.
+// Thread-safety: thread-safe.
+// Lifetime: the copies of a Reporter, and the functions that it returns, share ownership of the
+// queues.
 #ifndef VIGIL_INTERNAL_WATCH_REPORTER_H_
 #define VIGIL_INTERNAL_WATCH_REPORTER_H_
 
@@ -26,20 +27,22 @@ namespace vigil {
 
 class Reporter {
  public:
-  // How many may wait. A failover causes some thirty lines; old progress is of
-  // no use, except for the last report of each operation.
+  // The capacities of the two queues. A failover causes about thirty log lines. Old progress
+  // reports are useless, except for the last report of each operation.
   static constexpr size_t kLinesMax = 256;
   static constexpr size_t kProgressMax = 16;
 
   explicit Reporter(const Options& options);
 
-  // What the parts of the node call instead of the options' functions.
+  // These return the queueing functions that the node calls in place of Options::logger and
+  // Options::on_progress.
   Logger logger() const;
   decltype(Options::on_progress) on_progress() const;
-  // For all other callbacks. Its count includes those two.
+  // Returns the barrier that catches and logs exceptions from all other callbacks. Its count
+  // includes the exceptions from the logger and from on_progress.
   ExceptionBarrier exceptions() const { return unlogged_.LoggingTo(logger()); }
 
-  // As those of ReportQueue, for both queues together.
+  // These three methods call the ReportQueue methods of the same names on both queues.
   void Retry() const;
   void Flush(absl::Duration timeout) const;
   void Close(absl::Duration timeout) const;
@@ -53,31 +56,32 @@ class Reporter {
   };
 
   bool warnings_only_;
-  // A line about the logger would make it throw again.
+  // Catches the logger's exceptions without logging them, which would make the logger throw again.
   ExceptionBarrier unlogged_;
   std::shared_ptr<ReportQueue<Line>> lines_;
-  std::shared_ptr<ReportQueue<TaskStatus>> progress_;  // null: no on_progress
+  std::shared_ptr<ReportQueue<TaskStatus>> progress_;  // Null if on_progress is not set.
 };
 
-// For the callbacks of calls that have no node. It logs to standard error.
+// Returns an exception barrier for the callbacks of functions that run without a node. It logs to
+// standard error.
 inline ExceptionBarrier ExceptionsWithoutNode() { return Reporter(Options{}).exceptions(); }
 
-// StandardErrorLog: where the warnings of a node without a logger go. Standard
-// error belongs to the application, so it gets few lines, and none while it is
+// StandardErrorLog: writes the warnings of a node that has no logger. Standard error belongs to the
+// application, so this class limits the rate of lines, and writes nothing while standard error is
 // full or closed.
 //
-// Time: as an argument. Thread-safety: thread-compatible.
-// REQUIRES: the calling thread is the library's own: it gets SIGPIPE blocked.
+// Time: passed by the caller. Thread-safety: thread-compatible.
+// REQUIRES: the calling thread belongs to the library, because Write() blocks SIGPIPE on it.
 class StandardErrorLog {
  public:
-  // At most kLinesMax lines in each kPeriod.
+  // At most kLinesMax lines are written in each kPeriod.
   static constexpr int kLinesMax = 10;
   static constexpr absl::Duration kPeriod = absl::Minutes(1);
 
-  // `node` may be empty. Tests give another `descriptor`.
+  // `node` is the name to print in each line, and may be empty. Only tests pass a `descriptor`.
   explicit StandardErrorLog(const std::string& node, int descriptor = 2);
 
-  // False: the line was not written.
+  // Writes one warning. Returns false if the line was not written.
   bool Write(std::string_view warning, MonoTime now);
 
  private:

@@ -16,7 +16,9 @@ absl::Status Unreached(absl::Status why, const PendingAck& ack) {
   return ack.applied ? WithReceipt(std::move(why), ack.receipt) : why;
 }
 
-// Not kDeadlineExceeded, which would say that the write may have been applied.
+// Returns the error for a write that changed nothing, if the data that it saw did not become as
+// durable as its Ack requires. The code is not kDeadlineExceeded, which would mean that the write
+// may have been applied.
 absl::Status Unconfirmed(const char* why) {
   return absl::UnavailableError(absl::StrCat(
       "nothing was applied, because of what the write found, but that was not confirmed: ", why));
@@ -102,8 +104,8 @@ void UpdateAck(PendingAck& ack, const AckProgress& progress) {
     }
     ack.to_group = Ack::Replicas(ack.combined.replicas());
   }
-  // Record what is reached so far: the error has it if the rest does not come in
-  // time.
+  // Record the weaker Ack that has been reached so far. If the write times out, the receipt in its
+  // error reports that Ack.
   if (ack.to_group == Ack::kQuorumDurable && progress.group.index >= index)
     ack.receipt.reached = Ack::kQuorum;
   if (const int holders = Holders(index, progress.group);
@@ -118,7 +120,8 @@ std::optional<absl::StatusOr<Receipt>> Evaluate(PendingAck& ack, const AckProgre
   if (ack.reached()) return AnswerOf(ack);
   if (progress.group.epoch != ack.epoch) {
     if (!ack.applied && progress.health.ok()) return Unconfirmed("this node lost its role");
-    // If the storage failed, that is why this node lost its role.
+    // If the storage has failed, report that error, because it is why this node is no longer
+    // master.
     return Unreached(
         progress.health.ok()
             ? absl::DeadlineExceededError(

@@ -1,7 +1,7 @@
-// Decides when a write has reached its Ack, for blocking and asynchronous calls
-// alike.
+// Decides when a write has "reached its Ack", that is, when it is as durable and as widely
+// replicated as its caller asked for. Used by blocking and asynchronous calls alike.
 //
-//   written ─▶ to_disk? ─durable >= index─▶ to_group? ─its mark >= index─▶ OK
+//   written ─▶ to_disk? ─durable >= index─▶ to_group? ─watermark >= index─▶ OK
 //                 └─ another epoch, a failed storage ─┴──▶ outcome unknown
 //
 // Pure: no thread, lock or clock.
@@ -22,56 +22,58 @@
 
 namespace vigil {
 
-// How far this node's log has come, at one moment.
-// Invariant: `durable` was read before `group`. It counts only if `group.epoch`
-// is still the epoch of the write: in a later epoch it may belong to another
-// log.
+// A snapshot of how far this node's log has been synced and replicated.
+// Invariant: `durable` was read before `group`. `durable` applies to a write only if `group.epoch`
+// is still the write's epoch, because in a later epoch the index may refer to different records.
 struct AckProgress {
   uint64_t durable = 0;
   replication::CommitPoint group;
-  absl::Status health;  // not OK: the storage failed; writes are refused
-  absl::Status disk;    // not OK: the disk failed; nothing more is synced
-  // If this node is no longer master. A write may have reached its Ack just
-  // before that, as all do in a handover, and its caller look only now.
+  absl::Status health;  // If not OK, the storage has failed and writes are refused.
+  absl::Status disk;    // If not OK, the disk has failed and nothing more is synced.
+  // If this node is no longer master, the progress at the end of its epoch. A write may have
+  // reached its Ack just before the epoch ended, as all writes do in a handover, while its caller
+  // checks only now.
   replication::EndedEpoch ended = {};
 };
 
-// A write that was decided and now waits for its Ack.
+// A write that the master has executed and that now waits for its Ack.
 struct PendingAck {
-  Epoch epoch;      // in which it was written
-  Receipt receipt;  // with the Ack that it has reached so far
-  // What it still waits for: the disk of this node; then the group (kReplicas,
-  // kQuorum or kQuorumDurable; kMemory: nothing).
+  Epoch epoch;      // The epoch in which the write was executed.
+  Receipt receipt;  // `receipt.reached` is the Ack that the write has reached so far.
+  // What the write still waits for: first this node's disk, then the group. `to_group` is
+  // kReplicas, kQuorum or kQuorumDurable, or kMemory if the write needs nothing from the group.
   bool to_disk = false;
   Ack to_group = Ack::kMemory;
-  // The Ack that was asked for, if that is a combined one; otherwise kMemory. The write
-  // waits for the level of a combined Ack first, and then for its replicas.
+  // The requested Ack if it combines a level with a number of replicas, and kMemory otherwise. The
+  // write waits for the level first, and then for the replicas.
   Ack combined = Ack::kMemory;
-  // False: the write changed nothing. Its errors then have no receipt, because
-  // a receipt says that the write was applied.
+  // False if the write changed nothing. Its errors then carry no receipt, because a receipt means
+  // that the write was applied.
   bool applied = true;
-  // If this is an error, it is the answer once the Ack is reached.
+  // If not OK, the caller receives this error once the Ack is reached.
   absl::Status verdict;
 
   bool reached() const { return !to_disk && to_group == Ack::kMemory; }
 };
 
-// How many replicas hold the record `index`.
+// Returns the number of replicas that hold the record `index`.
 int Holders(uint64_t index, const replication::CommitPoint& group);
-// "kReplicas(2)", or "kQuorum and kReplicas(2)"
+// Returns text such as "kReplicas(2)" or "kQuorum and kReplicas(2)".
 std::string ToString(const Ack& ack);
 
-// The watermarks that a write can wait for. The wait ends when the watermark
-// reaches the index of the write. They stand for: synced by this node; held by
-// a quorum; synced by a quorum; and from kReplicasMark on, held by one replica,
-// by two, ...
+// The watermarks that a write can wait for. The wait ends when the watermark reaches the index of
+// the write. Each watermark is the highest index that is:
+//   kDiskMark            synced by this node
+//   kQuorumMark          held by a quorum
+//   kQuorumDurableMark   synced by a quorum
+//   kReplicasMark + n    held by n + 1 replicas
 inline constexpr size_t kDiskMark = 0;
 inline constexpr size_t kQuorumMark = 1;
 inline constexpr size_t kQuorumDurableMark = 2;
 inline constexpr size_t kReplicasMark = 3;
 inline constexpr size_t kMarks =
     kReplicasMark + std::tuple_size_v<decltype(replication::CommitPoint::held_by)>;
-// The watermark that the write waits for next. REQUIRES: !ack.reached().
+// Returns the watermark that the write waits for next. REQUIRES: !ack.reached().
 size_t MarkOf(const PendingAck& ack);
 uint64_t IndexAt(size_t mark, const AckProgress& progress);
 
@@ -79,18 +81,18 @@ uint64_t IndexAt(size_t mark, const AckProgress& progress);
 // epoch has changed.
 void UpdateAck(PendingAck& ack, const AckProgress& progress);
 
-// The answer to a write that has reached its Ack.
+// Returns the result of a write that has reached its Ack.
 inline absl::StatusOr<Receipt> AnswerOf(const PendingAck& ack) {
   if (!ack.verdict.ok()) return ack.verdict;
   return ack.receipt;
 }
 
-// Calls UpdateAck(), and returns the answer, or nullopt if the write must go on
-// waiting. An error carries the receipt of what was applied.
+// Calls UpdateAck() and returns the result of the write, or nullopt if the write must keep waiting.
+// If the write was applied, an error carries its receipt.
 std::optional<absl::StatusOr<Receipt>> Evaluate(PendingAck& ack, const AckProgress& progress);
 
-// The answers when a wait ends early: kDeadlineExceeded and kCancelled, with
-// the receipt of what was applied. If nothing was applied, TimedOut() is
+// These return the error for a wait that ends early: kDeadlineExceeded and kCancelled. If the write
+// was applied, the error carries its receipt. If nothing was applied, TimedOut() returns
 // kUnavailable.
 absl::Status TimedOut(const PendingAck& ack);
 absl::Status Cancelled(const PendingAck& ack);

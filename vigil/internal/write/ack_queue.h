@@ -1,19 +1,17 @@
 // AckQueue: the writes that wait for their Ack, sorted by index for each
 // watermark (ack.h), and by deadline.
 //
-//   disk        41 42 43 | 50 51       one step takes all up to the mark,
-//   quorum      40 44    | 47          however many they are
+//   disk        41 42 43 | 50 51       Advance() removes all writes up to the
+//   quorum      40 44    | 47          watermark, which is drawn as "|"
 //   ...
 //   deadlines   ...
 //
-// The cost of a step depends on the writes that it ends, not on those that
-// wait. Only when the epoch changes or the storage fails does a step look at
-// all of them.
+// The cost of Advance() depends on the number of writes that it completes, not on the number that
+// wait. Advance() visits all writes only when the epoch changes or the storage fails.
 //
 // Pure. Time: passed by the caller. Thread-safety: thread-compatible.
-// Invariant: each waiting write is in exactly one of the orders by index, and
-// in the order of deadlines. It leaves by exactly one of Advance, Cancel and
-// CancelAll.
+// Invariant: each waiting write is in exactly one of the sets sorted by index, and in the set
+// sorted by deadline. Exactly one call of Advance, Cancel or CancelAll removes the write.
 #ifndef VIGIL_INTERNAL_WRITE_ACK_QUEUE_H_
 #define VIGIL_INTERNAL_WRITE_ACK_QUEUE_H_
 
@@ -43,7 +41,8 @@ class AckQueue {
     AckDelivery delivery = AckDelivery::kPosted;
   };
 
-  // Returns the number of the waiting write, never 0. REQUIRES: !ack.reached().
+  // Adds a waiting write, and returns its number for Cancel(), which is never 0.
+  // REQUIRES: !ack.reached().
   uint64_t Add(const PendingAck& ack, MonoTime deadline, Done done,
                AckDelivery delivery = AckDelivery::kPosted);
 
@@ -53,11 +52,11 @@ class AckQueue {
   // REQUIRES: `progress` was read after the last Add().
   std::vector<Answer> Advance(const AckProgress& progress, MonoTime now);
 
-  // Answers kCancelled if the write still waits.
+  // Removes the write and returns a kCancelled answer. Returns nullopt if it is no longer waiting.
   std::optional<Answer> Cancel(uint64_t waiter);
   std::vector<Answer> CancelAll();
 
-  // The earliest deadline; the infinite future if nothing waits.
+  // Returns the earliest deadline, or the infinite future if no write is waiting.
   MonoTime next_deadline() const;
   bool awaits_disk() const { return !orders_[kDiskMark].empty(); }
   bool empty() const { return waiters_.empty(); }
@@ -70,7 +69,8 @@ class AckQueue {
     Done done;
     AckDelivery delivery;
   };
-  using ByIndex = std::set<std::pair<uint64_t, uint64_t>>;  // index, number
+  // Each pair holds the log index and the number of a waiting write.
+  using ByIndex = std::set<std::pair<uint64_t, uint64_t>>;
 
   ByIndex& OrderOf(const PendingAck& ack) { return orders_[MarkOf(ack)]; }
   std::vector<uint64_t> Concerned(const AckProgress& progress) const;
@@ -80,7 +80,7 @@ class AckQueue {
   std::array<ByIndex, kMarks> orders_;
   std::set<std::pair<MonoTime, uint64_t>> deadlines_;
   uint64_t numbers_ = 0;
-  // The epoch of all waiting writes; nullopt if they may differ.
+  // The epoch of all waiting writes, or nullopt if their epochs may differ.
   std::optional<Epoch> epoch_;
 };
 

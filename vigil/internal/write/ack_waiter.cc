@@ -31,7 +31,7 @@ absl::Status AckWaiter::AcquirePermit(AckDelivery delivery) {
     return absl::ResourceExhaustedError(absl::StrCat("max_async_operations operations (", permits_,
                                                      ") are outstanding; nothing was applied"));
   }
-  // From here on the answer is owed, so its thread must not end.
+  // Keep the thread that runs the callbacks alive until this operation has been answered.
   if (absl::Status held = executor_ ? executor_->Hold() : worker_.Hold(); !held.ok()) {
     return held;
   }
@@ -71,9 +71,9 @@ uint64_t AckWaiter::Await(PendingAck ack, MonoTime deadline, Done done, AckDeliv
     waited_for_ = true;
     wake = deadline < sleeps_until_ || (ack.to_disk && !sleeps_on_disk_);
   }
-  // A watermark that moved before the write was in the queue did not wake the
-  // thread. With this fence and the one in Moved(), one side always sees the
-  // other.
+  // Check the write once more, because the log may have been synced or committed before the write
+  // was queued. This fence pairs with the fence in Moved(): either Moved() sees the write, or this
+  // call sees the new progress.
   std::atomic_thread_fence(std::memory_order_seq_cst);
   if (wake || Evaluate(ack, progress_())) Wake();
   return number;
@@ -99,14 +99,14 @@ void AckWaiter::Moved() {
     Poll();
     if (!BeginDelivering()) return;
   }
-  // Not under the lock: the executor needs it at once, and may get this core.
+  // Post after releasing mu_. The executor's thread needs mu_ at once, and may preempt this thread.
   PostDeliver();
 }
 
 void AckWaiter::Poll() {
   if (!queue_.empty()) {
     ++polls_;
-    // The progress is read under the lock, so after every Add().
+    // The progress is read under the lock, and thus after every Add(), as Advance() requires.
     for (AckQueue::Answer& each : queue_.Advance(progress_(), clock_.Mono())) {
       if (each.delivery == AckDelivery::kInline) {
         Call(each);
@@ -133,7 +133,8 @@ void AckWaiter::Stop() {
   {
     MutexLock lock(mu_);
     for (AckQueue::Answer& answer : queue_.CancelAll()) Add(answer);
-    // On a later call, from the destructor, `disk_` may be gone.
+    // Return if Stop() was called before. `disk_` may be gone when the destructor calls Stop()
+    // again.
     if (std::exchange(stopped_, true)) return;
     if (sleeps_on_disk_) disk_.Notify();
     while (beginning_ > 0 || delivering_) settled_.Wait(mu_);
@@ -152,7 +153,8 @@ MonoTime AckWaiter::Run() {
       until = sleeps_until_ = queue_.next_deadline();
       sleeps_on_disk_ = queue_.awaits_disk();
     }
-    // Only now, so that a Wake() which it misses sees sleeps_on_disk_.
+    // Run the step registered with AlsoRun() only after setting sleeps_on_disk_. A Wake() that the
+    // step misses then sees the flag, and interrupts the sleep on disk_ below.
     if (also_) until = std::min(until, also_());
     if (!sleeps_on_disk_) return until;
     disk_.WaitPast(seen, until);
@@ -168,7 +170,7 @@ void AckWaiter::Add(AckQueue::Answer& answer) {
 bool AckWaiter::BeginDelivering() { return !answers_.empty() && !std::exchange(delivering_, true); }
 
 void AckWaiter::Call(AckQueue::Answer& answer) {
-  // Before the call: it may begin the next operation.
+  // Release the permit before calling `done`, which may begin the next operation.
   --outstanding_;
   Done done = std::move(answer.done);
   const auto call = [&] { done(std::move(answer.result)); };
@@ -181,7 +183,8 @@ void AckWaiter::Call(AckQueue::Answer& answer) {
   }
 }
 
-// Delivers one group; then the other tasks of the executor get their turn.
+// Runs one batch of callbacks. Later answers are posted as a new task, so that the executor's other
+// tasks can run in between.
 void AckWaiter::Deliver() {
   std::vector<AckQueue::Answer> group;
   {

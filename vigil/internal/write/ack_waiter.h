@@ -1,17 +1,19 @@
-// AckWaiter: waits for the Acks of all asynchronous writes, and answers them in
-// groups, on the executor.
+// AckWaiter: waits for the Acks of all asynchronous writes, and runs their `done` callbacks in
+// batches on the executor. It also limits the number of outstanding operations: each operation must
+// acquire a *permit* first.
 //
-//   Await ─▶ AckQueue ─▶ Moved: the group has come further
-//               │        vigil-acks: the disk has, or a deadline came
-//               │                │ the writes that this ends
+//   Await ─▶ AckQueue ─▶ Moved: the commit point has advanced
+//               │        thread vigil-acks: the disk has synced, or a deadline has passed
+//               │                │ the completed writes
 //   Cancel ─────┴────────────────┴─▶ answers ─▶ one task ─▶ Executor: done, done, ...
 //
 // Time: from `clock`.
-// Thread-safety: thread-safe. `done` runs on the executor's thread, under no lock; but see AckDelivery.
+// Thread-safety: thread-safe. `done` runs on the executor's thread with no lock held, unless the
+// operation uses AckDelivery::kInline.
 // Lifetime: `disk`, `executor`, `clock` and what `progress` uses must live
 // until Stop() has returned. Cancel() may be called even later.
-// Invariant: an operation that got a permit is answered exactly once, even if
-// Stop() is called meanwhile. One that got none is never answered.
+// Invariant: an operation that got a permit is answered exactly once, even if Stop() is called
+// meanwhile. An operation that was refused a permit is never answered.
 #ifndef VIGIL_INTERNAL_WRITE_ACK_WAITER_H_
 #define VIGIL_INTERNAL_WRITE_ACK_WAITER_H_
 
@@ -40,21 +42,22 @@ namespace vigil {
 class AckWaiter final : public Cancellable {
  public:
   using Done = AckQueue::Done;
-  // May be called from any thread, and never blocks.
+  // Returns how far the log has been synced and replicated. May be called from any thread, and must
+  // not block.
   using Progress = std::function<AckProgress()>;
 
-  // `disk` is notified whenever the durable index moves. At most `permits`
-  // operations are outstanding. `executor` may be null if all are AckDelivery::kInline.
+  // `disk` must be notified whenever the durable index advances. At most `permits` operations may
+  // be outstanding. `executor` may be null if all operations use AckDelivery::kInline.
   AckWaiter(Progress progress, Signal& disk, Executor* executor, const Clock& clock,
             size_t permits);
   ~AckWaiter() override { Stop(); }
 
-  // Acquires a permit for an operation that is to begin; answering it releases
-  // the permit. On an error the operation must not begin, and is never answered:
-  //   kResourceExhausted  no permit is left, or no thread for the answer
+  // Acquires a permit for a new operation. Answering the operation releases the permit. After an
+  // error the operation must not begin, and is never answered:
+  //   kResourceExhausted  no permit is left, or the thread for the answer cannot be started
   //   kCancelled          Stop() was called
   //   kFailedPrecondition in a forked child, or in the body of a transaction
-  // There is always one for a kInline, which must not depend on slow callbacks.
+  // A kInline operation is exempt from the limit, so that slow callbacks cannot block it.
   absl::Status AcquirePermit(AckDelivery delivery = AckDelivery::kPosted);
   // Call exactly one of these for each permit: Answer() with the result, or
   // Await() with the Ack that the operation waits for. Await() returns the
@@ -63,11 +66,12 @@ class AckWaiter final : public Cancellable {
               AckDelivery delivery = AckDelivery::kPosted);
   uint64_t Await(PendingAck ack, MonoTime deadline, Done done,
                  AckDelivery delivery = AckDelivery::kPosted);
-  // In place of either, for an operation that is answered in another way, or has thrown.
+  // Releases a permit without Answer() or Await(). Use this if the operation is answered in another
+  // way, or has thrown an exception.
   void GiveBack() {
     Answer([](const auto&) {}, Receipt{}, AckDelivery::kInline);
   }
-  // As Answer(), for a result of any type. `done` may be empty.
+  // Like Answer(), but for a result of any type. `done` may be empty.
   template <typename Callback, typename Result>
   void AnswerWith(Callback done, Result result, AckDelivery delivery = AckDelivery::kPosted) {
     Answer(
@@ -77,7 +81,7 @@ class AckWaiter final : public Cancellable {
         },
         Receipt{}, delivery);
   }
-  // Returns a copyable function that is AnswerWith for `done`.
+  // Returns a copyable function that takes a result and calls AnswerWith(done, result).
   template <typename Result>
   auto Answering(absl::AnyInvocable<void(Result)> done,
                  AckDelivery delivery = AckDelivery::kPosted) {
@@ -90,36 +94,36 @@ class AckWaiter final : public Cancellable {
   // Answers kCancelled if the operation still waits.
   void Cancel(uint64_t waiter) override;
 
-  // Calls `send` at once; but from a `done`, when the last `done` of its group
-  // has returned, and then only the latest `send`. So writes that these begin
-  // share a message, instead of the first one travelling alone.
+  // Normally calls `send` at once. Inside a `done` callback, defers `send` until the whole batch of
+  // callbacks has run, and then calls only the most recent `send`. The writes that those callbacks
+  // begin thus share one message to the replicas.
   void OncePerGroup(std::function<void()> send);
 
-  // To be called when the committed index or the epoch has changed. The caller
-  // ends the writes that this concerns, which takes less time than waking the
-  // thread. Does not block, and takes no lock unless something waits, so every
-  // write can afford it.
+  // Call this when the commit index or the epoch has changed. The calling thread completes the
+  // affected writes, which is faster than waking the waiter's thread. Does not block, and takes no
+  // lock unless a write is waiting, so it is cheap enough to call for every write.
   void Moved();
-  // To be called regularly. Does the thread's work while the system refuses it.
+  // Call this regularly. If the waiter's thread cannot be started, the caller does its work.
   void Retry() {
     if (!worker_.Retry()) Moved();
   }
 
-  // Lends the thread: it also runs `step`, as a Worker would. The next three are as those
-  // of Worker. REQUIRES: no operation has begun yet.
+  // AlsoRun() makes the waiter's thread also run `step`, as a Worker would. Wake(), Hold() and
+  // Release() behave like the Worker methods of the same names.
+  // REQUIRES: AlsoRun() is called before any operation has begun.
   void AlsoRun(Worker::Step step) { also_ = std::move(step); }
   void Wake();
   absl::Status Hold() { return worker_.Hold(); }
   void Release() { worker_.Release(); }
 
-  // Lets no operation begin any more, answers kCancelled to those that wait,
-  // and returns when every `done` has returned. Idempotent.
+  // Refuses new operations, answers the waiting operations with kCancelled, and returns when every
+  // `done` has returned. Idempotent.
   // REQUIRES: the executor runs, and the caller is not on its thread.
   void Stop();
 
-  // Operations that have a permit.
+  // Returns the number of operations that hold a permit.
   size_t outstanding() const { return outstanding_; }
-  // How often the watermarks were polled.
+  // Returns how many times the waiting writes were checked against the log's progress.
   uint64_t polls() const { return polls_; }
 
  private:
@@ -127,7 +131,7 @@ class AckWaiter final : public Cancellable {
   void PostDeliver();
   // Moves the writes that have ended to answers_, or answers them inline.
   void Poll() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // True: the caller must call PostDeliver().
+  // Returns true if the caller must call PostDeliver().
   bool BeginDelivering() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Began() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Add(AckQueue::Answer& answer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -142,27 +146,29 @@ class AckWaiter final : public Cancellable {
   Worker::Step also_;
   std::atomic<size_t> outstanding_{0};
   std::atomic<uint64_t> polls_{0};
-  std::atomic<bool> post_failed_{false};  // for lack of memory; Run() tries again
-  // Of the executor's thread: set while it delivers a group.
+  // True if PostDeliver() ran out of memory. Run() then tries again.
+  std::atomic<bool> post_failed_{false};
+  // The call that OncePerGroup() has deferred. Has a value while Deliver() runs a batch of
+  // callbacks. Used only on the executor's thread.
   std::optional<std::function<void()>> after_group_;
 
   Mutex mu_;
-  CondVar settled_;  // beginning_ is 0, or delivering_ is false
+  CondVar settled_;  // Notified when beginning_ becomes 0 or delivering_ becomes false.
   AckQueue queue_ ABSL_GUARDED_BY(mu_);
   std::vector<AckQueue::Answer> answers_ ABSL_GUARDED_BY(mu_);
-  // Operations that have a permit, and no Answer() or Await() yet.
+  // The number of operations that hold a permit but have not called Answer() or Await() yet.
   size_t beginning_ ABSL_GUARDED_BY(mu_) = 0;
-  bool delivering_ ABSL_GUARDED_BY(mu_) = false;  // or posted
+  bool delivering_ ABSL_GUARDED_BY(mu_) = false;  // True while Deliver() is posted or running.
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
-  // False only if the queue is empty.
+  // True if queue_ may contain writes. While it is false, Moved() need not take the lock.
   std::atomic<bool> waited_for_{false};
-  // When the thread wakes up by itself.
+  // The time at which the thread wakes up if nothing wakes it earlier.
   MonoTime sleeps_until_ ABSL_GUARDED_BY(mu_) = MonoTime::InfiniteFuture();
-  // The thread sleeps on `disk_` while a write waits for the disk, and
-  // otherwise in `worker_`: on a node without a disk, `disk_` is notified with
-  // every write.
+  // True while the thread sleeps on `disk_`, which it does only while a write waits for the disk.
+  // Otherwise the thread sleeps in `worker_`, because on a node without a disk every write notifies
+  // `disk_`.
   std::atomic<bool> sleeps_on_disk_{false};
-  Worker worker_;  // last: it uses the rest
+  Worker worker_;  // Declared last, because its thread uses the other members.
 };
 
 }  // namespace vigil

@@ -1,7 +1,9 @@
-// A batch of fills: values that the caches of one node or client have loaded, on their way to the
-// master. It is one command of the kind kCacheFills, and Writer applies it.
+// The encoding of cache fills. A *fill* stores a value that a cache has loaded from its source. A
+// node or client sends a batch of fills to the master as one command of the kind kCacheFills, and
+// Writer applies the command.
 //
-// It is always safe to drop a fill or to apply it twice, so the command has no dedup entry.
+// It is always safe to drop a fill or to apply it twice, so the master does not check the command
+// for duplicates.
 //
 // Pure.
 #ifndef VIGIL_INTERNAL_WRITE_CACHE_FILLS_H_
@@ -18,40 +20,43 @@
 
 namespace vigil {
 
-// The command's `value` is these, one after the other.
+// One fill. The `value` of a kCacheFills command is a sequence of encoded fills.
 struct EncodedFill {
   static auto Members(auto& self) {
     return std::tie(self.key, self.entry, self.expires_at_ms, self.ends_claim, self.sent_at_ms);
   }
 
-  std::string_view key;    // in kCacheDatabase
-  std::string_view entry;  // an engine::CacheEntry
+  std::string_view key;    // The key of the entry in kCacheDatabase.
+  std::string_view entry;  // An encoded engine::CacheEntry.
   int64_t expires_at_ms = 0;
-  bool ends_claim = false;  // see CacheOptions::once_per_group
-  int64_t sent_at_ms = 0;   // by the clock of the entry's times
+  // True if the fill releases the sender's claim to load this key (CacheOptions::once_per_group).
+  bool ends_claim = false;
+  int64_t sent_at_ms = 0;  // The send time, on the same clock as the times in `entry`.
 };
 
-// The outcome has one of these for each fill. It ends early if the master is under back-pressure.
-// The numbers are sent.
+// The result of one fill. The outcome of the command lists one result per fill. The list is cut
+// short if the master is under back-pressure. The numeric values are part of the wire format.
 enum class FillResult : uint8_t {
   kStored = 0,
-  kOutdated = 1,  // by a record up to the receipt: an invalidation, or a later fill
-  kRefused = 2,   // the load began in another epoch, or there is no room
+  // An invalidation or a later fill, at or before the receipt's index, has superseded the value.
+  kOutdated = 1,
+  kRefused = 2,  // The load began in another epoch, or the master has no room for the value.
 };
 
-// All loads of a batch began in the same epoch.
+// Returns the command for a batch of fills. All their loads must have begun in the epoch of
+// `began`.
 inline internal::Request FillsRequest(const LogEnd& began, std::string_view fills) {
   return internal::Request({.kind = Command::Kind::kCacheFills, .value = fills},
                            began.lineage.value, began.epoch.number, began.epoch.leader.value);
 }
 
-// The key of the claim on the entry `key`.
+// Returns the key that records who has claimed the right to load the entry `key`.
 inline std::string ClaimKeyOf(std::string_view key) {
   const std::string_view name = engine::CacheNameIn(key);
   return engine::CacheKeyOf(name, engine::CacheScope::kClaim, key.substr(name.size()));
 }
 
-// The write that stores one fill. It refers to `fill`'s bytes.
+// Returns the write that stores one fill. The result points into the bytes that `fill` refers to.
 inline internal::Request FillRequest(const EncodedFill& fill) {
   internal::Request request(
       {.rule = "cache.fill", .key = {fill.key, {engine::kCacheDatabase}}, .value = fill.entry},

@@ -13,7 +13,7 @@ namespace {
 
 constexpr char kPoppedPayload[] = "vigil/popped";
 
-// Returns null if `bytes` have more than the members of a command.
+// Decodes a command that owns `bytes`. Returns null if bytes remain after the last known member.
 std::shared_ptr<Command> Own(std::string bytes, uint64_t receipt_leader) {
   const auto owner = std::make_shared<std::pair<std::string, Command>>(std::move(bytes), Command{});
   internal::TupleReader in(owner->first);
@@ -50,7 +50,8 @@ std::shared_ptr<const Command> CopyCommand(const Command& command) {
 }
 
 size_t BytesOf(const Command& command) {
-  // It bounds what may be forwarded, so it does not follow the size of the struct.
+  // An allowance for the fixed-size members. It is not sizeof(Command), because the limit on
+  // forwarded writes must not change when the struct changes.
   constexpr size_t kOtherBytes = 248;
   return kOtherBytes + command.key.name.size() + command.more_keys.size() +
          command.arguments.size() + command.value.size();
@@ -58,7 +59,8 @@ size_t BytesOf(const Command& command) {
 
 void ForEachKey(const Command& command, absl::FunctionRef<void(const KeyName&)> visit) {
   if (!command.names_rule()) return command.ForEachOfMoreKeys(visit);
-  // It judges nothing: whether the command is valid depends on the limits of the master.
+  // Look up only the operation's flags, which say where its keys are. Do not validate the command,
+  // because its validity depends on the master's limits.
   const engine::Rule* const rule = engine::FindRule(command.rule);
   if (rule == nullptr) return;
   if (!rule->has(engine::Rule::kKeyless)) visit(command.key);
@@ -66,7 +68,7 @@ void ForEachKey(const Command& command, absl::FunctionRef<void(const KeyName&)> 
   if (!rule->has(engine::Rule::kBatch)) return;
   for (internal::TupleReader commands(command.value); !commands.done();) {
     const auto nested = commands.Read<Command>();
-    // No batch may have another. So the depth of this call is bounded.
+    // A batch must not contain another batch. Skipping such a batch bounds the recursion.
     if (nested.rule != internal::kBatchRule) ForEachKey(nested, visit);
   }
 }

@@ -1,5 +1,5 @@
-// What the library does with a Command (engine/command/command.h) on its way to the engine,
-// and with its Outcome on the way back.
+// Functions that encode, decode and inspect a Command (engine/command/command.h) on its way to the
+// engine, and that complete its Outcome for the caller.
 //
 // Pure.
 #ifndef VIGIL_INTERNAL_WRITE_COMMAND_H_
@@ -21,29 +21,32 @@ using engine::CheckDatabase;
 using internal::Command;
 using internal::Outcome;
 
-// A command as it is sent: a tuple of its members. The leader of its receipt travels beside it.
+// Returns the wire form of a command, which is a tuple of its members. `receipt.leader` is not
+// included, and must be sent separately.
 std::string EncodeCommand(const Command& command);
-// For each command that comes from the network. kInvalidArgument: `bytes` is not a command.
-// kUnimplemented: it has members or arguments that this version does not know.
+// Decodes and validates a command from the network. Returns kInvalidArgument if `bytes` is not a
+// command, and kUnimplemented if the command has members or arguments that this version does not
+// know.
 absl::StatusOr<SharedCommand> DecodeCommand(std::string bytes, uint64_t receipt_leader = 0);
-// At least the size of a copy, in memory and on the wire.
+// Returns an upper bound on the size of a copy of `command`, both in memory and on the wire.
 size_t BytesOf(const Command& command);
 
-// Calls `visit` for each key that the command names, whatever it does to it.
+// Calls `visit` for each key that the command names, whether the key is read or written.
 void ForEachKey(const Command& command, absl::FunctionRef<void(const KeyName&)> visit);
-// Whether its result is what it takes away (engine::Rule::kPops).
+// Returns true if the command removes data and returns that data (engine::Rule::kPops).
 bool IsPop(const Command& command);
-// Whether a dry run leaves it to the master (engine::Rule::kOnMaster).
+// Returns true if a dry run skips the command and leaves it to the master
+// (engine::Rule::kOnMaster).
 bool RunsOnMaster(const Command& command);
 
-// Completes `outcome` for the caller, when the wait for the Ack has ended with `receipt`.
-// A pop returns its elements in any case, since it may yet be committed. A transaction that
-// has popped fails like any other, because it may have written more. The bytes of `command`
-// are not read.
+// Completes `outcome` and returns the status for the caller. `receipt` is the result of the wait
+// for the Ack. A pop returns its elements even if the wait failed, because the pop may still be
+// committed. A transaction that contains a pop returns the error like any other transaction,
+// because it may have made other writes. Does not read the bytes that `command` points to.
 absl::Status Conclude(const Command& command, const absl::StatusOr<Receipt>& receipt,
                       Outcome& outcome);
 
-// Moves the outcome of `from`, if it has one, and returns its status.
+// Moves the outcome in `from`, if there is one, into `to`. Returns the status of `from`.
 inline absl::Status TakeOutcome(absl::StatusOr<Outcome>&& from, Outcome& to) {
   if (from.ok()) to = *std::move(from);
   return from.status();

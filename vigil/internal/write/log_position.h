@@ -1,4 +1,4 @@
-// Converts between the application's form of a position and the replicator's.
+// Converts between LogPosition, which the application sees, and the replicator's Position.
 #ifndef VIGIL_INTERNAL_WRITE_LOG_POSITION_H_
 #define VIGIL_INTERNAL_WRITE_LOG_POSITION_H_
 
@@ -18,8 +18,9 @@ inline LogPosition ToLogPosition(const Position& position) {
   return {position.epoch.number, position.epoch.leader.value, position.index};
 }
 
-// For the epoch of a caller's position. No log has an epoch without a leader, so the caller would
-// otherwise be told that its write is lost.
+// Returns kInvalidArgument if `epoch`, which comes from a position that the application supplied,
+// has no leader. No log contains such an epoch, so without this check the application would be told
+// that its write is lost.
 inline absl::Status CheckHasLeader(const Epoch& epoch) {
   if (!epoch || epoch.leader) return absl::OkStatus();
   return absl::InvalidArgumentError(

@@ -1,4 +1,5 @@
-// Procedures: those that are registered on one node (vigil/procedure.h). Writer runs them.
+// Procedures: the table of procedures (vigil/procedure.h) that are registered on one node. Writer
+// runs the procedures.
 //
 // Thread-safety: thread-safe. No lock of this class is held while a procedure runs.
 #ifndef VIGIL_INTERNAL_WRITE_PROCEDURES_H_
@@ -18,10 +19,12 @@
 
 namespace vigil {
 
-// Outcome::tuple of a kCall. The error of a procedure travels in it, as the result of a
-// write that changed nothing, so that nobody on the way takes it for a refusal.
+// The result of a procedure call, as encoded in Outcome::tuple. An error of the procedure is also
+// encoded here, as the result of a successful write that changed nothing. This keeps the forwarding
+// code from mistaking the error for a refusal by the master.
 struct ProcedureAnswer {
-  // With what the body asked for; a second copy of the call must wait for it, too.
+  // The Ack of the call, raised to the Acks that the procedure's writes asked for. A resent copy of
+  // the call must wait for this Ack too.
   Ack ack = Ack::kMemory;
   absl::StatusOr<std::string> result;
   bool changed = false;
@@ -32,9 +35,10 @@ struct ProcedureAnswer {
 
 class Procedures {
  public:
-  // As HookedNode::RegisterProcedure.
+  // Implements HookedNode::RegisterProcedure.
   absl::StatusOr<Subscription> Register(std::string_view name, Procedure procedure);
-  // kUnimplemented: there is none of that name. kUnknown: it threw.
+  // Runs the procedure `name`. Returns kUnimplemented if no such procedure is registered, and
+  // kUnknown if the procedure throws an exception.
   absl::StatusOr<std::string> Run(std::string_view name, Transaction& transaction,
                                   absl::Span<const KeyName> keys, std::string_view argument) const;
 

@@ -25,7 +25,9 @@ absl::StatusOr<internal::Request> ProposalLoop::BatchOf(absl::StatusOr<Proposal>
   if (left <= absl::ZeroDuration()) return Late();
   std::string& commands = proposal->commands;
   if (proposal->stale) {
-    // It loses like any other. No key both exists and has version 0.
+    // The transaction is already known to have read outdated data. Replace its commands with a
+    // check that always fails (no key both exists and has version 0), so that it is retried like
+    // any other conflict.
     commands = EncodeCommand(internal::CheckRequest("", When::kIfPresent, 0).command());
   } else if (!proposal->verdict.ok()) {
     commands.resize(BytesOfChecks(commands));
@@ -43,7 +45,8 @@ std::optional<absl::StatusOr<Receipt>> ProposalLoop::After(const Proposal& propo
   if (outcome.ok()) return outcome->receipt;
   if (!absl::IsAborted(outcome.status())) return outcome.status();
   ++losses_;
-  // An attempt that has no time for its answer would end with an unknown outcome.
+  // Give up if little time would remain after the pause. Another attempt could time out while
+  // waiting for the master, and its outcome would then be unknown.
   if (left <= 2 * PauseMax()) return Late();
   return std::nullopt;
 }
@@ -54,9 +57,9 @@ absl::Duration ProposalLoop::Pause(uint64_t random) const {
 }
 
 absl::Duration ProposalLoop::PauseMax() const {
-  // The first attempt may only have read a replica that lags.
+  // Retry at once after the first conflict, which may only mean that the replica was lagging.
   if (losses_ < 2) return absl::ZeroDuration();
-  // Up to 32 ms, which leaves some hundred attempts in the default time-out.
+  // The pause grows to 32 ms, which allows a few hundred attempts within the default timeout.
   constexpr int kPauseDoublingsMax = 5;
   return absl::Milliseconds(1 << std::min(losses_ - 2, kPauseDoublingsMax));
 }

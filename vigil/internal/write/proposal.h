@@ -1,11 +1,12 @@
-// Proposal: one run of an optimistic transaction, as a replica or a client sends it to the
-// master. A closure cannot be forwarded, hence a batch.
+// Proposal: one run of an optimistic transaction, in the form in which a replica or a client sends
+// it to the master. The transaction's body is a closure and cannot be sent. The sender therefore
+// runs the body itself, and sends a batch that checks the body's reads and repeats its writes.
 //
 //   the body, not applied ─▶ a batch of checks and writes ──▶ master
 //      ▲                                     │ a check fails
 //      └────────────── a pause ──────────────┘
 //
-// Nobody waits for a transaction that keeps losing, so it may lose until its time-out.
+// A transaction gains no priority by losing conflicts, so it may keep losing until its timeout.
 #ifndef VIGIL_INTERNAL_WRITE_PROPOSAL_H_
 #define VIGIL_INTERNAL_WRITE_PROPOSAL_H_
 
@@ -23,33 +24,39 @@
 namespace vigil {
 
 struct Proposal {
-  std::string commands = {};  // engine::Workspace::EncodeProposal
-  absl::Time now = {};        // of its run
-  // Where the body has read: a failover can give a version to another value.
+  std::string commands = {};  // The batch, from engine::Workspace::EncodeProposal.
+  absl::Time now = {};        // The time that the body saw during this run.
+  // The log position at which the body read. Checking versions alone is not enough, because after a
+  // failover the same version may belong to a different value.
   ReadPoint point = {};
-  absl::Status verdict = {};  // of the body
+  absl::Status verdict = {};  // The status that the body returned.
   Ack ack = Ack::kMemory;
-  bool stale = false;  // it is known already that the body must run again
+  bool stale = false;  // True if the sender already knows that the body must run again.
 };
 
-// The command that checks and repeats a proposal's run. It refers to `commands`.
+// Returns the command that checks a proposal's reads and applies its writes. The result points into
+// `commands`.
 inline internal::Request ReplayRequest(std::string_view commands, absl::Time now,
                                        const WriteOptions& options = {.ack = Ack::kMemory}) {
   return internal::Request(internal::CommandOf(internal::kBatchRule, options, {}, commands),
                            std::optional(now));
 }
 
-// The loop of the picture, without its waits.
+// The decisions of the retry loop that is drawn at the top of this file. The caller does the
+// waiting.
 class ProposalLoop {
  public:
-  // The batch to execute, which refers to `proposal`; or the error of the transaction.
+  // Returns the batch to execute, which points into `proposal`, or the error that ends the
+  // transaction. `left` is the time until the deadline.
   absl::StatusOr<internal::Request> BatchOf(absl::StatusOr<Proposal>& proposal,
                                             absl::Duration left) const;
-  // The result of the transaction; nullopt: pause, and propose again.
+  // Returns the result of the transaction, given the `outcome` of its batch. Returns nullopt if the
+  // caller should pause and propose again.
   std::optional<absl::StatusOr<Receipt>> After(const Proposal& proposal,
                                                const absl::StatusOr<Outcome>& outcome,
                                                absl::Duration left);
-  // Exponential back-off with full jitter, so that rivals do not collide again.
+  // Returns the pause before the next attempt. Uses exponential back-off with full jitter, so that
+  // conflicting transactions do not collide again.
   absl::Duration Pause(uint64_t random) const;
   int losses() const { return losses_; }
 
@@ -60,9 +67,9 @@ class ProposalLoop {
   int losses_ = 0;
 };
 
-// Calls `propose`, and `execute` with its batch, until the master accepts one. A
-// kDeadlineExceeded of `propose` means that it could not read in time. The errors are
-// those of Store::Update.
+// Calls `propose`, and passes the proposal's batch to `execute`, until the master accepts a batch.
+// `propose` returns kDeadlineExceeded if it could not read in time. Returns the same errors as
+// Store::Update.
 absl::StatusOr<Receipt> ProposeUntilAccepted(
     absl::FunctionRef<absl::StatusOr<Proposal>(int losses)> propose,
     absl::FunctionRef<absl::StatusOr<Outcome>(const Command&)> execute, const Clock& clock,

@@ -1,6 +1,6 @@
-// ReplicationPort: all that the write path needs besides the engine. A node
-// implements it with its Replicator, and the simulation without threads, so both
-// run the same WriteAdmission and Writer.
+// ReplicationPort: everything that the write path needs besides the engine. A node implements this
+// interface with its Replicator. The simulation implements it without threads, so that both run the
+// same WriteAdmission and Writer.
 #ifndef VIGIL_INTERNAL_WRITE_REPLICATION_PORT_H_
 #define VIGIL_INTERNAL_WRITE_REPLICATION_PORT_H_
 
@@ -19,25 +19,26 @@ class ReplicationPort {
  public:
   virtual ~ReplicationPort() = default;
 
-  // As in Replicator.
+  // These four methods behave like the Replicator methods of the same names.
   virtual replication::WriteTerms write_terms() const = 0;
   virtual replication::CommitPoint commit_point() const = 0;
   virtual replication::EndedEpoch ended_epoch() const = 0;
   virtual bool isolated() const = 0;
-  // The epoch that wrote the record `index` of this node's log.
+  // Returns the epoch in which the record `index` of this node's log was written.
   virtual Epoch EpochAt(uint64_t index) const = 0;
   virtual Lineage lineage() const = 0;
-  // The kFailedPrecondition that names the master.
+  // Returns the kFailedPrecondition error that names the master.
   virtual absl::Status NotMaster() const = 0;
 
-  // As in Engine and Replicator: a write is about to wait for this.
+  // These methods request the sync or the acknowledgements that a write is about to wait for. See
+  // the methods of the same names in Engine and Replicator.
   virtual void RequestSync(uint64_t index) = 0;
   virtual void AskHeld(uint64_t index) = 0;
   virtual void AskDurable(uint64_t index) = 0;
   virtual void AskQuorum() = 0;
 
-  // Calls `done` now and whenever the commit point has moved, until it returns
-  // true or the deadline passes. Only writes with OnFull::kWait get here.
+  // Calls `done` now and whenever the commit point has moved, until `done` returns true or the
+  // deadline passes. Used only for writes with OnFull::kWait.
   virtual void AwaitCommits(MonoTime deadline, absl::FunctionRef<bool()> done) = 0;
 };
 

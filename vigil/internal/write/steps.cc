@@ -12,7 +12,8 @@
 namespace vigil {
 namespace {
 
-// Sends the step's undo, and returns the step; or, if `cancelled`, the end.
+// Sends the step's undo command, if it has one, and returns the step. If `cancelled` is true,
+// aborts the state machine and returns its final step instead.
 CallStep Prepared(HookedAsync& async, StepMachine& machine, CallStep step, bool cancelled) {
   if (step.undo) async.Execute(*step.undo, nullptr, AckDelivery::kInline).status().IgnoreError();
   if (!cancelled || step.kind == CallStep::kEnd) return step;
@@ -24,13 +25,14 @@ CallStep NextAfter(StepMachine& machine, absl::StatusOr<Outcome> outcome) {
 }
 CallStep NextAfter(StepMachine& machine, const absl::StatusOr<bool>& ready) {
   if (ready.ok()) return machine.OnWaited(*ready, SystemClock().Mono());
-  // Nobody could be asked, so the command would have failed likewise.
+  // kUnavailable means that no node could be reached. The command would have failed in the same
+  // way, so the error is treated as the command's outcome.
   return absl::IsUnavailable(ready.status())
              ? machine.OnOutcome(ready.status(), SystemClock().Mono())
              : machine.Abort(ready.status());
 }
 
-// Begins `step`. `done` takes the answer to either kind.
+// Begins `step`. `done` must accept both a command's Outcome and a wait's bool, each in a StatusOr.
 AsyncOperation BeginStep(HookedAsync& async, const CallStep& step, auto done,
                          AckDelivery delivery) {
   return step.kind == CallStep::kExecute ? async.Execute(*step.command, std::move(done), delivery)
@@ -41,20 +43,22 @@ CallStep NextAfterRefusal(StepMachine& machine, const CallStep& step, const absl
                                          : machine.Abort(why);
 }
 
-// Each step is an asynchronous operation with a permit, and owns this object in turn. So the
-// call has ended before its store does.
+// Runs a StepMachine asynchronously. Each step is a separate asynchronous operation, whose callback
+// keeps this object alive. A node or client completes all such operations when it closes, so the
+// call cannot outlive the node or client.
 class SteppedCall final : public Cancellable, public std::enable_shared_from_this<SteppedCall> {
  public:
   SteppedCall(HookedAsync& async, std::shared_ptr<StepMachine> machine,
               absl::AnyInvocable<void()> ended)
       : async_(async), machine_(std::move(machine)), ended_(std::move(ended)) {}
 
-  // Returns whether the step was accepted.
+  // Begins `step`. Returns an error if the step was refused.
   absl::Status Begin(const CallStep& step) {
     const auto done = [self = shared_from_this()](auto answer) {
       self->Continue(NextAfter(*self->machine_, std::move(answer)));
     };
-    const MutexLock lock(mu_);  // the next step must not be noted before this one
+    // The lock keeps the next step from setting present_ before this step has set it.
+    const MutexLock lock(mu_);
     const AsyncOperation begun = BeginStep(async_, step, done, AckDelivery::kPosted);
     present_ = step.cancellable ? begun : AsyncOperation();
     if (cancelled_) present_.Cancel();
@@ -73,7 +77,7 @@ class SteppedCall final : public Cancellable, public std::enable_shared_from_thi
       if (accepted.ok()) return;
       step = NextAfterRefusal(*machine_, step, accepted);
     }
-    // What `ended_` holds is destroyed here, too, and not on another thread.
+    // Clearing `ended_` destroys its captures on this thread, and not later on another thread.
     std::exchange(ended_, nullptr)();
   }
 
@@ -85,7 +89,7 @@ class SteppedCall final : public Cancellable, public std::enable_shared_from_thi
   AsyncOperation present_ ABSL_GUARDED_BY(mu_);
 };
 
-// The WaitLoop of a command.
+// The state machine that runs a WaitLoop for a command with a `wait`, such as a blocking pop.
 struct WaitingCommand final : StepMachine {
   explicit WaitingCommand(const Command& command)
       : attempt{.kind = CallStep::kExecute,
@@ -117,7 +121,8 @@ void AsyncOperation::Cancel() const {
   if (waits != nullptr && !waits->forked()) waits->Cancel(number_);
 }
 
-// A client sends the command to the master, which makes a dry run of it.
+// Replaces Ack::kDefault with the actual default before beginning the wait. A wait writes nothing,
+// but a client sends the command to the master for a dry run, and the master rejects Ack::kDefault.
 AsyncOperation HookedAsync::Await(CallStep step, Done<bool> done, AckDelivery delivery) {
   if (step.command != nullptr && step.command->ack == Ack::kDefault) {
     Command resolved = *step.command;
@@ -130,8 +135,9 @@ AsyncOperation HookedAsync::Await(CallStep step, Done<bool> done, AckDelivery de
 void HookedAsync::Run(StepMachine& machine, const std::stop_token& cancel) {
   CallStep step = machine.Start(SystemClock().Mono());
   while ((step = Prepared(*this, machine, step, cancel.stop_requested())).kind != CallStep::kEnd) {
-    // No OneShot: that wakes this thread under a lock, on which it would sleep once more.
-    // Shared: set_value() may still be running when get() has returned.
+    // OneShot is not used here, because it notifies while holding its lock, and the woken thread
+    // would block again on that lock. The promise is shared, because set_value() may still be
+    // running when get() has returned.
     const auto next = std::make_shared<std::promise<absl::AnyInvocable<CallStep()>>>();
     const auto done = [&machine, next](auto answer) {
       next->set_value([&machine, answer = std::move(answer)]() mutable {

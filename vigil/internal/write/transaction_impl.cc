@@ -30,7 +30,7 @@ void RunningTransaction::Fail(const absl::Status& why) { misuse_.Update(why); }
 
 std::optional<ValueView> RunningTransaction::Get(std::string_view key, const ReadOptions& options) {
   std::optional<ValueView> value = Find(key, options);
-  // The body would take it for an empty string.
+  // Fail the transaction, because the body would mistake a collection for an empty string.
   if (value && value->type != ValueType::kString) Fail(engine::WrongTypeError());
   return value;
 }

@@ -1,7 +1,9 @@
-// RunningTransaction: the rules for a body, on a node as on a client. TransactionImpl: a
-// node's, which converts between the types of the API and those of the engine's transaction.
+// RunningTransaction: enforces what the body of a transaction may do, on nodes and on clients.
+// TransactionImpl: the Transaction of a node. It converts between the types of the API and the
+// types of engine::Transaction.
 //
-// Thread-safety: for one thread. Lifetime: one run of a body.
+// Thread-safety: an object may be used only by the thread that created it.
+// Lifetime: an object lives for one run of a body.
 #ifndef VIGIL_INTERNAL_WRITE_TRANSACTION_IMPL_H_
 #define VIGIL_INTERNAL_WRITE_TRANSACTION_IMPL_H_
 
@@ -19,19 +21,21 @@
 
 namespace vigil {
 
-// The Ack that `options` ask for. A transaction that only reads has no default.
+// Returns the Ack that `options` ask for. `default_ack` does not apply to a read-only transaction.
 inline Ack AckOf(const TransactOptions& options, Ack default_ack) {
   return internal::Resolve(options.ack, options.read_only ? Ack::kMemory : default_ack);
 }
 
-// kInvalidArgument: the options contradict each other. REQUIRES: their Ack is resolved.
+// Returns kInvalidArgument if the options contradict each other.
+// REQUIRES: options.ack is not Ack::kDefault.
 absl::Status CheckTransactOptions(const TransactOptions& options);
 
 class RunningTransaction : public Transaction {
  public:
-  // For each call of a node or client: whether this thread is in a body. It may hold locks,
-  // and the call could wait for them for ever. The transaction fails, too: the body
-  // may take the refusal for an answer, such as "no such key".
+  // Returns true if the calling thread is in the body of a transaction. Nodes and clients refuse
+  // all calls from a body, because the body may hold locks and the call could deadlock. Also fails
+  // the transaction, because the body might mistake the refusal for an answer such as "no such
+  // key".
   static bool RefusesCall() {
     if (running_ == nullptr) return false;
     FailRunning();
@@ -40,9 +44,9 @@ class RunningTransaction : public Transaction {
   [[gnu::cold, gnu::noinline]] static void FailRunning() { running_->Fail(CalledFromBody()); }
   static absl::Status CalledFromBody();
 
-  // Not OK: the transaction fails with this, whatever its body returns.
+  // If this status is not OK, the transaction fails with it, whatever the body returns.
   const absl::Status& misuse() const { return misuse_; }
-  // The strongest Ack of the options and of the writes so far.
+  // Returns the strongest Ack that the options or any write so far have asked for.
   Ack ack() const { return ack_; }
 
   std::optional<ValueView> Get(std::string_view key, const ReadOptions& options) override;
@@ -54,14 +58,16 @@ class RunningTransaction : public Transaction {
   }
   ~RunningTransaction() override { running_ = nullptr; }
 
-  // Before each command of the body. Not OK: the answer to it.
+  // Call this before each command of the body. Returns an error if the command is not allowed in
+  // this transaction.
   absl::Status Admit(const Command& command);
   void Fail(const absl::Status& why);
 
  private:
   static inline constinit thread_local RunningTransaction* running_ = nullptr;
 
-  // Makes the Ack and the time-out of `command` those of the transaction.
+  // Raises the transaction's Ack to include the Ack of `command`. Returns an error if `command`
+  // sets a timeout that differs from the transaction's.
   absl::Status Adopt(const Command& command);
 
   const absl::Duration timeout_;
@@ -85,8 +91,9 @@ class TransactionImpl final : public RunningTransaction {
   WatchedKey Watch(std::string_view key, const ReadOptions& options) override;
   bool Changed(const WatchedKey& watched) override;
   engine::Transaction& engine() { return engine_; }
-  // As the function of hooks.h, which returns nullopt unless it was allowed. `result` is what
-  // all those commits have in common.
+  // CommitAndContinue() commits the writes made so far, and lets the body continue (see hooks.h).
+  // It returns nullopt unless AllowCommits() was called. `result` holds the fields that are the
+  // same for all commits.
   void AllowCommits(const CommitResult& result) { committed_ = result; }
   std::optional<CommitResult> CommitAndContinue();
 
@@ -98,7 +105,8 @@ class TransactionImpl final : public RunningTransaction {
   std::optional<CommitResult> committed_;
 };
 
-// For a body that does not run on its caller's thread.
+// Runs `body` and turns an exception into an error. Used where the body may not be running on the
+// caller's thread, so that the exception could not reach the caller.
 inline absl::Status RunCatching(Async::Body& body, Transaction& transaction) {
   try {
     return body(transaction);
@@ -107,17 +115,18 @@ inline absl::Status RunCatching(Async::Body& body, Transaction& transaction) {
   }
 }
 
-// CallGuard: whether a call of the application may enter a node or a client.
+// CallGuard: decides whether a node or a client accepts a call from the application. Calls are
+// refused in two situations:
 //
-//   in the process that opened it   yes
-//   in a forked child               no: it has none of their threads
-//   in the body of a transaction    no: the body holds locks. Its transaction fails
+// - In a forked child, which has none of the threads of the node or client.
+// - In the body of a transaction, which holds locks. The transaction then fails too.
 class CallGuard {
  public:
   bool forked() const { return origin_.forked(); }
-  // Ask only for a call that is then refused: a transaction takes note of it.
+  // Returns true if the call must be refused. Inside a body this also fails the transaction, so use
+  // it only where the call is then really refused.
   bool refuses() const { return forked() || RunningTransaction::RefusesCall(); }
-  // REQUIRES: refuses().
+  // Returns the error for a refused call. REQUIRES: refuses().
   [[gnu::cold, gnu::noinline]] absl::Status Refusal() const {
     return forked() ? OpenedBeforeFork() : RunningTransaction::CalledFromBody();
   }

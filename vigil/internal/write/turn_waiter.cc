@@ -9,10 +9,11 @@
 namespace vigil {
 namespace {
 
-// How long a caller that was told, but has died or is busy, holds up its queue.
+// How long a notified caller keeps its place in the wait queue. This limits the delay for other
+// waiters if that caller has died or is busy.
 constexpr absl::Duration kPlaceKeptMax = absl::Milliseconds(100);
 
-// Of a call with the key of `command`, and with these arguments.
+// Returns the name in `turns_` of a call that has the key of `command` and the given arguments.
 std::string NameOfTurn(const Command& command, std::string_view arguments) {
   std::string name;
   internal::TupleWriter(name).Add(command.key.database, command.key.name, arguments);
@@ -105,7 +106,7 @@ void TurnWaiter::Serve(uint64_t number) {
   thread_.Release();
 }
 
-// Returns whether the wait goes on.
+// Runs the next step of a wait. Returns true if the wait continues, and false if it can be removed.
 bool TurnWaiter::Advance(uint64_t number, Wait& wait, bool cancelled) {
   const auto end = [&](const absl::StatusOr<bool>& answer) {
     std::exchange(wait.done, nullptr)(answer);
@@ -136,9 +137,10 @@ absl::Status TurnWaiter::Join(uint64_t number, Wait& wait) {
     wait.turn = NameOfTurn(*wait.command, wait.command->arguments);
     const MutexLock lock(mu_);
     turns_.emplace(wait.turn, number);
-    Wake(number);  // its turn may have come already
+    Wake(number);  // Check again at once, because it may already be this waiter's turn.
   }
-  // A client that may only read must not hold up a queue, as it could by naming a pop.
+  // Give a read no place in the queue that pops share, unless it waits for its turn at a lock.
+  // Otherwise a read-only client could block that queue by sending a pop command as a read.
   const bool alone = wait.command->kind == Command::Kind::kRead && !takes_turns;
   wait.ticket = engine_.waiters()->Join(call.AwaitedKeys(), alone ? "" : call.Queue(),
                                         wait.step.since, [this, number] {
@@ -150,7 +152,8 @@ absl::Status TurnWaiter::Join(uint64_t number, Wait& wait) {
 
 bool TurnWaiter::WouldAnswer(const Command& command) const {
   const absl::StatusOr<Outcome> outcome = DryRun(command);
-  // The caller gets an error from its own attempt.
+  // An error also ends the wait, unless the node is loading. The caller then gets the error from
+  // its own attempt.
   return outcome.ok() ? !outcome->tuple.empty() : !engine_.loading();
 }
 

@@ -1,12 +1,14 @@
-// TurnWaiter: tells a waiting call (wait_loop.h) when another attempt is worthwhile.
+// TurnWaiter: notifies a waiting call, such as a blocking pop (wait_loop.h), when another attempt
+// is likely to succeed.
 //
-// A wait stands in the engine's queues (wait_queues.h). When it is woken, its rule is
-// tried in a dry run on this node's data, without effect. So a replica asks its master, and a client
-// its node, only if there is something to get. Once told, a pop keeps its place until the
-// key changes, or the whole queue would be sent after one element.
+// Each wait joins the engine's wait queues (wait_queues.h). When the wait is woken, its command is
+// tried on this node's data in a dry run, which changes nothing. A replica or a client therefore
+// sends another attempt only if there is something to get. A pop that has been notified keeps its
+// place in the queue until the key changes. Otherwise one element would wake the whole queue.
 //
-// The waiters for a lock are served in the master's order, which need not be that of their queue
-// here. So the first of the queue asks whose turn it is, and wakes that one (Rule::kTakesTurns).
+// The waiters for a lock are served in the master's order, which may differ from the order of the
+// queue on this node. The first waiter in the queue therefore looks up whose turn it is, and wakes
+// that waiter (Rule::kTakesTurns).
 //
 // Thread-safety: thread-safe. It borrows the thread of the AckWaiter, which, unlike the
 // callback thread, never waits for the application.
@@ -36,33 +38,38 @@ namespace vigil {
 
 class TurnWaiter final : public Cancellable {
  public:
-  // True: try again. False: the time is up. It must not block.
+  // Receives true if the caller should try again, and false if the wait timed out. Must not block.
   using Done = std::function<void(absl::StatusOr<bool>)>;
 
   TurnWaiter(engine::Engine& engine, AckWaiter& thread, const Clock& clock)
       : engine_(engine), thread_(thread), clock_(clock) {}
 
-  // Calls `done` exactly once, perhaps before it returns. Returns the number for Cancel().
-  // REQUIRES: the command is a kRule; the caller bounds the number of waits.
+  // Begins a wait, and returns its number for Cancel(). Calls `done` exactly once, possibly before
+  // Begin() returns.
+  // REQUIRES: the command names an operation of the engine (Command::names_rule), and the caller
+  // bounds the number of waits.
   uint64_t Begin(const Command& command, const WaitStep& step, Done done);
   absl::StatusOr<bool> Await(const Command& command, const WaitStep& step);
 
-  // These two answer kCancelled; Stop() also to all later waits.
+  // Cancel() ends one wait with kCancelled. Stop() does so for all current and future waits.
   void Cancel(uint64_t number) override;
   void Stop();
 
-  // For the thread: serves the waits that are due, and returns when the next one is.
+  // Serves the waits that are due, and returns the time at which the next wait is due. Called on
+  // the AckWaiter's thread.
   MonoTime Run();
 
  private:
   struct Wait {
-    // Under run_mu_.
+    // The following fields are guarded by run_mu_.
     std::shared_ptr<const Command> command;
     WaitStep step;
-    Done done;  // empty: it was told, and only keeps its place
+    // Empty once the caller was notified. The wait then only keeps its place in the queue.
+    Done done;
     std::optional<engine::KeyWaiters::Ticket> ticket = {};
-    std::string turn = {};  // its name in `turns_`; empty: its rule takes no turns
-    // Under mu_.
+    // The name of this wait in `turns_`. Empty unless the command has the flag Rule::kTakesTurns.
+    std::string turn = {};
+    // The following fields are guarded by mu_.
     MonoTime due = MonoTime::InfiniteFuture();
     bool cancelled = false;
   };
@@ -73,7 +80,7 @@ class TurnWaiter final : public Cancellable {
   bool WouldAnswer(const Command& command) const;
   void WakeWhoseTurnItIs(const Command& command);
   absl::StatusOr<Outcome> DryRun(const Command& command) const;
-  // No later than `due`.
+  // Ensures that the wait `number` is served no later than `due`.
   void Schedule(uint64_t number, MonoTime due) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Wake(uint64_t number) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
@@ -81,9 +88,9 @@ class TurnWaiter final : public Cancellable {
   AckWaiter& thread_;
   const Clock& clock_;
 
-  Mutex run_mu_;                                         // taken before the engine's locks
-  Mutex mu_;                                             // taken after them
-  std::map<uint64_t, Wait> waits_ ABSL_GUARDED_BY(mu_);  // only Run() erases
+  Mutex run_mu_;                                         // Acquired before the engine's locks.
+  Mutex mu_;                                             // Acquired after the engine's locks.
+  std::map<uint64_t, Wait> waits_ ABSL_GUARDED_BY(mu_);  // Only Run() erases entries.
   std::set<std::pair<MonoTime, uint64_t>> schedule_ ABSL_GUARDED_BY(mu_);
   std::set<std::pair<std::string, uint64_t>> turns_ ABSL_GUARDED_BY(mu_);
   uint64_t numbers_ ABSL_GUARDED_BY(mu_) = 0;

@@ -1,11 +1,12 @@
-// WaitLoop: a command with a `wait` is the plain command, in a loop.
+// WaitLoop: runs a command that has a `wait`, such as a blocking pop, by repeating the non-blocking
+// form of the command.
 //
 //   attempt ─┬─ a result, or an error ─▶ the answer
 //      ▲     ├─ nothing yet ─▶ await its turn (TurnWaiter) ─▶ time is up: nothing
 //      │     └─ no master ───▶ pause                │
 //      └─────────────────────────┴──────────────────┘
 //
-// Only the steps between attempts can time out or be cancelled, so neither loses an element.
+// The wait can expire or be cancelled only between attempts, so that no popped element is lost.
 //
 // Pure.
 #ifndef VIGIL_INTERNAL_WRITE_WAIT_LOOP_H_
@@ -23,7 +24,7 @@
 namespace vigil {
 
 struct WaitStep {
-  MonoTime since;  // the call began; this decides its place in a queue
+  MonoTime since;  // The time at which the call began. It decides the call's place in a wait queue.
   MonoTime until;
   bool is_pause = false;
 
@@ -45,7 +46,7 @@ class WaitLoop {
     return command;
   }
 
-  // nullopt: the outcome of this attempt is the answer.
+  // Returns how to wait before the next attempt, or nullopt if `outcome` is the final result.
   std::optional<WaitStep> After(const absl::StatusOr<Outcome>& outcome, MonoTime now) const {
     if (now >= until_) return std::nullopt;
     if (outcome.ok() && outcome->tuple.empty()) return WaitStep{since_, until_};
@@ -53,7 +54,8 @@ class WaitLoop {
     return WaitStep{since_, std::min(until_, now + kPause), true};
   }
 
-  // The whole loop, for a caller that blocks. `await` returns whether to try again.
+  // Runs the whole loop for a blocking caller. `await` returns true if another attempt should
+  // follow.
   static absl::StatusOr<Outcome> Run(
       const Command& command, const Clock& clock,
       absl::FunctionRef<absl::StatusOr<Outcome>(const Command&)> attempt,
@@ -69,7 +71,7 @@ class WaitLoop {
   }
 
  private:
-  // Short beside a failover.
+  // The pause between attempts while there is no master. It is short compared with a failover.
   static constexpr absl::Duration kPause = absl::Milliseconds(100);
 
   MonoTime since_;

@@ -12,7 +12,8 @@ namespace vigil {
 absl::StatusOr<Epoch> WriteAdmission::Admit(const Command& command, OnFull on_full,
                                             const Deadline& deadline, bool from_source) {
   const replication::WriteTerms terms = port_.write_terms();
-  // Nothing but these can stand in the way of a write that waits for nothing.
+  // Fast path: admit a write with Ack::kMemory at once if none of the conditions that could refuse
+  // it holds.
   if (command.ack == Ack::kMemory && terms.epoch && !terms.lacks_replicas && !closed_ &&
       !suspended_ && !options_.refuses_when_isolated && !has_bounds())
     return terms.epoch;
@@ -40,7 +41,8 @@ absl::StatusOr<Epoch> WriteAdmission::Admit(const Command& command, OnFull on_fu
   return epoch;
 }
 
-// Counts every refusal but that for a bound, which may yet be waited out.
+// Runs the checks once, without waiting. Counts every refusal except one at a max_unreplicated_
+// bound, because the caller may still wait there and succeed.
 absl::StatusOr<Epoch> WriteAdmission::TryAdmit(const Command& command, bool from_source) {
   if (closed_) {
     return absl::CancelledError("the node is being destroyed; nothing was applied");
@@ -57,7 +59,8 @@ absl::StatusOr<Epoch> WriteAdmission::TryAdmit(const Command& command, bool from
     return engine::WithReason(Reason::kNoReplicas, absl::UnavailableError(absl::StrCat(
                                                        suspension(), "; nothing was applied")));
   }
-  // An external replica refuses all other writes, and for a better reason.
+  // Enforce min_replicas_to_write, unless this node replicates an external Redis server. Such a
+  // node refuses all writes except that server's anyway, with a more helpful error.
   if (terms.lacks_replicas && !from_source &&
       engine_.external_replica_phase() == engine::ExternalReplicaPhase::kOff) {
     CountRefusal(&RefusedWrites::replicas);
@@ -76,7 +79,7 @@ absl::StatusOr<Epoch> WriteAdmission::TryAdmit(const Command& command, bool from
   }
   if (!has_bounds()) return epoch;
   const WriteBounds bounds = bounds_.Load();
-  // Reading the clock costs a write 3 % of its time.
+  // Read the clock only if needed, because that takes 3% of the time of a write.
   const MonoTime now = bounds.time > absl::ZeroDuration() ? clock_.Mono() : MonoTime{};
   const std::string reached = ReachedBound(Unreplicated(terms, now), bounds);
   if (reached.empty()) return epoch;
@@ -85,7 +88,8 @@ absl::StatusOr<Epoch> WriteAdmission::TryAdmit(const Command& command, bool from
 
 absl::StatusOr<Epoch> WriteAdmission::CheckAck(Ack ack, const replication::WriteTerms& terms,
                                                uint64_t applied) const {
-  // This comes first: unlike this node, the master may have a disk.
+  // Check the role before the Ack, so that a replica without a disk forwards a durable write
+  // instead of rejecting it. The master may have a disk.
   if (!terms.epoch) {
     if (absl::Status health = engine_.health(); !health.ok()) return health;
     return port_.NotMaster();
@@ -103,7 +107,8 @@ absl::StatusOr<Epoch> WriteAdmission::CheckAck(Ack ack, const replication::Write
     const replication::CommitPoint point = port_.commit_point();
     const int replicas = point.replicas;
     if (ack.replicas() < 1 || ack.replicas() > replicas) {
-      // The role may have changed since `terms` were read.
+      // If this node has lost the master role since `terms` was read, report that instead of an
+      // invalid number of replicas.
       if (point.epoch != terms.epoch) return port_.NotMaster();
       return absl::InvalidArgumentError(absl::StrCat(
           "ack is '", ToString(ack), "'; the master has ", replicas, " replicas in its group"));
@@ -134,10 +139,12 @@ bool WriteAdmission::AdmitsFills() const {
 }
 
 void WriteAdmission::Count(const absl::Status& refusal, const Command& command) {
-  // As Forwarder::Takes().
+  // Do not count a write that will be forwarded to the master. This condition must match
+  // Forwarder::Takes().
   const bool forwards = options_.forwards && command.timeout > absl::ZeroDuration();
   if (forwards && absl::IsFailedPrecondition(refusal)) return;
-  // Other codes are of invalid writes, or the engine counts them itself.
+  // Count only these three codes. Any other code either means an invalid write or is counted by the
+  // engine.
   if (absl::IsFailedPrecondition(refusal)) CountRefusal(&RefusedWrites::not_master);
   if (absl::IsUnavailable(refusal)) CountRefusal(&RefusedWrites::quorum);
   if (absl::IsInternal(refusal)) CountRefusal(&RefusedWrites::storage);

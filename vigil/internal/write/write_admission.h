@@ -4,8 +4,8 @@
 //   closed? ─▶ master? ─▶ can the Ack be kept? ─▶ min_replicas_to_write
 //           ─▶ refuse_writes_when_isolated ─▶ max_unreplicated_*
 //
-// Thread-safety: as that of the port; it has no thread, and takes its lock only
-// to count a refusal.
+// Thread-safety: thread-safe if the ReplicationPort is. It has no thread, and a write takes the
+// lock only if the write is refused.
 // Lifetime: the arguments of the constructor must outlive it.
 #ifndef VIGIL_INTERNAL_WRITE_WRITE_ADMISSION_H_
 #define VIGIL_INTERNAL_WRITE_WRITE_ADMISSION_H_
@@ -30,18 +30,18 @@ namespace vigil {
 // What a write does under back-pressure: while the log is full, or a
 // max_unreplicated_ bound is reached.
 enum class OnFull {
-  kWait,    // up to its time-out
-  kRefuse,  // kResourceExhausted at once
+  kWait,    // The write waits until its timeout.
+  kRefuse,  // The write fails at once with kResourceExhausted.
 };
 
 struct WriterOptions {
-  bool sync_all = false;  // every write waits for the disk, whatever its Ack
+  bool sync_all = false;  // If true, every write waits for the disk, whatever its Ack.
   WriteBounds bounds;
-  // If set, writes that this node refuses because it is not the master are
-  // forwarded, so they do not count as refused here. (Those with a time-out of
-  // zero are not forwarded, and count.)
+  // True if this node forwards writes while it is not the master. Forwarded writes are not counted
+  // as refused. A write with a timeout of zero is never forwarded, so its refusal is counted.
   bool forwards = false;
-  bool refuses_when_isolated = false;  // whatever the Ack
+  // If true, a master that cannot reach a quorum refuses all writes, whatever their Ack.
+  bool refuses_when_isolated = false;
 };
 
 class WriteAdmission {
@@ -50,18 +50,20 @@ class WriteAdmission {
                  const WriterOptions& options)
       : engine_(engine), port_(port), clock_(clock), options_(options) {}
 
-  // Returns the epoch to write in, or the error that refuses the write.
-  // Neither min_replicas_to_write nor the mode refuses a write that is `from_source`: its source
-  // has it, too.
+  // Returns the epoch to write in, or the error that refuses the write. `from_source` marks a write
+  // that this node copies from an external Redis server. Such a write is not refused because of
+  // Suspend(), min_replicas_to_write or the failover mode, since that server also has the write.
   absl::StatusOr<Epoch> Admit(const Command& command, OnFull on_full, const Deadline& deadline,
                               bool from_source);
-  // Checks only the role and the Ack, for a write that is in the log already.
-  // Up to `applied`, an isolated master still answers for what is committed.
+  // Checks only the role and the Ack, for a write that is already in the log. `applied` is the
+  // index of that write, or 0. If that record is committed, even an isolated master accepts a
+  // quorum Ack.
   absl::StatusOr<Epoch> CheckAck(Ack ack, uint64_t applied = 0) const {
     return CheckAck(ack, port_.write_terms(), applied);
   }
-  // Whether a master has a quorum, and room to spare for the fills of caches. They can wait, so
-  // they leave half of each max_unreplicated_ bound to the application's writes.
+  // Returns true if this master has a quorum and spare capacity to store values that caches have
+  // loaded. Those writes can wait, so they may use only half of each max_unreplicated_ bound. The
+  // other half is left for the application's writes.
   bool AdmitsFills() const;
   // Counts an error with which the engine has refused an admitted write.
   void Count(const absl::Status& refusal, const Command& command);
@@ -70,7 +72,8 @@ class WriteAdmission {
   void SetBounds(const WriteBounds& bounds) { bounds_.Store(bounds); }
   bool has_bounds() const { return bounds_.any(); }
 
-  // See HookedNode::SuspendWrites.
+  // Refuses writes for the given reason, or resumes them if `reason` is empty. See
+  // HookedNode::SuspendWrites.
   void Suspend(std::string reason);
   std::string suspension() const;
 
@@ -79,7 +82,7 @@ class WriteAdmission {
   bool closed() const { return closed_; }
 
   UnreplicatedStatus unreplicated() const;
-  // Adds its own counts to those of the engine.
+  // Returns the engine's counts, `of_engine`, combined with the counts of this object.
   BackPressureStatus back_pressure(const BackPressureStatus& of_engine) const;
 
  private:
@@ -89,7 +92,7 @@ class WriteAdmission {
   absl::StatusOr<Epoch> CheckAck(Ack ack, const replication::WriteTerms& terms,
                                  uint64_t applied) const;
   void CountRefusal(uint64_t RefusedWrites::*reason);
-  // `now` is only needed for the age.
+  // `now` is used only to compute UnreplicatedStatus::age.
   UnreplicatedStatus Unreplicated(const replication::WriteTerms& terms, MonoTime now) const;
 
   const engine::Engine& engine_;
@@ -97,11 +100,11 @@ class WriteAdmission {
   const Clock& clock_;
   const WriterOptions options_;
   AtomicWriteBounds bounds_{options_.bounds};
-  WaitMeter delays_;  // at a max_unreplicated_ bound
+  WaitMeter delays_;  // Measures how long writes wait at a max_unreplicated_ bound.
   mutable Mutex mu_;
   RefusedWrites refused_ ABSL_GUARDED_BY(mu_);
   std::string suspension_ ABSL_GUARDED_BY(mu_);
-  std::atomic<bool> suspended_{false};  // that is not empty
+  std::atomic<bool> suspended_{false};  // True if suspension_ is not empty.
   std::atomic<bool> closed_{false};
 };
 

@@ -12,7 +12,8 @@ WriteBounds BoundsIn(const Options& options) {
 
 UnreplicatedStatus UnreplicatedAt(const replication::UnreplicatedFrom& from, uint64_t last,
                                   uint64_t bytes, MonoTime now) {
-  // The two were not read at the same moment.
+  // Nothing is unreplicated if the log ends at or before `from.index`. It can appear to end before,
+  // because the two values are not read at the same moment.
   if (last <= from.index) return {};
   UnreplicatedStatus status{
       .operations = last - from.index,

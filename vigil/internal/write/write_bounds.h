@@ -17,7 +17,7 @@
 
 namespace vigil {
 
-// The max_unreplicated_ options; 0: no bound.
+// The values of max_unreplicated_bytes and max_unreplicated_time. Zero means no bound.
 struct WriteBounds {
   uint64_t bytes = 0;
   absl::Duration time;
@@ -44,12 +44,12 @@ class AtomicWriteBounds {
   std::atomic<bool> any_;
 };
 
-// What is unreplicated after `from`, if the log ends at `last` and writers have
-// appended `bytes` in total.
+// Returns the count, size and age of the unreplicated writes, which begin after `from`. `last` is
+// the last index of the log, and `bytes` is the total that writers have appended.
 UnreplicatedStatus UnreplicatedAt(const replication::UnreplicatedFrom& from, uint64_t last,
                                   uint64_t bytes, MonoTime now);
 
-// Names the first bound that is reached. Empty: none is, so another write fits.
+// Describes the first bound that is reached. Returns an empty string if there is room for a write.
 std::string ReachedBound(const UnreplicatedStatus& unreplicated, const WriteBounds& bounds);
 
 }  // namespace vigil

@@ -14,10 +14,11 @@
 namespace vigil {
 namespace {
 
-constexpr char kMasterPayload[] = "vigil/master";    // "name address"
-constexpr char kReceiptPayload[] = "vigil/receipt";  // "epoch index level replicas leader"
+constexpr char kMasterPayload[] = "vigil/master";  // The format is "name address".
+// The format is "epoch index level replicas leader".
+constexpr char kReceiptPayload[] = "vigil/receipt";
 
-// The words of a payload, if it has exactly `count`.
+// Returns the words of a payload, or nullopt unless the payload has exactly `count` words.
 std::optional<std::vector<std::string>> Words(const absl::Status& status, const char* payload,
                                               size_t count) {
   const auto bytes = status.GetPayload(payload);
@@ -31,7 +32,8 @@ std::optional<std::vector<std::string>> Words(const absl::Status& status, const 
 
 absl::Status NotMasterError(const RoleView& view) {
   if (view.master.empty() || view.role == NodeRole::kMaster) {
-    // A view that still says kMaster: this node has just stepped down.
+    // Name no master. A view that still shows this node as master is outdated, because the node has
+    // just stepped down.
     return engine::WithReason(
         Reason::kNotMaster,
         absl::FailedPreconditionError("not the master, and no master is known at this moment"));

@@ -1,6 +1,5 @@
-// Errors of writes that carry data: the name and address of the master, or the
-// receipt of a write whose outcome is unknown. MasterOf and ReceiptOf (node.h)
-// read them.
+// Builds the write errors that carry a payload: the name and address of the master, or the receipt
+// of a write whose outcome is unknown. MasterOf and ReceiptOf (node.h) read the payloads.
 #ifndef VIGIL_INTERNAL_WRITE_WRITE_ERRORS_H_
 #define VIGIL_INTERNAL_WRITE_WRITE_ERRORS_H_
 

@@ -13,12 +13,14 @@
 namespace vigil {
 namespace {
 
-// The stored answer of a procedure has its Ack. Version 0.4 reads only the level of a combined one.
+// The first protocol in which the stored result of a procedure may have a combined Ack (a level
+// plus a number of replicas). Version 0.4 would read only the level.
 constexpr uint32_t kProtocolWithCombinedAcks = 8;
 
-// Whether `error` was decided by the present data (kNotFound, say), and so must
-// wait for the Ack like a write. With a dedup entry the decision is in a record,
-// and the caller waits for that.
+// Returns true if `error` may be reported only after a quorum has committed the data that caused
+// it. That applies to quorum writes with an error that depends on the data, such as kNotFound.
+// Returns false for a forwarded write (`mode.dedup`), whose error is logged in a record that the
+// caller waits for.
 bool NeedsConfirmation(const absl::Status& error, Ack ack, const WriteMode& mode) {
   return IsQuorum(ack) && mode.dedup == nullptr &&
          (absl::IsAborted(error) || absl::IsNotFound(error) || absl::IsOutOfRange(error));
@@ -90,18 +92,20 @@ absl::Status Writer::AdmitAndWrite(const Command& command, const WriteMode& mode
                                    Written& written) {
   const Deadline& deadline = written.deadline;
   PendingAck& ack = written.ack;
-  // Read before the epoch, so that it is never the gate of a later epoch.
+  // `gate` identifies the current uninterrupted period in which the engine accepts writes. The
+  // write is refused if that period ends. Read `gate` before the epoch, so that the period cannot
+  // belong to a later epoch.
   uint64_t gate = engine_.gate();
   absl::StatusOr<Epoch> epoch = admission_.Admit(command, mode.on_full, deadline, mode.from_source);
-  // Admit() may have waited while this node became master again. Nothing is
-  // applied yet, so the write can still begin in the new epoch.
+  // Admit the write again if this node lost and regained the master role while Admit() waited.
+  // Nothing is applied yet, so the write can still begin in the new epoch.
   if (epoch.ok() && engine_.gate() != gate) {
     gate = engine_.gate();
     epoch = admission_.Admit(command, mode.on_full, deadline, mode.from_source);
   }
   if (!epoch.ok()) return epoch.status();
   ack.epoch = *epoch;
-  // With a deadline in the past, the engine does not wait.
+  // If the write must not wait under back-pressure, give the engine a deadline in the past.
   static const Deadline past;
   const Deadline& engine_deadline = mode.on_full == OnFull::kWait ? deadline : past;
   const absl::StatusOr<uint64_t> index =
@@ -119,9 +123,10 @@ absl::Status Writer::AdmitAndWrite(const Command& command, const WriteMode& mode
     return Refusal(verdict, command);
   const absl::StatusOr<uint64_t> upto = IndexIfUnchanged(command, mode, admitted.deadline);
   if (!upto.ok()) return Refusal(upto.status(), command);
-  // If the gate was opened again, the end of the log may be of a later epoch. A receipt
-  // that names `epoch` would then be that of a lost write. (For a write's own record, the
-  // engine compares the gate. A cancelled handover opens it again in the same epoch.)
+  // Report an unknown outcome if this node lost and regained the master role during the write.
+  // `upto` may then belong to a later epoch, and a receipt with the old epoch would look like that
+  // of a lost write. A changed gate() alone does not prove this, because a cancelled handover also
+  // changes it. For a write that appends its own record, the engine does this check.
   if (mode.dedup == nullptr && engine_.gate() != admitted.gate &&
       master_epoch() != admitted.epoch) {
     ack = {.verdict =
@@ -135,10 +140,9 @@ absl::Status Writer::AdmitAndWrite(const Command& command, const WriteMode& mode
   return absl::OkStatus();
 }
 
-// The write changed nothing, because of the data that it found. With a quorum
-// Ack, no failover may contradict this answer, and the data must not be older
-// than what another master has acknowledged. If an empty record, appended now,
-// is committed, both are true. Other Acks wait for the end of the log.
+// With a quorum Ack, appends an empty record to wait for, unless the write's result already has a
+// record. Its commit proves that the data which the write saw survives any failover, and that no
+// other master has acknowledged newer data. Other Acks wait for the current end of the log.
 absl::StatusOr<uint64_t> Writer::IndexIfUnchanged(const Command& command, const WriteMode& mode,
                                                   const Deadline& engine_deadline) {
   if (mode.dedup != nullptr && mode.dedup->index != 0) return mode.dedup->index;
@@ -152,8 +156,8 @@ absl::StatusOr<uint64_t> Writer::IndexIfUnchanged(const Command& command, const 
 }
 
 absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack, absl::Duration timeout) {
-  // With the present epoch, the receipt of an earlier master's record would be
-  // that of a lost write.
+  // The receipt must name the epoch that wrote the record. With the current epoch, the record of an
+  // earlier master would look like a lost write.
   const Epoch author = port_.EpochAt(index);
   const absl::StatusOr<Epoch> epoch = admission_.CheckAck(ack);
   if (!epoch.ok()) return epoch.status();
@@ -174,7 +178,8 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack, absl::Duration t
                                                ", and epoch ", receipt.epoch,
                                                " has begun: it will follow the new master"));
   }
-  // A later master answers for records of earlier epochs that its log has.
+  // Fail if the write is from an earlier epoch and this master's log lacks its record. The loss is
+  // final only once this master has committed a record.
   if (*epoch != author && port_.EpochAt(receipt.index) != author) {
     const replication::CommitPoint group = port_.commit_point();
     if (group.epoch != *epoch || group.index == 0) {
@@ -186,7 +191,8 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack, absl::Duration t
                                            ", and does not have this write of epoch ",
                                            receipt.epoch, ": it is lost"));
   }
-  // An invented receipt must not ask for a sync of every write that is yet to come.
+  // Clamp the index to the end of the log. Otherwise a made-up receipt could request a sync for
+  // every future write.
   const uint64_t known = std::min(receipt.index, engine_.last_index());
   Written written({clock_, command.timeout}, *epoch);
   RequestAck(command.ack, known, /*defer_send=*/false, written.ack);
@@ -210,7 +216,8 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack, absl::Duration t
   internal::TupleReader in(command.arguments);
   const LogEnd began{{in.Unsigned()}, {in.Unsigned(), {in.Unsigned()}}};
   return AdmitAndWrite(command, mode, [&](const Admitted& admitted) {
-    // An invalidation of another epoch may have a lower index than the load's position.
+    // Refuse loads that began in another epoch. Indexes of different epochs cannot be compared: a
+    // later invalidation may have a lower index than the position at which the load began.
     const bool is_of_this_epoch = began.SameEpochAs({port_.lineage(), admitted.epoch});
     internal::TupleWriter<> results(outcome.tuple);
     uint64_t last = 0;
@@ -228,7 +235,8 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack, absl::Duration t
 
 absl::StatusOr<FillResult> Writer::FillOne(const EncodedFill& fill, const Admitted& admitted,
                                            uint64_t& last) {
-  // No later invalidation could outdate an entry with a position beyond the log.
+  // Refuse an entry whose position is beyond the end of the log, because later invalidations would
+  // appear to be older than the entry.
   engine::CacheEntry header;
   if (!header.DecodeHeader({.value = fill.entry, .version = engine::kOwnIndex}) ||
       header.position > engine_.last_index())
@@ -257,7 +265,8 @@ absl::StatusOr<FillResult> Writer::FillOne(const EncodedFill& fill, const Admitt
   });
   if (!valid.ok()) return valid;
   Command raised = call;
-  // All is decided in here, because the engine may know this call already.
+  // Run the procedure and determine its Ack inside `body`, so that the engine skips both for a call
+  // that was resent.
   const auto body = [&](engine::Transaction* transaction) {
     const absl::StatusOr<Ack> ack = RunProcedure(call, keys, *transaction, outcome);
     if (!ack.ok()) return ack.status();

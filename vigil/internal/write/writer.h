@@ -1,27 +1,28 @@
-// Writer: applies a command on the master, and says what it must wait for. The
-// caller does the waiting, on its own thread or in an AckQueue.
+// Writer: applies a command on the master, and reports what the write must wait for. The caller
+// does the waiting, on its own thread or in an AckQueue.
 //
 //   Command ─▶ WriteAdmission ─▶ engine ─▶ Outcome, PendingAck
 //
-// The epoch is read before the write. What is appended afterwards either is of
-// that epoch, or the engine's gate has been opened again since, and the outcome
-// is unknown: no receipt names an epoch that the write was not written in.
+// A receipt never names an epoch in which the write was not written. The epoch is read before the
+// write, together with the number of the engine's write *gate*. That number changes each time the
+// engine begins to accept writes again, so a write notices if the node has lost and regained the
+// master role in between. The write is then refused, or reports an unknown outcome.
 //
-// A write that changes nothing waits for its Ack, too, at the end of the log:
-// its key may be missing, for example, only because of a delete that is not yet
-// committed.
+// A write that changes nothing also waits, until all records in the log are as durable as the
+// write's Ack requires. For example, its key may be missing only because of a delete that is not
+// yet committed.
 //
-// The commands that name no rule:
-//   kCall          keys: more_keys. name, all_keys, busy_after; `value` is the argument
-//                  ─▶ a ProcedureAnswer
-//   kWait          for the write of `receipt`
-//   kTouch         marks more_keys as used, for eviction
-//   kCacheFills    see cache_fills.h
-//   kLease, kFill  are refused, so that a node of version 0.4 loads a value without storing it
-//   kRevokePrefix  has nothing to do, because this master gives no leases
+// Most commands name a *rule*, the engine function that executes them. Writer handles the others:
+//   kCall          Runs a procedure on more_keys, and passes it `value`.
+//                  Arguments: name, all_keys, busy_after. Result: a ProcedureAnswer.
+//   kWait          Waits for the Ack of the earlier write that `receipt` names.
+//   kTouch         Marks more_keys as recently used, for eviction.
+//   kCacheFills    Stores values that caches have loaded (cache_fills.h).
+//   kLease, kFill  Are refused, so that a node of version 0.4 loads a value without storing it.
+//   kRevokePrefix  Does nothing, because this version grants no cache leases.
 //
-// Thread-safety: as that of the port; it has no thread of its own, and does not
-// block with OnFull::kRefuse.
+// Thread-safety: thread-safe if the ReplicationPort is. Writer has no thread of its own, and does
+// not block with OnFull::kRefuse.
 // Lifetime: the arguments of the constructor must outlive it.
 #ifndef VIGIL_INTERNAL_WRITE_WRITER_H_
 #define VIGIL_INTERNAL_WRITE_WRITER_H_
@@ -46,28 +47,31 @@ namespace vigil {
 
 struct WriteMode {
   OnFull on_full = OnFull::kRefuse;
-  engine::DedupEntry* dedup = nullptr;  // to be stored with the write
-  uint64_t gate = 0;                    // unless 0: as in TransactionScope
-  // If set, with Ack::kQuorum the caller calls AskQuorum() on the port. Until
-  // then the write is sent like one that nobody waits for.
+  engine::DedupEntry* dedup = nullptr;  // If set, this entry is stored in the write's record.
+  // If not 0, the write is applied only while the engine's gate has this number (see
+  // TransactionScope::gate).
+  uint64_t gate = 0;
+  // If true, the caller must call AskQuorum() on the port for a write with Ack::kQuorum. Until
+  // then, the write is replicated at the pace of writes that wait for no Ack.
   bool defer_send = false;
-  bool from_source = false;  // of a transaction
+  // True for a transaction that this node copies from an external Redis server.
+  bool from_source = false;
 };
 
-// A write that was decided. Its receipt is known after the wait for `ack`.
+// A write that has been executed. Its receipt is final once the wait for `ack` has ended.
 struct Written {
   explicit Written(const Deadline& until = {}, const Epoch& epoch = {}) : deadline(until) {
     ack.epoch = epoch;
   }
 
   PendingAck ack;
-  Deadline deadline;  // of that wait
+  Deadline deadline;  // The deadline of the wait for `ack`.
 };
 
-// The terms on which a write may call the engine.
+// The parameters with which an admitted write calls the engine.
 struct Admitted {
   const Deadline& deadline;
-  uint64_t gate;  // as in TransactionScope
+  uint64_t gate;  // The value for TransactionScope::gate.
   const Epoch& epoch;
 };
 
@@ -81,33 +85,37 @@ class Writer {
         sync_all_(options.sync_all),
         admission_(engine, port, clock, options) {}
 
-  // Errors are those of WriteCommands; nothing was applied.
+  // Admits and applies `command`. Returns the errors that WriteCommands documents. After an error,
+  // nothing was applied.
   absl::StatusOr<Written> Apply(const Command& command, const WriteMode& mode, Outcome& outcome);
-  // Likewise, for a caller that blocks. A write that is complete at once gets its receipt
-  // here. Of any other, it returns await(what Apply has returned).
+  // Execute() is like Apply(), but for a blocking caller. If the write is complete at once,
+  // Execute() stores the receipt in `outcome`. Otherwise it passes the result of Apply() to
+  // `await`, and returns the status of `await`.
   using Await = absl::FunctionRef<absl::Status(absl::StatusOr<Written>*)>;
   absl::Status Execute(const Command& command, Outcome& outcome, Await await);
-  // As Apply, for a transaction: `command` gives only the Ack and the time-out.
-  // `write` calls the engine, and returns the index of its record, or 0.
-  // It may raise command.ack to one that has passed admission().CheckAck().
+  // Applies a transaction. `command` supplies only the Ack and the timeout. `write` calls the
+  // engine, and returns the index of the record, or 0 if nothing changed. `write` may raise
+  // command.ack to an Ack that has passed admission().CheckAck().
   absl::StatusOr<Written> Apply(const Command& command, const WriteMode& mode,
                                 absl::FunctionRef<absl::StatusOr<uint64_t>(const Admitted&)> write);
-  // Prepares the wait for the Ack of a record that is in the log already,
-  // whichever master wrote it, as with WriteMode::defer_send. Errors are those of a write that was not applied.
+  // Prepares to wait for the Ack of a record that is already in the log, whichever master wrote it.
+  // The caller must call AskQuorum(), as with WriteMode::defer_send. Returns the same errors as for
+  // a write that is refused before it is applied.
   absl::StatusOr<Written> Rejoin(uint64_t index, Ack ack, absl::Duration timeout);
 
-  // Whether a write with this Ack has anything to wait for.
+  // Returns true if a write with this Ack must wait for the disk or for replicas.
   bool Waits(Ack ack) const { return ack != Ack::kMemory || SyncsAll(); }
-  // WriterOptions::sync_all.
+  // These get and set WriterOptions::sync_all.
   bool sync_all() const { return sync_all_; }
   void set_sync_all(bool sync_all) { sync_all_ = sync_all; }
   AckProgress progress() const;
   std::optional<engine::Entry> ReadDedupEntry(std::string_view key) const {
     return engine_.ReadDedupEntry(key);
   }
-  // As Node::CountReplicas.
+  // Implements Node::CountReplicas.
   int CountReplicas(const LogPosition& receipt) const;
-  // As in Engine and Replicator.
+  // gate() returns the current number of the write gate (see the top of this file). master_epoch()
+  // returns the epoch in which this node is master, or an empty epoch.
   uint64_t gate() const { return engine_.gate(); }
   Epoch master_epoch() const { return port_.write_terms().epoch; }
   Procedures& procedures() { return procedures_; }
@@ -122,37 +130,39 @@ class Writer {
                              Written& written);
   absl::StatusOr<Written> ApplyOther(const Command& command, const WriteMode& mode,
                                      Outcome& outcome);
-  // After a failure of the disk, only writes with Ack::kDisk wait for it.
+  // Returns true if every write must wait for the disk. After the disk has failed, only writes with
+  // Ack::kDisk depend on it.
   bool SyncsAll() const {
     return sync_all_ && !engine_.memory_only() && engine_.storage_health().ok();
   }
-  // Whether this node's log has the record of `receipt`.
+  // Returns true if this node's log has the record that `receipt` names.
   bool Has(const LogPosition& receipt) const;
   absl::StatusOr<Written> Wait(const Command& command);
   Written Touch(const Command& command);
   absl::StatusOr<Written> Fill(const Command& command, const WriteMode& mode, Outcome& outcome);
-  // Raises `last` to the index of its record. An error is one of the node, and not of this fill.
+  // Stores one loaded value, and raises `last` to the index of its record. Returns an error only if
+  // the node cannot write. A problem with this particular value gives FillResult::kRefused.
   absl::StatusOr<FillResult> FillOne(const EncodedFill& fill, const Admitted& admitted,
                                      uint64_t& last);
   absl::StatusOr<Written> Call(const Command& call, const WriteMode& mode, Outcome& outcome);
-  // The body of its transaction. Returns the Ack that the call needs.
+  // Runs the procedure of `call` inside `transaction`. Returns the Ack that the call needs.
   absl::StatusOr<Ack> RunProcedure(const Command& call, absl::Span<const KeyName> keys,
                                    engine::Transaction& transaction, Outcome& outcome);
-  // The scope of a command, but for its keys.
+  // Returns the TransactionScope for `command`, without the keys.
   engine::TransactionScope ScopeOf(const Command& command, uint64_t gate) const {
     const uint64_t read_at = command.receipt.index;
     return {.read_at = read_at, .lost = read_at != 0 && !Has(command.receipt), .gate = gate};
   }
-  // The rest of AdmitAndWrite(), if the write has changed nothing.
+  // Finishes AdmitAndWrite() for a write that has changed nothing.
   absl::Status Unchanged(const Command& command, const WriteMode& mode, const absl::Status& verdict,
                          const Admitted& admitted, PendingAck& ack);
-  // The index whose Ack to wait for if nothing changed.
+  // Returns the index of the record whose Ack a write that has changed nothing must wait for.
   absl::StatusOr<uint64_t> IndexIfUnchanged(const Command& command, const WriteMode& mode,
                                             const Deadline& engine_deadline);
-  // Counts an error of the engine, and returns it as the caller gets it.
+  // Counts an error of the engine, and converts it to the error for the caller.
   absl::Status Refusal(const absl::Status& error, const Command& command);
-  // Says in `pending`, which has its epoch, what the record `index` waits for. Asks the disk
-  // and the replicas for it.
+  // Records in `pending` what the record `index` must wait for, and requests the necessary sync and
+  // acknowledgements. REQUIRES: pending.epoch is set.
   void RequestAck(const Ack& ack, uint64_t index, bool defer_send, PendingAck& pending);
 
   engine::Engine& engine_;

@@ -5,7 +5,8 @@
         print(node.get("greeting"))               # local memory: b'hello'
         node.redis().hset("cart:42", "tea", 1)    # all other commands, with redis-py
 
-It needs only libvigil-c: the one that VIGIL_LIBRARY names, the one in its wheel, or the system's.
+The package needs only libvigil-c. It loads the library named by VIGIL_LIBRARY, or else the copy in the wheel, or
+else the system's copy.
 """
 
 from ._cache import Cache, CacheEntry, Codec

@@ -52,4 +52,4 @@ def option_line(name, value):
 
 
 def to_ms(period):
-    return math.ceil(min(round(to_seconds(period) * 1000, 3), 1e12))  # 30 years stand for infinity
+    return math.ceil(min(round(to_seconds(period) * 1000, 3), 1e12))  # Infinity is capped at about 30 years.

@@ -32,16 +32,20 @@ def _list_of(keys):
 
 
 class Codec(typing.Protocol):
-    """Such as the modules json and pickle."""
+    """Converts values to bytes and back. The modules json and pickle are codecs."""
 
     def dumps(self, value: typing.Any, /) -> Bytes: ...
     def loads(self, data: bytes, /) -> typing.Any: ...
 
 
 class Cache:
-    """No read waits for the group, unless once_per_group is set, and none fails because the host is away. The options
-    are those of CacheOptions in vigil/cache_options.h, but `timeout` is a minute at most. Without a `codec`, values
-    are returned as bytes. A stored value that the codec cannot read is a miss. Thread-safe."""
+    """A read-through cache. Thread-safe.
+
+    Reads do not wait for the group unless once_per_group is set, and do not fail when the host process is
+    unreachable. CacheOptions in vigil/cache_options.h describes the options, but `timeout` is limited to one
+    minute. Without a `codec`, values are returned as bytes. A stored value that the codec cannot read counts as a
+    miss.
+    """
 
     def __init__(self, node: Node, name: Bytes, *, ttl: Time = 300, jitter: float = 0,
                  stale_while_revalidate: Time = 0, stale_if_error: Time = 0, not_found_ttl: Time = 0,
@@ -68,8 +72,9 @@ class Cache:
 
     def get_many(self, keys: typing.Iterable[_Key],
                  loader: typing.Callable[[list[_Key]], typing.Mapping[_Key, object]]) -> list[typing.Any]:
-        """As get(), for up to 10,000 keys, in one request. `loader` gets the keys that nobody else is loading. A key
-        that it leaves out is not found. It is called again if another value turns out to be outdated."""
+        """Like get(), for up to 10,000 keys in one request. `loader` receives the missing keys that no other caller
+        is loading. A key that the loader omits counts as not found. The loader is called again if another value
+        turns out to be outdated."""
         keys = _list_of(keys)
         values = self._decode_all(self._read(keys).run(loader))
         if unreadable := [key for key in keys if values[to_bytes(key)] is _MISS]:
@@ -85,8 +90,9 @@ class Cache:
     def memoize(self, *, key: typing.Callable[..., str | bytes] | None = None, ttl: Time | None = None,
                 tags: typing.Sequence[Bytes] = (),
                 ) -> typing.Callable[[typing.Callable[..., _Result]], Memoized[_Result]]:
-        """Decorates a function or a coroutine function, so that its results are cached. `key` gets the function's
-        arguments. Without it, they must be plain values such as numbers and strings. The cache needs a codec."""
+        """Decorates a function or a coroutine function, so that its results are cached. `key` computes the cache
+        key from the function's arguments. Without `key`, the arguments must be plain values such as numbers and
+        strings. The cache must have a codec."""
         if self._codec is None:
             raise InvalidArgumentError("memoize needs a cache with a codec, such as codec=pickle")
         return lambda function: memoize(self, function, key, CacheEntry(None, ttl, tags))
@@ -98,8 +104,8 @@ class Cache:
         row = next(counts for counts, name in rows if name.decode("unicode_escape").encode("latin-1") == self._name)
         return {name: int(count) for name, count in re.findall(r"(\w+)=(\d+)", row.decode())}
 
-    # --- Writes. If the group does not confirm one, it raises OutcomeUnknownError. The old value is then invalid in
-    # this process, and the invalidation is delivered later.
+    # --- Writes. A write that the group does not confirm raises OutcomeUnknownError. The old value is then already
+    # invalid in this process, and the invalidation is delivered to the group later.
 
     def set(self, key: Bytes, value: object, *, ttl: Time | None = None, tags: typing.Sequence[Bytes] = ()) -> None:
         """Replaces the value, and discards the loads of the key that have begun on any node."""
@@ -107,8 +113,8 @@ class Cache:
                     ("CACHE.SET", self._name, key, self._encode(value), *self._lifetime, *entry_options(ttl, tags)))
 
     def invalidate(self, key: Bytes, *, pipeline: redis.client.Pipeline | None = None) -> None:
-        """Call it after the source has changed. With a `pipeline` of node.redis(), the invalidation takes effect with
-        that transaction's other writes, or not at all."""
+        """Discards the entry. Call this after the source has changed. With a `pipeline` from node.redis(), the
+        invalidation takes effect atomically with that transaction's other writes."""
         self._write((OF_KEY, self._name, to_bytes(key)), pipeline=pipeline)
 
     def invalidate_tag(self, tag: Bytes, *, pipeline: redis.client.Pipeline | None = None) -> None:
@@ -119,7 +125,7 @@ class Cache:
         """As invalidate(), for all entries."""
         self._write((OF_CACHE, self._name), pipeline=pipeline)
 
-    # --- The same for asyncio. A loader may be a coroutine function. A wait for a load takes no thread.
+    # --- Versions for asyncio. A loader may be a coroutine function. Waiting for a load does not occupy a thread.
 
     async def get_async(self, key: str | bytes, loader: typing.Callable[[], object]) -> typing.Any:
         async def load(_):
@@ -177,7 +183,8 @@ class Cache:
             raise OutcomeUnknownError(f"{error}; it is kept as an invalidation") from None
 
     def _discard(self, keys):
-        """A read does not wait for the group, so neither does this."""
+        """Invalidates entries that the codec cannot read. The time-out is tiny, because reads must not wait for the
+        group."""
         logging.getLogger("vigil").warning("the cache %r has values that its codec cannot read", self._name)
         for invalidation in ((OF_KEY, self._name, to_bytes(key)) for key in keys):
             with contextlib.suppress(Error):

@@ -1,4 +1,4 @@
-"""What the caches of one node share in this process."""
+"""The state that all caches of one node share in this process."""
 
 from __future__ import annotations
 
@@ -15,13 +15,16 @@ from ._waiting import POLL_SECONDS, When, now
 
 
 class CacheClient:
-    """Reads never raise because of the host, and a write that fails is kept as an invalidation. Thread-safe."""
+    """Sends cache commands to the node. Reads never raise because the host process is unreachable. A failed write
+    is kept as an invalidation, and delivered later. Thread-safe."""
 
     def __init__(self, port: Port, host_directory: str | None, copy_bytes: int, host_seconds: float):
         self.port, self.outbox, self.host_seconds = port, Outbox(port, host_directory), host_seconds
         self._copy = LocalCopy(port, copy_bytes)
-        self._is_reading = False  # under the mutex, only a signal handler finds this set
-        self._pipelines: list[typing.Callable[[], typing.Any]] = []  # that have invalidations, and may run at any time
+        # Detects reentry: while the mutex is held, only a signal handler can find this flag set.
+        self._is_reading = False
+        # Weak references to the redis-py pipelines that contain invalidations, and may be executed at any time.
+        self._pipelines: list[typing.Callable[[], typing.Any]] = []
 
     def close(self) -> None:
         if not self.port.is_closed:
@@ -38,7 +41,7 @@ class CacheClient:
         return not self.outbox.is_host_away and not self.outbox.hides(cache, key)
 
     def read(self, cache: bytes, key: bytes, *, waits: bool = True, counts_miss: bool = False) -> bytes | None:
-        """Returns a fresh value, or None. Unless it `waits`, it reads only the local copy."""
+        """Returns a fresh value, or None. If `waits` is false, reads only this process' local copy."""
         copy = self._copy
         if not waits and self._is_reading:
             return None
@@ -68,7 +71,8 @@ class CacheClient:
 
     def write(self, invalidation: Invalidation, words: typing.Sequence[object], seconds: float,
               ack: object = None) -> typing.Any:
-        """Sends `words`, which invalidate at least what `invalidation` does."""
+        """Sends the command `words`. If that fails, keeps `invalidation` for later delivery. The command must
+        invalidate at least what `invalidation` does."""
         try:
             if self.outbox.is_host_away:
                 raise NoHostError("the node's host is away")
@@ -85,7 +89,7 @@ class CacheClient:
 
     def update(self, cache: bytes, key: bytes, words: typing.Sequence[object], seconds: float,
                retries: bool) -> typing.Any:
-        """Sends CACHE.UPDATE. If it `retries`, it does so for as long as it is sure that nothing was applied."""
+        """Sends CACHE.UPDATE. If `retries` is true, retries for up to `seconds` after errors that applied nothing."""
         end = now() + seconds
         while When(lambda: not self.outbox.hides(cache, key)).wait(end - now()):
             try:
@@ -109,7 +113,8 @@ class CacheClient:
                 raise
 
     def _drop(self, invalidation):
-        """The host's own message about it travels on another connection, and so may be later."""
+        """Applies `invalidation` to the local copy now. The host's own notification uses another connection, and so
+        may arrive later."""
         with self._copy.mutex:
             if invalidation[0] == OF_KEY:
                 self._copy.drop(b"\0".join(invalidation[1:]))

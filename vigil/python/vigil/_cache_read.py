@@ -23,8 +23,8 @@ _outer_reads: contextvars.ContextVar[tuple[CacheRead, ...]] = contextvars.Contex
 class CacheEntry:
     """What a loader returns in place of a plain value, to give its entry a time to live or tags."""
 
-    value: typing.Any  # None: not found
-    ttl: Time | None = None  # replaces the cache's ttl or not_found_ttl; 0: it is not cached
+    value: typing.Any  # None means that the key was not found.
+    ttl: Time | None = None  # Overrides the cache's ttl or not_found_ttl. With 0, the entry is not cached.
     tags: typing.Sequence[Bytes] = ()
 
 
@@ -36,18 +36,19 @@ def entry_options(ttl, tags):
 
 @dataclasses.dataclass
 class CacheRead:
-    """_steps() has the logic. It yields the words of a command as a tuple, and the keys for the loader as a list.
-    run() and run_async() carry those out, and send the result or the exception back."""
+    """One read of several keys. The generator _steps() has the logic. It yields either a command as a tuple of
+    words, or the keys for the loader as a list. run() and run_async() execute each step, and send the result or the
+    exception back to the generator."""
 
     client: CacheClient
     cache: bytes
-    keys: dict[bytes, typing.Any]  # the values are the keys as the caller has given them
+    keys: dict[bytes, typing.Any]  # Maps each encoded key to the key as the caller passed it.
     options: typing.Sequence[object]
     timeout: float
     encode: typing.Callable[[typing.Any], bytes]
     _values: dict[bytes, bytes | None] = dataclasses.field(default_factory=dict)
     _loading: typing.Collection[bytes] = ()
-    _connection: Connection | None = None  # a load belongs to its connection
+    _connection: Connection | None = None  # Kept for the whole read, because the node ties a load to its connection.
 
     def run(self, loader: typing.Callable) -> dict[bytes, bytes | None]:
         with self._running() as steps:
@@ -92,7 +93,7 @@ class CacheRead:
             yield self._steps()
         except BaseException:
             if self._connection is not None:
-                self._connection.close()  # if the load has not ended, another caller takes it over
+                self._connection.close()  # The node then gives an unfinished load to another caller.
             raise
         finally:
             self._loading = ()
@@ -117,22 +118,23 @@ class CacheRead:
             else:
                 reply = yield from self._ask("FILL", reply["token"], *entries)
         self._values.update(zip(asked, reply.get("values", ())))
-        if missing := [name for name in self.keys if name not in self._values]:  # the host is away
+        # If the node could not be asked, load the remaining keys without caching them.
+        if missing := [name for name in self.keys if name not in self._values]:
             yield from self._load(missing)
         yield None
 
     def _ask(self, verb, *words):
-        """Returns the fields of the reply; none if the node cannot help."""
+        """Sends a CACHE command, and returns the fields of the reply. Returns {} if the node is unavailable."""
         try:
             if verb == "MGET":
-                yield ("PING",)  # tells a host that hangs from a slow load of another caller
+                yield ("PING",)  # Distinguishes a hung host from another caller's slow load.
             return fields((yield ("CACHE." + verb, self.cache, *words)))
         except HOST_AWAY as error:
             self.client.outbox.note_host_away(error)
         except UnavailableError:
             pass
         except OutcomeUnknownError as error:
-            if "has not ended within" in str(error):  # otherwise the node is closing
+            if "has not ended within" in str(error):  # Any other message means that the node is closing.
                 raise DeadlineExceededError(str(error)) from None
         return {}
 
@@ -151,7 +153,7 @@ class CacheRead:
         return words
 
     def _fail(self, token, failure):
-        """Returns no fields unless the node has stale values to serve."""
+        """Reports a failed load. Returns the node's reply if it has stale values to serve, and {} otherwise."""
         with contextlib.suppress(Error):
             reply = yield from self._ask("FAIL", token, repr(failure).encode(errors="replace")[:1024])
             logging.getLogger("vigil").warning("a loader of the cache %r has failed: %r", self.cache, failure)

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 
 class Error(Exception):
-    """The base of all errors. `code` is that of vigil/c.h."""
+    """The base class of all errors. `code` is one of the result codes in vigil/c.h."""
 
     code = 2
     may_have_been_applied = False
 
 
 class OutcomeUnknownError(Error):
-    """A write has failed, but may take effect all the same. No other error means that."""
+    """A write has failed, but may still take effect. After any other error, the write was not applied."""
 
     code = 4
     may_have_been_applied = True

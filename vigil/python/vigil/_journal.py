@@ -1,4 +1,4 @@
-"""A file with the invalidations that this process keeps. If it ends, the host delivers them."""
+"""A file of this process' undelivered invalidations. If the process exits, the node's host process delivers them."""
 
 from __future__ import annotations
 
@@ -10,12 +10,13 @@ import typing
 
 
 class Journal:
-    """vigil/c/orphaned_journals.h has the format. It is not synced, so it outlasts processes but no power cut."""
+    """Writes the journal in the format that vigil/c/orphaned_journals.h describes. The file is not synced, so it
+    survives the death of a process but not a power cut."""
 
     def __init__(self, directory: str | None):
-        self._directory = directory  # None: the node is embedded, and so has no host
+        self._directory = directory  # None if the node is embedded, and so has no host.
         self._file: typing.BinaryIO | None = None
-        self.is_complete = True  # otherwise it lacks an invalidation
+        self.is_complete = True  # False if an invalidation could not be written.
 
     def append(self, invalidation: tuple[bytes, ...]) -> None:
         verb, *arguments = invalidation
@@ -40,10 +41,10 @@ class Journal:
             old.close()
 
     def _create(self):
-        # The host of another user could not remove the files of root.
+        # Keep no journal if the host runs as another user, because the host could not remove root's files.
         if self._directory is None or os.stat(self._directory + "/host-log.txt").st_uid != os.geteuid():
             return None
         os.makedirs(folder := self._directory + "/invalidations", 0o700, exist_ok=True)
         file = open(f"{folder}/{os.urandom(8).hex()}", "xb", buffering=0)
-        fcntl.lockf(file, fcntl.LOCK_EX)  # unlike flock(), it does not pass to a forked child
+        fcntl.lockf(file, fcntl.LOCK_EX)  # Unlike flock(), this lock is not inherited by a forked child.
         return file

@@ -10,8 +10,9 @@ from ._waiting import now
 
 
 class Lease:
-    """After start(), calls `renew` on a thread, until that returns False. As in vigil/internal/recipes/lease.h, the
-    lease counts from before each request. The first one was sent at `sent`."""
+    """After start(), calls `renew` periodically on a thread until `renew` returns False. As in
+    vigil/internal/recipes/lease.h, the lease counts from the moment before each request was sent. `sent` is that
+    moment for the request that acquired the lease."""
 
     def __init__(self, seconds, sent, renew):
         self._seconds, self._renew, self._process = seconds, renew, os.getpid()
@@ -19,13 +20,14 @@ class Lease:
         self._ends_at, self._renew_at = sent + seconds, sent + seconds / 4
 
     def start(self):
-        """An exception may interrupt it at any point, so the caller must already be sure to call end()."""
-        if now() >= self._renew_at:  # the request has waited
+        """Starts the renewals. An exception may interrupt this method at any point, so the caller must already have
+        arranged to call end()."""
+        if now() >= self._renew_at:  # The acquisition took so long that a renewal is already due.
             self._try_to_renew(revives=True)
         threading.Thread(target=self._keep, name="vigil-lease", daemon=True).start()
 
     def is_ours(self):
-        """False in a forked child."""
+        """Returns whether this process acquired the lease. False in a forked child."""
         return os.getpid() == self._process
 
     def is_valid(self):
@@ -40,7 +42,8 @@ class Lease:
 
     def _keep(self):
         while not self._ended.wait(max(self._renew_at - now(), 0)) and self.is_valid():
-            self._try_to_renew(revives=False)  # the application may have seen the loss
+            # An expired lease must stay expired, because the application may have seen the loss.
+            self._try_to_renew(revives=False)
 
     def _try_to_renew(self, revives):
         sent = now()

@@ -58,7 +58,7 @@ def host_program() -> str:
 
 
 def _succeeded(function, code, error):
-    """False if the key does not exist. Raises other errors."""
+    """Returns True on success, and False if the key does not exist. Raises any other error."""
     if code and code != NotFoundError.code:
         is_unknown = function in (set_key, delete) and _error_may_have_been_applied(error)
         failure = error_of(code, _error_message(error).decode(errors="replace"), is_unknown)
@@ -77,7 +77,8 @@ def uses_gevent():
 
 
 def call_and_wait(function, *arguments):
-    """For a call that may wait. With gevent it waits on a real thread, and other greenlets run."""
+    """Like call(), for a function that may block. Under gevent it runs on a real thread, so that other greenlets
+    can run."""
     if not uses_gevent():
         return call(function, *arguments)
     error = c_void_p()
@@ -92,7 +93,7 @@ def take_text(pointer):
 
 
 class _Options:
-    """A vigil_options."""
+    """Owns a vigil_options object of the C API."""
 
     def __init__(self, **values):
         self._as_parameter_ = c_void_p(_options_create())

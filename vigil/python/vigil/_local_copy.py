@@ -9,28 +9,30 @@ import typing
 from ._port import Connection, Port
 from ._waiting import now
 
-# The host then sees a use of the entry, and so does not evict it. It also limits what a hung host can hide.
+# Entries are fetched again after this time, so that the node sees them used and does not evict them. The limit also
+# bounds how long stale values are served while the host hangs.
 _AGE_SECONDS_MAX = 10
 _ENTRY_OVERHEAD_BYTES = 300
 _ANY_ENTRY = b"\0"  # the host names this key when a tag or a whole cache is invalidated
 
 
 class LocalCopy:
-    """Values and invalidations arrive on one connection, so they cannot overtake each other. Each hit first looks
-    for input on that connection, so no thread is needed. Hold `mutex` during each call."""
+    """This process' copy of hot cache entries. Values and invalidations arrive on one connection, so they cannot
+    overtake each other. Each hit first checks that connection for input, so no thread is needed. The caller must
+    hold `mutex` during each call."""
 
     def __init__(self, port: Port, bytes_max: int):
-        self.mutex = threading.RLock()  # a signal handler may use a cache
+        self.mutex = threading.RLock()  # Reentrant, because a signal handler may use a cache.
         self._port, self._bytes_max, self._bytes = port, bytes_max, 0
         self._connection: Connection | None = None
-        # By the cache's name, a zero and the key: the value and its expiry. The oldest is first.
+        # Maps the cache's name + a zero byte + the key to (value, expiry). The oldest entry comes first.
         self._entries: collections.OrderedDict[bytes, tuple[bytes, float]] = collections.OrderedDict()
-        # By the cache's name: what the node's statistics have yet to learn.
+        # The hits and misses that have not been reported to the node yet, by the cache's name.
         self.hits: typing.DefaultDict[bytes, int] = collections.defaultdict(int)
         self.misses: typing.DefaultDict[bytes, int] = collections.defaultdict(int)
 
     def find(self, cache: bytes, key: bytes) -> bytes | None:
-        """Does not wait."""
+        """Returns the local value without blocking, or None if it is missing, expired or possibly invalidated."""
         entry, connection = self._entries.get(cache + b"\0" + key), self._connection
         if entry is None or connection is None or not connection.is_in_step:
             return None
@@ -40,7 +42,7 @@ class LocalCopy:
         return entry[0]
 
     def fetch(self, cache: bytes, key: bytes, seconds: float) -> bytes | None:
-        """Asks the host, and takes in the invalidations that have arrived."""
+        """Fetches the value from the node, and applies the invalidations that have arrived."""
         asked = now()
         reply = self._connect(seconds).call("CACHE.PEEK", cache, key, "HITS", self.hits.pop(cache, 0),
                                             "MISSES", self.misses.pop(cache, 0), seconds=seconds)

@@ -23,8 +23,12 @@ _Result = typing.TypeVar("_Result")
 
 
 class _Exit:
-    """Lock.__exit__. A signal handler can raise an exception before the first line of any method. But a `with`
-    statement keeps this method's object for just as long as its block runs, so the renewals watch that object."""
+    """A descriptor that implements Lock.__exit__.
+
+    A signal handler can raise an exception before the first line of __exit__, which would leave the lock renewing
+    forever. But a `with` statement keeps the bound __exit__ object alive exactly as long as its block runs. So the
+    renewals hold a weak reference to that object, and stop when the object is gone.
+    """
 
     def __get__(self, lock: Lock | None, _: object = None) -> typing.Callable[..., None]:
         if lock is None:
@@ -35,10 +39,10 @@ class _Exit:
 
 
 class Lock:
-    """Held by at most one caller in the group, and renewed by a thread. If the holder dies, the next
-    one gets it after about `ttl`. `wait` is how long to wait for it; None: without end.
+    """A lock that at most one caller in the group holds. A thread renews it. If the holder dies, the next waiter
+    gets the lock after about `ttl`. `wait` is how long to wait for the lock, or None to wait forever.
 
-    Each thread or task needs a Lock object of its own. It is not reentrant.
+    Each thread or task needs its own Lock object. The lock is not reentrant.
     """
 
     def __init__(self, node: Node, name: Bytes, *, ttl: Time = 10, wait: Time | None = None):
@@ -51,7 +55,8 @@ class Lock:
 
     @property
     def held(self) -> bool:
-        """It turns false before anybody else can get the lock, and stays so until the next acquire()."""
+        """Whether the lock is held. Turns false before anybody else can get the lock, and stays false until the
+        next acquire()."""
         lease = self._lease
         return lease is not None and lease.is_valid()
 
@@ -69,7 +74,7 @@ class Lock:
                         raise
                 time.sleep(BACK_OFF_SECONDS)
             return False
-        except BaseException:  # also a signal handler's, or gevent's Timeout
+        except BaseException:  # Includes exceptions from signal handlers, and gevent's Timeout.
             self._give_up()
             raise
         finally:
@@ -81,7 +86,7 @@ class Lock:
         reply = self._node._port.call(
             "LOCK.ACQUIRE", self._name, "TTL", to_ms(self._ttl), "WAIT", to_ms(wait),
             "HOLDER", f"{socket.gethostname()}/{os.getpid()}",
-            wait=wait + to_seconds(self._ttl), stop=stop)  # a dead holder takes a ttl more
+            wait=wait + to_seconds(self._ttl), stop=stop)  # Detecting a dead holder takes one more ttl.
         if reply is None:
             return False
         grant = fields(reply)
@@ -96,7 +101,7 @@ class Lock:
         return True
 
     def _give_up(self):
-        """Returns whether the lock was held. The renewals end even if this is interrupted."""
+        """Releases the lock, and returns whether it was still held. The renewals end even if this is interrupted."""
         if (lease := self._lease) is None:
             return False
         try:
@@ -107,10 +112,10 @@ class Lock:
         try:
             return lease.is_ours() and bool(self._node._port.call("LOCK.RELEASE", self._name, self._ticket)) and held
         except Error:
-            return held  # the next holder waits for one ttl
+            return held  # The release has failed, so the next holder must wait for one ttl.
 
     def release(self) -> bool:
-        """Returns whether the lock was held until now."""
+        """Releases the lock. Returns whether the lock was held until now."""
         if self._lease is None:
             return False
         try:
@@ -120,8 +125,9 @@ class Lock:
 
     def lead(self, work: typing.Callable[[threading.Event], _Result],
              stop: threading.Event | None = None) -> _Result | None:
-        """Calls `work` whenever this caller has got the lock. Its argument is set when the lock is lost,
-        or `stop` is set; it must then return. Ends at `stop`, or when `work` has returned unasked."""
+        """Runs a leader election: calls work(event) each time this caller acquires the lock. The event is set when
+        the lock is lost or `stop` is set, and `work` must then return. If `work` returns before the event is set,
+        lead() returns its result. Returns None if `stop` is set or the lock is not acquired within `wait`."""
         while self.acquire(stop):
             ending = When(lambda: not self.held or (stop is not None and stop.is_set()))
             try:

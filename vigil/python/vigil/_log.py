@@ -9,15 +9,16 @@ import threading
 
 
 class Log:
-    """Passes a node's log to the logger "vigil". Through a socket, because a callback from one of
-    the library's threads could meet an interpreter that is ending."""
+    """Forwards a node's log to the logger "vigil". The lines travel through a socket, because a callback from one
+    of the library's threads could run while the interpreter is shutting down."""
 
     _LEVELS = {"debug": logging.DEBUG, "notice": logging.INFO}
 
     def __init__(self):
         self._reader, writer = socket.socketpair()
         writer.setblocking(False)
-        # The interpreter would close a socket at its end, when the node has not closed yet.
+        # Keep a raw descriptor, because the interpreter would close a socket object at exit, before the node
+        # closes.
         self.descriptor = writer.detach()
         self._process = os.getpid()
         self._thread = threading.Thread(target=self._pass_on, name="vigil-log", daemon=True)
@@ -30,11 +31,11 @@ class Log:
                 logging.getLogger("vigil").log(self._LEVELS.get(severity, logging.WARNING), "%s", text)
 
     def end(self):
-        """Passes on what was written, and nothing after it. The descriptor stays open."""
+        """Forwards the lines written so far, and then stops forwarding. The descriptor stays open."""
         if self._process == os.getpid():
             with socket.socket(fileno=os.dup(self.descriptor)) as writer:
                 writer.shutdown(socket.SHUT_WR)
-            self._thread.join(timeout=5)  # a handler of the application may hang
+            self._thread.join(timeout=5)  # Bounded, because one of the application's log handlers may hang.
 
     def close(self):
         self.end()

@@ -16,7 +16,7 @@ from ._arguments import to_bytes
 from ._cache_read import CacheEntry
 
 _Result = typing.TypeVar("_Result", covariant=True)
-# Their repr() is the same in every process, and differs for different values.
+# The types whose repr() is the same in every process, and differs for different values.
 _PLAIN = (type(None), int, float, str, bytes, datetime.date, datetime.timedelta, decimal.Decimal, enum.Enum, uuid.UUID)
 
 
@@ -24,7 +24,7 @@ class Memoized(typing.Protocol[_Result]):
     def __call__(self, *arguments: typing.Any, **named: typing.Any) -> _Result: ...
 
     def key(self, *arguments: typing.Any, **named: typing.Any) -> bytes:
-        """The key of the result for these arguments, for Cache.invalidate."""
+        """Returns the cache key for these arguments, which can be passed to Cache.invalidate."""
 
 
 def _check_plain(value):

@@ -34,7 +34,8 @@ _Default = typing.TypeVar("_Default")
 _Function = typing.TypeVar("_Function", bound=typing.Callable[..., None])
 _Period = typing.Union[Time, str]  # text such as "500ms"
 _Size = typing.Union[int, str]  # text such as "512mb"
-# Not None, which is what os.environ.get() returns for a secret or a data_dir that somebody forgot to set.
+# Marks an omitted option. None is not used for this, because os.environ.get() returns None for an unset variable,
+# and a forgotten secret or data_dir must be an error.
 _DEFAULT: typing.Any = ...
 _SOCKET_PATH_BYTES_MAX = 107
 _NAMES_OF_VERSION_04 = {"key_bytes_max": "max_key_bytes", "value_bytes_max": "max_value_bytes",
@@ -45,7 +46,7 @@ _open_nodes: set[Node] = set()
 
 @atexit.register
 def _before_exit():
-    """The nodes stay open for other threads, until C's exit() closes them."""
+    """Flushes invalidations and logs at exit. The nodes stay open for other threads, until C's exit() closes them."""
     for node in list(_open_nodes):
         node._caches.outbox.flush()
         node._remove_temporary_dir()
@@ -62,16 +63,17 @@ def _accepts_former_names(init: _Function) -> _Function:
 
 
 def stop_host(directory: Path) -> None:
-    """Closes the host of a data_dir or socket_dir, and waits for that. An attached process would start another."""
+    """Closes the host process of a data_dir or socket_dir, and waits until it has closed. A process that is still
+    attached will start a new host."""
     library.call_and_wait(library.stop_host, os.fsencode(directory))
 
 
 class Node:
-    """Open until close() or the exit. Thread-safe.
+    """A Vigil node, which stays open until close() or the end of the process. Thread-safe.
 
     The node runs in this process. With shared=True it runs in a host process instead, which any number of processes
-    and their forked children can use. Keys and values are buffers, or text that is encoded as UTF-8. A call waits
-    for five seconds, or for its `timeout`, and then raises Error; a host that hangs adds a second.
+    and their forked children can use. Keys and values are buffers, or text that is encoded as UTF-8. A call raises
+    Error after five seconds, or after its `timeout`. If the host hangs, that takes one second longer.
     """
 
     @_accepts_former_names
@@ -138,8 +140,9 @@ class Node:
         slow_log_length: int = _DEFAULT,
         max_async_operations: int = _DEFAULT,
     ):
-        """`local_cache_bytes` limits this process' copy of hot cache entries; 0 turns it off. A cache does without
-        a host that has not answered within `host_timeout`. The other options are those of vigil_open in vigil/c.h."""
+        """`local_cache_bytes` limits this process' copy of hot cache entries, and 0 disables the copy. A cache
+        bypasses a host that has not answered within `host_timeout`. vigil_open in vigil/c.h describes the other
+        options."""
         given = dict(locals())
         options = {name: time_text(given[name]) if each.annotation == "_Period" else given[name]
                    for name, each in inspect.signature(Node).parameters.items()
@@ -148,18 +151,19 @@ class Node:
             raise InvalidArgumentError("local_cache_bytes is 0 or more, and host_timeout from over 0 to 60 seconds")
         self._cache_options = local_cache_bytes, to_seconds(host_timeout)
         self._node, self._shared, self._process = c_void_p(), shared, os.getpid()
-        self._clients: dict[int, CacheClient] = {}  # by process, because a forked child needs its own connections
+        # Keyed by process id, because a forked child needs its own connections.
+        self._clients: dict[int, CacheClient] = {}
         self._dir_descriptor: int | None = None
         self._temporary_dir: str | None = None
         if not shared and not options.keys() & {"data_dir", "socket_dir"}:
-            with contextlib.suppress(OSError):  # only redis-py needs the socket
+            with contextlib.suppress(OSError):  # A failure is tolerable, because only redis-py needs the socket.
                 options["socket_dir"] = self._temporary_dir = tempfile.mkdtemp(prefix="vigil-")
         self._log = None if shared else Log()
         self._open({**options, **({"log_descriptor": self._log.descriptor} if self._log else {"shared": True})})
         directory = options.get("data_dir", options.get("socket_dir"))
         self._dir = directory and os.path.realpath(option_text("", directory).strip())
         _open_nodes.add(self)
-        if multiprocessing.parent_process():  # such a child ends without C's exit()
+        if multiprocessing.parent_process():  # A multiprocessing child ends without calling C's exit().
             multiprocessing.util.Finalize(None, self.close, exitpriority=0)
 
     def _open(self, options):
@@ -179,7 +183,7 @@ class Node:
     def wait_until_ready(self, seconds: Time = 30) -> None:
         """Waits until the node has its group's data, and is the master or is linked to it."""
         end = time.monotonic() + to_seconds(seconds)
-        while True:  # in steps, between which Python handles Ctrl-C
+        while True:  # Wait in short steps, so that Python can handle Ctrl-C in between.
             left = max(end - time.monotonic(), 0)
             try:
                 library.call_and_wait(library.wait_ready, self._node, round(min(left, 0.1) * 1000))
@@ -190,8 +194,8 @@ class Node:
 
     def get(self, key: Bytes, default: _Default | None = None, *, freshness: str | Time | None = None,
             database: int | None = None, timeout: Time | None = None) -> bytes | _Default | None:
-        """Returns `default` if there is no such key. On a replica the value may be stale, unless
-        `freshness` is a receipt that set() has returned, a greatest age, or "linearizable"."""
+        """Returns the value, or `default` if there is no such key. On a replica the value may be stale, unless
+        `freshness` is a receipt that set() has returned, a maximum age, or "linearizable"."""
         key, value, size = to_bytes(key), c_void_p(), c_size_t()
         plain = freshness is None and database is None and timeout is None
         options = None if plain else library.options(database, timeout, freshness=freshness)
@@ -206,8 +210,8 @@ class Node:
 
     def set(self, key: Bytes, value: Bytes, ttl: Time | None = None, ack: Ack | None = None, *,
             database: int | None = None, timeout: Time | None = None) -> str:
-        """`ack` is "memory", "disk", "quorum", "quorum-durable", or a number of replicas. Returns a
-        receipt, with which get() sees this write on any node."""
+        """Sets the key. `ack` is "memory", "disk", "quorum", "quorum-durable", or a number of replicas. Returns a
+        receipt. Pass the receipt as `freshness` to get() to see this write on any node."""
         key, value, receipt = to_bytes(key), to_bytes(value), c_void_p()
         library.call_and_wait(library.set_key, self._node, library.options(database, timeout, ack, ttl), key, len(key),
                               value, len(value), receipt)
@@ -215,14 +219,14 @@ class Node:
 
     def delete(self, key: Bytes, ack: Ack | None = None, *, database: int | None = None,
                timeout: Time | None = None) -> bool:
-        """Returns whether the key existed."""
+        """Deletes the key, and returns whether it existed."""
         key = to_bytes(key)
         options = library.options(database, timeout, ack)
         return library.call_and_wait(library.delete, self._node, options, key, len(key), None)
 
     async def get_async(self, key: Bytes, default: _Default | None = None,
                         **options: typing.Any) -> bytes | _Default | None:
-        """As get(). Unless that reads local memory, it runs in the loop's executor."""
+        """Like get(). Runs in the event loop's executor, unless the read only touches local memory."""
         if not self._shared and not options:
             return self.get(key, default)
         return await in_executor(self.get, key, default, **options)
@@ -231,7 +235,7 @@ class Node:
         return await in_executor(self.set, key, value, **options)
 
     def metrics(self) -> str:
-        """The node's metrics, in Prometheus' format."""
+        """Returns the node's metrics in Prometheus' format."""
         text = c_void_p()
         library.call_and_wait(library.metrics, self._node, text)
         return library.take_text(text)
@@ -246,13 +250,13 @@ class Node:
         return "unix://" + urllib.parse.quote(os.fsencode(path))
 
     def connect(self, timeout: Time = 5) -> socket.socket:
-        """A socket that speaks Redis' protocol."""
+        """Returns a new connection to the node that speaks Redis' protocol."""
         descriptor = c_int()
         library.call_and_wait(library.connect, self._node, min(to_ms(timeout), 2**32 - 1), descriptor)
         return socket.socket(fileno=descriptor.value)
 
     def redis(self, **options: typing.Any) -> Redis:
-        """A client of redis-py for this node. The options are those of its connections."""
+        """Returns a redis-py client for this node. `options` are passed to its connections."""
         from . import _redis_py
         return _redis_py.client(self._short_socket_path(), self.connect, options)
 
@@ -262,14 +266,14 @@ class Node:
         return _redis_py.async_client(self._short_socket_path(), self.connect, options)
 
     def close(self) -> None:
-        """Syncs the data of an embedded node. Of a shared node, it only detaches this process."""
+        """Syncs and closes an embedded node. For a shared node, only detaches this process."""
         self._caches.close()
         try:
             library.call_and_wait(library.close, self._node)
         except Error:
             self._release()
             raise
-        self._release()  # not after an interruption, since the node may still write to its log
+        self._release()  # Not in a `finally`: after an interruption the node may still write to its log.
 
     def __enter__(self) -> Node:
         return self
@@ -297,7 +301,8 @@ class Node:
     def _short_socket_path(self):
         if len(os.fsencode(self._socket_path())) <= _SOCKET_PATH_BYTES_MAX:
             return self._socket_path()
-        # It is never closed: a client could outlive the node, and must not reach another directory.
+        # The descriptor is never closed. A client may outlive the node, and a reused number would lead it to
+        # another directory.
         if self._dir_descriptor is None:
             self._dir_descriptor = os.open(os.path.dirname(self._socket_path()), os.O_PATH)
         return f"/proc/self/fd/{self._dir_descriptor}/redis.sock"

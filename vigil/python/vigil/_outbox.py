@@ -14,8 +14,9 @@ from ._journal import Journal
 from ._port import HOST_AWAY, REPLY_SECONDS, Port
 from ._waiting import BACK_OFF_SECONDS, POLL_SECONDS, When
 
-_KEPT_MAX = 2000  # beyond this, their caches are cleared, because they would take seconds to hand over
-_ACK_MS = 20  # the host keeps an invalidation that takes longer
+# Beyond this many invalidations, the affected caches are cleared instead, because delivery would take seconds.
+_KEPT_MAX = 2000
+_ACK_MS = 20  # How long to wait for the group. After that, the host retries the invalidation itself.
 _EXIT_SECONDS = 10
 _log = logging.getLogger("vigil")
 
@@ -25,14 +26,16 @@ OF_KEY, OF_TAG, OF_CACHE = b"CACHE.INVALIDATE", b"CACHE.INVALIDATETAG", b"CACHE.
 
 
 class Outbox:
-    """While the host is away, or anything is kept, a thread tries to reach the host, and hands the invalidations
-    over. It forgets them when the host has delivered them, so they outlast that host. Thread-safe."""
+    """Delivers failed invalidations. While the host process is unreachable or invalidations are pending, a thread
+    connects to the host and sends them. An invalidation is forgotten only when the host has delivered it to the
+    group, so it survives the death of the host. Thread-safe."""
 
     def __init__(self, port: Port, directory: str | None):
         self._journal = Journal(directory)
-        self.is_host_away = False  # so no call waits for it
+        self.is_host_away = False  # While true, calls do not wait for the host.
         self._port, self._mutex = port, threading.RLock()
-        # The value tells a repetition from the invalidation that is being sent.
+        # Each value is a unique marker, which reveals whether the invalidation was repeated while it was being
+        # sent.
         self._unsent: dict[Invalidation, object] = {}
         self._at_host: set[Invalidation] = set()
         self._thread: threading.Thread | None = None
@@ -41,7 +44,7 @@ class Outbox:
         """Whether the host may have a value that this process has invalidated."""
         if not self._unsent:
             return False
-        # This process does not know which entries have a tag.
+        # A tag's invalidation hides the whole cache, because this process does not know which entries have the tag.
         return any(name == cache and (kind != OF_KEY or rest == [key]) for kind, name, *rest in self._unsent.copy())
 
     def note_host_away(self, error: Error) -> None:
@@ -62,7 +65,7 @@ class Outbox:
             self._start(error)
 
     def flush(self) -> None:
-        """Before the end of the process: waits for a host, unless the journal has everything."""
+        """Called before the process ends. Waits until the invalidations are sent, unless the journal has them all."""
         if not When(lambda: self._journal.is_complete or not self._unsent).wait(_EXIT_SECONDS):
             _log.error("%d invalidations are lost, because there is no host; clear their caches", len(self._unsent))
 
@@ -80,7 +83,7 @@ class Outbox:
             self._thread.start()
 
     def _run(self, reason):
-        # The caller may hold a mutex, and a handler of the log may use a cache.
+        # Log on this thread, because the starting thread may hold a mutex and a log handler may use a cache.
         _log.warning("the caches have trouble with the node, and keep their invalidations meanwhile: %s", reason)
         while True:
             try:

@@ -1,6 +1,6 @@
 """Connections to the node's Redis port, for the recipes and the cache (docs/redis.md).
 
-They do without redis-py, which has no public way to cancel a wait, or to look for a push message.
+This module does not use redis-py, which has no public way to cancel a wait or to check for a push message.
 """
 
 from __future__ import annotations
@@ -24,8 +24,8 @@ from ._waiting import POLL_SECONDS, When, in_executor, now
 REPLY_SECONDS = 10  # twice the port's time-out for a write
 _CONNECT_SECONDS = 5
 _IDLE_MAX = 16
-_WORD_BYTES_MAX = 64 << 20  # no node takes more
-# By the first word of an error reply.
+_WORD_BYTES_MAX = 64 << 20  # The largest value that any node accepts.
+# Maps the first word of an error reply to its exception.
 _ERRORS = {
     "LOADFAILED": errors.LoadError,
     "LOADING": errors.UnavailableError,
@@ -40,11 +40,11 @@ _ERRORS = {
 
 
 class NoHostError(errors.UnavailableError):
-    """No host has got the command."""
+    """The command has not reached a host process, so it was not run."""
 
 
 class NoReplyError(errors.OutcomeUnknownError):
-    """The host has got the command, and then has ended or hung."""
+    """The host process received the command, and then exited or hung."""
 
 
 HOST_AWAY = NoHostError, NoReplyError
@@ -52,7 +52,8 @@ _connections: weakref.WeakSet[Connection] = weakref.WeakSet()
 
 
 def _close_inherited_connections():
-    """Otherwise the loads and waits of a parent that has died would last as long as its children."""
+    """Runs in a forked child. Open copies would keep a dead parent's loads and waits alive for as long as the child
+    lives."""
     for connection in list(_connections):
         connection.close()
 
@@ -80,19 +81,20 @@ def _error_of(text):
 
 
 class Connection:
-    """For one caller at a time. It never sends a command twice. Its generators yield the poll event that they wait
-    for, so that blocking and asynchronous calls share them."""
+    """One connection, for one caller at a time. It never sends a command twice. The I/O methods are generators that
+    yield the poll event they wait for, so that blocking and asynchronous calls can share them."""
 
     def __init__(self, connected: socket.socket):
         self._socket, self._input = connected, bytearray()
         _connections.add(self)
         connected.setblocking(False)
-        # This one never waits. gevent's is slow, and does not report the end of a connection.
+        # This poll object never blocks, so bypass gevent, whose poll is slow and does not report a closed
+        # connection.
         poll = sys.modules["gevent.monkey"].get_original("select", "poll") if uses_gevent() else select.poll
         self._readable = poll()
         self._readable.register(connected, select.POLLIN)
         self.on_push: typing.Callable[[list], None] = lambda _: None
-        self.is_in_step = True  # otherwise the next command could get the last one's reply
+        self.is_in_step = True  # False if the next command could receive the previous command's reply.
 
     def close(self) -> None:
         self.is_in_step = False
@@ -108,7 +110,8 @@ class Connection:
         return any(events & select.POLLHUP for _, events in self._readable.poll(0))
 
     def call(self, *words: object, seconds: float, stop: threading.Event | None = None) -> typing.Any:
-        """Once `stop` is set, it returns None, unless the reply is on its way."""
+        """Sends a command and returns its reply. Once `stop` is set, returns None unless a reply is already in
+        flight."""
         steps, end, has_stopped = self._exchange(words), now() + seconds, False
         try:
             while True:
@@ -118,7 +121,8 @@ class Connection:
                     if now() >= end:
                         raise NoReplyError("the node has not answered in time; the outcome is unknown")
                     if stop is not None and stop.is_set() and not has_stopped:
-                        # The port then sends its reply, or gives back what it has taken.
+                        # After a half-close, the node either sends its reply or releases the lock or job that it
+                        # has taken.
                         has_stopped, end = True, min(end, now() + REPLY_SECONDS)
                         self._socket.shutdown(socket.SHUT_WR)
         except StopIteration as done:
@@ -138,7 +142,7 @@ class Connection:
                 event = next(steps)
             except StopIteration as done:
                 return done.value
-            if is_late:  # only after a last look, because another task may have blocked the loop
+            if is_late:  # Time out only after one last read, because another task may have blocked the event loop.
                 raise NoReplyError("the node has not answered in time; the outcome is unknown")
             ready = asyncio.Event()
             timer = loop.call_later(end - now(), ready.set)
@@ -158,7 +162,7 @@ class Connection:
                 rest = rest[self._socket.send(rest, socket.MSG_NOSIGNAL):]
             except BlockingIOError:
                 yield select.POLLOUT
-            except ConnectionError:  # a part of a command is never run
+            except ConnectionError:  # The node never runs a partly sent command.
                 raise NoHostError("the node has closed the connection; nothing was applied") from None
         yield select.POLLIN
         reply = yield from self._read()
@@ -168,7 +172,7 @@ class Connection:
         return reply
 
     def _read(self):
-        """Returns the next value of RESP2 or RESP3 that is no push message. A map is a flat list."""
+        """Returns the next RESP2 or RESP3 value that is not a push message. A map is returned as a flat list."""
         while True:
             while (end := self._input.find(b"\r\n")) < 0:
                 yield from self._receive()
@@ -222,7 +226,7 @@ class Port:
             self._by_ack.popitem()[1].close()
 
     def with_ack(self, ack: object) -> Port:
-        """The pool whose writes wait for `ack`."""
+        """Returns the pool whose writes wait for `ack`."""
         return self._by_ack.get(ack) or self._by_ack.setdefault(ack, Port(self._connect, ack))
 
     def take(self, seconds: float) -> Connection:
@@ -242,7 +246,7 @@ class Port:
 
     def _take_idle(self):
         with contextlib.suppress(IndexError):
-            while (connection := self._idle.pop()).has_input():  # its host has ended
+            while (connection := self._idle.pop()).has_input():  # Input on an idle connection means it was closed.
                 connection.close()
             return connection
 
@@ -254,14 +258,14 @@ class Port:
 
     def call(self, *words: object, wait: float = 0, stop: threading.Event | None = None,
              pipeline: typing.Any = None) -> typing.Any:
-        """`wait`: the seconds that the command may take, beyond those of any command. With a `pipeline` of redis-py,
-        it adds the command to that transaction, and returns True."""
+        """Runs a command on a pooled connection. `wait` is how many seconds the command may block, in addition to
+        the usual time-out. With a redis-py `pipeline`, only adds the command to that transaction, and returns True."""
         if pipeline is not None:
             if not pipeline.explicit_transaction and (pipeline.watching or not pipeline.transaction):
                 raise ValueError("the pipeline must be a transaction; after watch(), call multi() first")
             pipeline.execute_command(*words)
             return True
-        if wait:  # a shared node's host would not end the wait when this process closes the node
+        if wait:  # Stop waiting when this process closes the node, because a shared node's host would not end the wait.
             stop = When(lambda given=stop: self.is_closed or (given is not None and given.is_set()))
         connection = self.take(_CONNECT_SECONDS)
         try:

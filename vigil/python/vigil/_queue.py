@@ -30,9 +30,10 @@ class Job:
     data: bytes
     attempt: int
     error: str  # why the last attempt has failed
-    token: bytes  # names this attempt
-    # Set when a handler of Queue.work should give up, by an exception: to return means that the job is done.
-    # Its lease may be lost, it was cancelled, its time limit has passed, or the worker is to stop.
+    token: bytes  # Identifies this attempt.
+    # Set when a handler of Queue.work should give up: the lease may be lost, the job was cancelled, the time limit
+    # has passed, or the worker is stopping. The handler should then raise an exception, because returning marks the
+    # job as done.
     stop: threading.Event = dataclasses.field(default_factory=threading.Event, repr=False, compare=False)
 
 
@@ -43,8 +44,8 @@ def _job(reply):
 
 
 class Queue:
-    """Jobs that the workers of a whole group share, also those in C++. A job runs at least once.
-    The options are those of QueueOptions in vigil/recipes/queue.h. Thread-safe."""
+    """A job queue that all workers of a group share, including workers written in C++. A job runs at least once.
+    QueueOptions in vigil/recipes/queue.h describes the options. Thread-safe."""
 
     def __init__(self, node: Node, name: Bytes, *, lease: Time = 30, max_attempts: int = 5,
                  backoff: Time = 1, max_backoff: Time = 600, time_limit: Time = math.inf):
@@ -62,15 +63,16 @@ class Queue:
 
     def push(self, data: Bytes, *, id: str | None = None,
              delay: Time = 0, priority: int = 0, pipeline: redis.client.Pipeline | None = None) -> str | None:
-        """Returns the job's id, or None if a job with that id waits already. With a `pipeline` of
-        node.redis(), the push takes effect with that transaction's other writes, or not at all."""
+        """Adds a job. Returns its id, or None if a job with that id is already waiting. With a `pipeline` from
+        node.redis(), the push takes effect atomically with that transaction's other writes."""
         name = os.urandom(8).hex() if id is None else id
         pushed = self._send("PUSH", to_bytes(data), "ID", name, "DELAY", to_ms(delay), "PRIORITY", priority,
                             pipeline=pipeline)
         return name if pushed else None
 
     def done(self, job: Job, *, pipeline: redis.client.Pipeline | None = None) -> None:
-        """For a handler that ends its job together with other writes. If the attempt is over, all fail."""
+        """Marks the job as done. A handler uses this with a `pipeline` to finish its job atomically with other
+        writes. If the attempt is already over, the whole transaction fails."""
         self._send("DONE", job.id, job.token, pipeline=pipeline)
 
     def cancel(self, id: str) -> bool:
@@ -78,7 +80,7 @@ class Queue:
         return bool(self._send("CANCEL", id))
 
     def status(self) -> dict[str, float]:
-        """How many jobs are ready, running, delayed and dead; and oldest_age, in seconds."""
+        """Returns the numbers of ready, running, delayed and dead jobs, and oldest_age in seconds."""
         counts = fields(self._send("STATUS"))
         return {**counts, "oldest_age": counts["oldest_age"] / 1000}
 
@@ -86,12 +88,14 @@ class Queue:
         return [_job(each) for each in self._send("DEAD", "COUNT", count, "SKIP", skip)]
 
     def redrive(self, id: str | None = None) -> int:
-        """Queues one dead letter again, or all. Returns how many."""
-        return self._send("REDRIVE", *(() if id is None else ("ID", id)), wait=3600)  # many writes
+        """Requeues the dead letter `id`, or all dead letters. Returns the number of requeued jobs."""
+        # The command may need many writes, so allow a long time.
+        return self._send("REDRIVE", *(() if id is None else ("ID", id)), wait=3600)
 
     def work(self, handler: typing.Callable[[Job], object], stop: threading.Event | None = None) -> None:
-        """Calls `handler` for job after job until `stop` is set, and renews the lease meanwhile. If the
-        handler raises an exception, the job is retried after a back-off; after `stop`, it is given back."""
+        """Calls `handler` for one job after the other until `stop` is set, and renews the lease meanwhile. If the
+        handler raises an exception, the job is retried after a back-off. If `stop` was set, the job is released
+        instead."""
         stop = stop or threading.Event()
         while not stop.is_set():
             sent = now()
@@ -111,7 +115,7 @@ class Queue:
         lease = Lease(to_seconds(self._lease) * 0.8, sent,
                       lambda: now() < limit and self._send("EXTEND", job.id, job.token, to_ms(self._lease)))
         job.stop = When(lambda: stop.is_set() or now() >= limit or not lease.is_valid())
-        # QUEUE.RELEASE by its former name, because the owner may still run version 0.4.
+        # Use the former name of QUEUE.RELEASE, because the node's process may still run version 0.4.
         verb = "GIVEBACK"
         options: tuple[object, ...] = ()
         try:
@@ -122,7 +126,7 @@ class Queue:
         except BaseException as error:
             if not stop.is_set() and lease.is_ours():
                 logging.getLogger("vigil").exception("attempt %d at the job %r has failed", job.attempt, job.id)
-                # With jitter, so that jobs that failed together do not return together.
+                # Add jitter, so that jobs that failed together are not retried together.
                 most = min(self._backoff * 2 ** min(job.attempt - 1, 62), self._max_backoff)
                 verb, options = "RETRY", ("DELAY", to_ms(most * random.uniform(0.5, 1)),
                                           "ERROR", repr(error).encode(errors="replace")[:1024])
@@ -130,13 +134,13 @@ class Queue:
                 raise
         finally:
             try:
-                if lease.is_ours():  # not in a child that the handler has forked
+                if lease.is_ours():  # A child that the handler has forked must not end the attempt.
                     self._end(job, verb, options)
             finally:
                 lease.end()
 
     def _end(self, job, verb, options):
-        """If this fails, the job comes back when its lease ends."""
+        """Ends the attempt with the command `verb`. If this fails, the job is retried when its lease expires."""
         while True:
             try:
                 self._send(verb, job.id, job.token, *options)
@@ -149,12 +153,12 @@ class Queue:
         return await in_executor(self.push, data, **options)
 
     async def work_async(self, handler: typing.Callable[[Job], typing.Awaitable[object]]) -> None:
-        """As work(), until it is cancelled. In place of Job.stop, the handler is cancelled."""
+        """Like work(), but runs until the task is cancelled. The handler's task is cancelled when Job.stop is set."""
         loop = asyncio.get_running_loop()
 
         async def attempt(job):
             if not inspect.isawaitable(begun := handler(job)):
-                return  # a plain function has done its job
+                return  # The handler was a plain function, and has already finished.
             task = asyncio.ensure_future(begun)
             while not task.done() and not job.stop.is_set():
                 await asyncio.wait([task], timeout=POLL_SECONDS)

@@ -12,10 +12,10 @@ from ._waiting import in_executor
 
 @dataclasses.dataclass(frozen=True)
 class Decision:
-    """True if the call is allowed."""
+    """The result of RateLimiter.take. It is truthy if the call is allowed."""
 
     allowed: bool
-    remaining: int  # in this window
+    remaining: int  # What is left of the limit in this window.
     retry_after: float  # seconds until the window ends; 0 if allowed
 
     def __bool__(self) -> bool:

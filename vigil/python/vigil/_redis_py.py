@@ -1,4 +1,4 @@
-"""Clients of redis-py that wait for a new host, instead of failing while none listens."""
+"""redis-py clients that wait while a shared node's host process restarts, instead of failing to connect."""
 
 from __future__ import annotations
 

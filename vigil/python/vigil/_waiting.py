@@ -11,15 +11,15 @@ import threading
 import time
 
 POLL_SECONDS = 0.02
-BACK_OFF_SECONDS = 0.1  # a fraction of a failover
+BACK_OFF_SECONDS = 0.1  # The pause between retries, which is short compared with a failover.
 
 
 def now():
-    return time.clock_gettime(time.CLOCK_BOOTTIME)  # it also counts while the machine is suspended
+    return time.clock_gettime(time.CLOCK_BOOTTIME)  # This clock also advances while the machine is suspended.
 
 
 class When(threading.Event):
-    """Set as soon as somebody looks, and `condition` holds."""
+    """An event that also counts as set whenever condition() is true. wait() polls the condition."""
 
     def __init__(self, condition):
         super().__init__()
@@ -41,8 +41,9 @@ async def in_executor(function, *arguments, **options):
 
 
 async def on_own_thread(function, undo=lambda: None):
-    """For a wait without a bound. Cancelling sets the event that `function` gets, and waits for its end
-    and then for `undo`. That runs even if the task is cancelled again."""
+    """Runs function(stop_event) on a dedicated thread, for waits that may never end. If the task is cancelled, this
+    sets the event, waits for `function` to return, and then runs `undo`. `undo` runs even if the task is cancelled
+    again."""
     stop, executor = threading.Event(), concurrent.futures.ThreadPoolExecutor(1, "vigil-wait")
     result = asyncio.wrap_future(executor.submit(function, stop))
     try:

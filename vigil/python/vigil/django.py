@@ -22,8 +22,8 @@ from ._waiting import in_executor
 
 __all__ = ["Cache", "DurableCache", "SessionStore"]
 
-_OPEN_SECONDS = 2  # for the host's start; after that a worker serves without it
-_WRITE_SECONDS = 5  # for the calls that raise in an outage
+_OPEN_SECONDS = 2  # How long a worker waits for the host process to start, before serving without it.
+_WRITE_SECONDS = 5  # The time-out of the calls that raise an error during an outage.
 _MISSING = object()
 _log = logging.getLogger("vigil")
 # Django makes a backend for each thread and task, so the nodes are kept here, by their options.
@@ -57,7 +57,7 @@ class _Backend(BaseCache):
             except UnavailableError as error:
                 opened._caches.outbox.note_host_away(error)
             except Error:
-                pass  # each call raises it again
+                pass  # Later calls raise the same error.
             if _nodes.setdefault(self._node_key, opened) is not opened:
                 opened.close()
         return _nodes[self._node_key]
@@ -72,7 +72,7 @@ class _Backend(BaseCache):
         return max(to_ms(math.inf if timeout is None else timeout), 0)
 
     def _add_to(self, key, delta):
-        """Returns the sum; None if there is no such key."""
+        """Adds `delta` to the value. Returns the sum, or None if there is no such key."""
         raise NotImplementedError
 
     def incr(self, key, delta=1, version=None):
@@ -96,13 +96,14 @@ class _Backend(BaseCache):
 
 
 class Cache(_Backend):
-    """Its entries are evicted at max_memory. In an outage only add, incr and touch raise an error."""
+    """A cache backend whose entries are evicted at max_memory. In an outage only add, incr and touch raise an
+    error."""
 
     def get(self, key, default=None, version=None):
         data = self.node._caches.read(self._name, self._key(key, version), counts_miss=True)
         try:
             return default if data is None else _loads(data)
-        except Exception as error:  # a deploy may have removed its class
+        except Exception as error:  # A deployment may have removed the pickled value's class.
             _log.warning("the cached value of %r cannot be read: %r", key, error)
             return default
 
@@ -160,7 +161,9 @@ class Cache(_Backend):
         return self.node._caches.update(self._name, key, words, seconds, retries)
 
     def _write(self, commands):
-        """Returns the replies, with None for a write that is kept as an invalidation. An outage costs one wait."""
+        """Sends the commands and returns their replies. A failed write has the reply None, and is kept as an
+        invalidation. After the first transient error the remaining commands are not sent, so an outage costs only
+        one time-out."""
         caches, replies, outage = self.node._caches, [], None
         for verb, key, *words in commands:
             reply, invalidation = None, (OF_KEY, self._name, key)
@@ -177,10 +180,10 @@ class Cache(_Backend):
 
 
 class DurableCache(_Backend):
-    """For sessions. Its entries are ordinary keys, which the default policy never evicts. A write waits for a
-    quorum, a read sees every such write, and in an outage both raise vigil.Error."""
+    """A cache backend for sessions. Its entries are ordinary keys, which the default policy never evicts. Writes
+    wait for a quorum, and reads are linearizable. In an outage both raise vigil.Error."""
 
-    # Lua's numbers would round a large sum.
+    # The script returns the sum as a string, because a Lua number would round a large sum.
     _ADD_TO = """if redis.call('EXISTS', KEYS[1]) == 0 then return false end
                  redis.call('INCRBY', KEYS[1], ARGV[1])
                  return redis.call('GET', KEYS[1])"""
@@ -205,7 +208,7 @@ class DurableCache(_Backend):
         return bool(self._write("DEL", self._key(key, version)))
 
     def clear(self):
-        self.get("")  # so that this node has all keys
+        self.get("")  # A linearizable read ensures that this node has all keys.
         pattern, cursor = re.sub(rb"(\W)", rb"\\\1", self._name) + b"\0*", None
         while cursor != b"0":
             cursor, keys = self.node._port.call("SCAN", cursor or 0, "MATCH", pattern, "COUNT", 1000)
@@ -226,7 +229,8 @@ class DurableCache(_Backend):
 
 
 class SessionStore(cache_sessions.SessionStore):
-    """Django's own takes any error for a missing session, and so would log users out during an outage."""
+    """A session store that lets errors propagate. Django's own store treats any error as a missing session, and so
+    would log users out during an outage."""
 
     def load(self):
         if (data := self._cache.get(self.cache_key)) is None:
