@@ -54,7 +54,7 @@ class FailedAllocationInAGroup : public ::testing::Test {
   Group group_{3, InMemory([](Options& o) { o.close_timeout = absl::Seconds(1); })};
 };
 
-TEST_F(FailedAllocationInAGroup, AReplicaFailsAndTheOthersGoOn) {
+TEST_F(FailedAllocationInAGroup, FailsTheReplicaWhileTheOtherNodesContinue) {
   ASSERT_TRUE(Master(group_).Write(Transfer(1), {.ack = Ack::Replicas(2)}).ok());
   Batch batch = Transfer(1);
   batch.SetRange("text", 8'000'000, "y");

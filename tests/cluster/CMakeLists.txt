@@ -15,7 +15,7 @@ vigil_test(cluster_parts_test unit SOURCES *_parts_test.cc chaos/checker_test.cc
 # node/: the application's view of one node, and of three.
 vigil_test(node_api_test "cluster;smoke" SOURCES node/*.cc EXCEPT "/memory_test.cc$"
   LINK vigil_live vigil_test_group vigil_engine_model vigil_fakes
-  SLOW NodeBackup.WhoIsLeft* NodeForward.LargeAndMany* NodePrometheus.*)
+  SLOW NodeBackup.TheSurvivorOfA* NodeForward.LargeAndMany* NodePrometheus.*)
 # A process of its own, whose memory is measured.
 vigil_test(node_memory_test integration SOURCES node/memory_test.cc LINK vigil_live vigil_test_group
   SLOW NodeMemory.LargeValues*)
@@ -23,7 +23,7 @@ vigil_test(node_memory_test integration SOURCES node/memory_test.cc LINK vigil_l
 # network/: who is let in and who is not, slow links, silent peers.
 vigil_test(network_test integration SOURCES network/*.cc EXCEPT "/host_name_test.cc$"
   LINK vigil_live vigil_fakes vigil_replication_grpc OpenSSL::SSL
-  SLOW NodeFullSync.OneThatLasts* */NodeFullSyncBytes.*/0
+  SLOW NodeFullSync.ASyncLongerThan* */NodeFullSyncBytes.*/0
     NodeSecurity.CertificatesInMemory*)
 # A process of its own, which gets another /etc/hosts.
 vigil_test(host_name_test integration SOURCES network/host_name_test.cc LINK vigil_live)

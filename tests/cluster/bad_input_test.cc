@@ -119,7 +119,7 @@ sockaddr_in Loopback(int port) {
   return address;
 }
 
-TEST_F(BadInput, PortTakenByAStrangerIsNamed) {
+TEST_F(BadInput, APortInUseByAnotherProgramIsNamed) {
   const UniqueFd stranger(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   const sockaddr_in address = Loopback(ports_[0]);
   ASSERT_EQ(bind(stranger.get(), reinterpret_cast<const sockaddr*>(&address), sizeof(address)), 0);
@@ -256,7 +256,7 @@ TEST_F(BadInput, GarbageOnThePortsOfAGroupCausesNoFailover) {
 
 // ---- a member that is not who it was ----------------------------------------
 
-TEST_F(BadInput, AWipedMemberIsANewcomerAndTheGroupGoesOn) {
+TEST_F(BadInput, AWipedMemberJoinsAsANewNodeAndTheGroupContinues) {
   std::vector<std::unique_ptr<LiveNode>> nodes;
   for (size_t i = 0; i < 3; ++i) {
     nodes.push_back(std::make_unique<LiveNode>(OptionsOf(ports_, i, folder_)));

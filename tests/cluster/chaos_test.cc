@@ -103,7 +103,7 @@ TEST(ChaosEnd, InterruptedLeavesNothingBehind) {
   EXPECT_TRUE(std::filesystem::is_empty(run.folder() + "/tmp"));
 }
 
-TEST(ChaosEnd, KilledItTakesItsNodesAndDisksAlong) {
+TEST(ChaosEnd, KillingTheRunRemovesItsNodesAndDisks) {
   ChaosRun run({"--seed=4"});
   EXPECT_TRUE(run.AwaitNodes(3)) << run.Output();
   EXPECT_EQ(Mounts().find(run.folder()), std::string::npos) << "nobody else sees its disks";

@@ -156,7 +156,7 @@ constexpr int64_t kMs = 1'000'000;
 constexpr Incarnation kOld{0, 0};
 constexpr Incarnation kNew{1, 0};
 
-TEST(GapMeter, FromTheLastBeforeToTheFirstAfter) {
+TEST(GapMeter, MeasuresFromTheLastAckBeforeAFaultToTheFirstAckAfterIt) {
   GapMeter meter;
   EXPECT_TRUE(meter.recovered());
   meter.OnAcknowledged(kOld, 100 * kMs);
@@ -168,7 +168,7 @@ TEST(GapMeter, FromTheLastBeforeToTheFirstAfter) {
   EXPECT_THAT(meter.gaps_ms(), ElementsAre(600));
 }
 
-TEST(GapMeter, LastWordsOfTheKilledAreBeforeTheFault) {
+TEST(GapMeter, LateAcksOfAKilledNodeDoNotCountAsRecovery) {
   GapMeter meter;
   meter.OnFault(105 * kMs, {kOld});
   meter.OnAcknowledged(kOld, 104 * kMs);  // still in the pipe during the fault
@@ -178,7 +178,7 @@ TEST(GapMeter, LastWordsOfTheKilledAreBeforeTheFault) {
   EXPECT_THAT(meter.gaps_ms(), ElementsAre(100));
 }
 
-TEST(GapMeter, NextIncarnationOfTheKilledCounts) {
+TEST(GapMeter, AnAckOfTheKilledNodeAfterItsRestartCountsAsRecovery) {
   GapMeter meter;
   meter.OnAcknowledged(kOld, 100 * kMs);
   meter.OnFault(100 * kMs, {kOld, kNew});
@@ -186,7 +186,7 @@ TEST(GapMeter, NextIncarnationOfTheKilledCounts) {
   EXPECT_THAT(meter.gaps_ms(), ElementsAre(200));
 }
 
-TEST(GapMeter, LateWordOfAResumedNodeChangesNothing) {
+TEST(GapMeter, ALateAckOfAResumedNodeDoesNotChangeTheGap) {
   GapMeter meter;
   meter.OnAcknowledged(kOld, 100 * kMs);
   meter.OnFault(100 * kMs, {kOld});
@@ -196,7 +196,7 @@ TEST(GapMeter, LateWordOfAResumedNodeChangesNothing) {
 }
 
 // Regression test: the gap was 7 ms.
-TEST(GapMeter, LastWordOfAPausedNodeMayComeAfterTheRecovery) {
+TEST(GapMeter, TheLastAckOfAPausedNodeMayArriveAfterTheRecovery) {
   GapMeter meter;
   meter.OnAcknowledged(kOld, 100 * kMs);
   meter.OnFault(101 * kMs, {kOld});
@@ -205,7 +205,7 @@ TEST(GapMeter, LastWordOfAPausedNodeMayComeAfterTheRecovery) {
   EXPECT_THAT(meter.gaps_ms(), ElementsAre(900));
 }
 
-TEST(GapMeter, WritesMayGoOnForAWhileBeforeTheGap) {
+TEST(GapMeter, WritesMayContinueForAWhileBeforeTheGap) {
   GapMeter meter;
   meter.OnFault(100 * kMs, {});
   for (const int64_t ms : {99, 101, 102, 122, 123, 500}) meter.OnAcknowledged(kNew, ms * kMs);
@@ -270,7 +270,7 @@ TEST(Outcome, PassesOnlyWithoutLossWithEqualDataAndTheFailovers) {
 
 // ---- what the supervisor shows ----------------------------------------------
 
-TEST(Screen, OneLineANode) {
+TEST(Screen, ShowsOneLinePerNode) {
   const std::vector<NodeRow> rows{{.name = "a",
                                    .role = "master",
                                    .epoch = 2,

@@ -210,7 +210,7 @@ class Following(AnyVersion, WithRedis):
         self.assertEqual(int(here.get("n")), len(acknowledged) + 1)
         self.assertEqual(master.redis.info()["sync_full"], full_syncs)
 
-    def test_a_key_that_it_cannot_take_stops_it_until_it_is_told_again(self):
+    def test_an_unsupported_key_stops_replication_until_the_next_replicaof(self):
         master = self.real(self.server("--repl-diskless-sync", "no"))
         replica = self.replica(master, "--databases", 4).start()
         catch_up(replica, master)
@@ -223,7 +223,7 @@ class Following(AnyVersion, WithRedis):
         until(lambda: replica.redis.get("n") == "2")
         self.assertEqual(replica.redis.info()["slave_priority"], 100)
 
-    def test_what_it_lacks_is_logged_and_keeps_it_from_promotion_after_a_restart(self):
+    def test_missing_data_are_logged_and_block_promotion_even_after_a_restart(self):
         master = self.real(self.server("--repl-diskless-sync", "no"))
         replica = self.replica(master, "--databases", 4).start()
         catch_up(replica, master)
@@ -237,7 +237,7 @@ class Following(AnyVersion, WithRedis):
         until(lambda: replica.redis.info().get("redis_source"))
         self.assertEqual(replica.redis.info()["slave_priority"], 0)
 
-    def test_once_promoted_it_never_gives_up_its_data(self):
+    def test_a_promoted_server_never_discards_its_data(self):
         master = self.real(self.server())
         replica = self.replica(master).start()
         catch_up(replica, master)
@@ -248,7 +248,7 @@ class Following(AnyVersion, WithRedis):
         replica.stop(signal.SIGTERM)
         self.assertEqual(replica.start().ready().redis.incr("n"), 2)
 
-    def test_with_keys_of_its_own_and_a_new_replicaof_it_takes_no_writes(self):
+    def test_a_server_with_its_own_keys_and_a_new_replicaof_refuses_writes(self):
         master, server = self.real(self.server()), self.server().start().ready()
         server.redis.incr("n")
         server.stop(signal.SIGTERM)

@@ -59,12 +59,12 @@ class Ports(Test):
         server.redis.config_set("protected-mode", "yes")
         self.assertEqual((greet(server, STRANGER), greet(server)), ("-DENIED", SETTINGS))
 
-    def test_also_after_the_removal_of_the_password(self):
+    def test_protected_mode_applies_after_the_password_is_removed(self):
         server = self.exposed(password="p")
         server.redis.config_set("masterauth", "", "requirepass", "")
         self.assertEqual(greet(server, STRANGER), "-DENIED")
 
-    def test_and_until_every_voter_has_the_first_password(self):
+    def test_protected_mode_applies_until_every_voter_has_the_first_password(self):
         master = self.server()
         master.command += ["--bind", "*"]
         replica = self.replica(master)
@@ -86,7 +86,7 @@ class Ports(Test):
         self.assertEqual(link.recv(7), b"+PONG\r\n")
         self.assertEqual(greet(server), SETTINGS)
 
-    def test_a_node_that_is_opened_again_obeys_what_was_set(self):
+    def test_a_reopened_node_keeps_the_settings_changed_at_run_time(self):
         master = self.exposed("--protected-mode", "no")
         master.redis.set("key", "value")
         server = self.server("--protected-mode", "no")

@@ -413,7 +413,7 @@ class WithoutSentinels(Test):
         self.assertEqual(master.redis.get("key"), "value")
         until(lambda: not list(last.folder.glob("*.replaced-*")))
 
-    def test_a_stranger_at_the_address_of_a_replica_gets_no_password(self):
+    def test_a_foreign_server_at_the_address_of_a_replica_gets_no_password(self):
         master = self.server(password="the-password").start().ready()
         replica = self.replica(master, password="the-password").start()
         until(lambda: "group_member1" in master.redis.info())
@@ -479,7 +479,7 @@ class WithoutSentinels(Test):
         until(lambda: replica.redis.execute_command("REPLICAOF", "NO", "ONE"))
         until(lambda: replica.redis.get("backup"))
 
-    def test_the_others_are_told_before_the_new_master(self):
+    def test_a_manual_failover_may_repoint_the_others_before_the_promotion(self):
         old = self.server().start().ready()
         new, other = self.replica(old).start(), self.replica(old).start()
         old.redis.set("key", "value")
@@ -1000,7 +1000,7 @@ class Starting(Test):
         self.assertEqual(server.start().wait(), 1)
         self.assertIn("To keep them, set appendonly yes", self.deployment.logs())
 
-    def test_what_is_about_the_process_changes_while_it_runs(self):
+    def test_process_settings_can_change_at_run_time(self):
         master = self.server().start().ready()
         replica = self.replica(master, "--loglevel", "warning").start().ready()
         sentinel = self.sentinel(master).start()
@@ -1056,10 +1056,10 @@ class Passwords(Test):
             self.await_withdrawal(servers, old)
         self.assertEqual([each.redis.dbsize() for each in servers], [9] * 3)
 
-    def test_a_first_one_another_and_none_by_command(self):
+    def test_a_password_is_set_changed_and_removed_by_command(self):
         self.change_one_by_one(self.by_command)
 
-    def test_a_first_one_another_and_none_by_restarts(self):
+    def test_a_password_is_set_changed_and_removed_by_restarts(self):
         self.change_one_by_one(self.by_restart)
 
     def test_a_replaced_password_that_is_left_in_masterauth_stops_working(self):
@@ -1106,12 +1106,12 @@ class Passwords(Test):
         old.redis.config_set("masterauth", "new")
         until(lambda: old.redis.get("key") == "value")
 
-    def test_one_that_was_removed_meanwhile_rejoins_with_the_new_password(self):
+    def test_a_server_removed_during_the_change_rejoins_with_the_new_password(self):
         self.shut_out("old", lambda server, name: until(
             lambda: cli(server, "member", "remove", name, "--yes", password="new")
             and "group_member2" not in server.redis.info()))
 
-    def test_a_first_one_does_not_wait_for_a_server_that_is_down(self):
+    def test_the_first_password_does_not_wait_for_a_server_that_is_down(self):
         self.shut_out(None, lambda server, name: None)
 
 
@@ -1171,7 +1171,7 @@ class Users(Test):
         master.start()
         until(lambda: master.redis.get("later"))
 
-    def test_such_a_master_is_let_in_again_after_its_group_has_dropped_it(self):
+    def test_a_master_with_only_the_password_hash_rejoins_after_its_removal(self):
         users = self.deployment.root / "users.acl"
         users.write_text(f"user default on #{hashlib.sha256(b'p').hexdigest()} ~* &* +@all\n")
         dropped, master = self.server("--aclfile", users), self.server("--aclfile", users, "--masterauth", "p")

@@ -45,7 +45,7 @@ TEST_F(EngineCollections, AnInsertionLogsLittle) {
   EXPECT_LT(engine_->appended_bytes() - before, 1000u * 300);
 }
 
-TEST_F(EngineCollections, HoweverItEndsItsPagesAreFreedAlsoAfterARestart) {
+TEST_F(EngineCollections, PagesOfARemovedCollectionAreAlwaysFreedEvenAfterARestart) {
   const std::map<std::string, std::function<void()>> ends = {
       {"deleted", [&] { Do({.kind = Kind::kDelete, .key = "k"}).IgnoreError(); }},
       {"overwritten", [&] { Set("k", ""); }},
@@ -113,7 +113,7 @@ TEST_F(EngineCollections, AHotCollectionOutlastsColdKeysThatAreRareAmongItsPages
   EXPECT_TRUE(engine_->Exists("hot"));
 }
 
-TEST_F(EngineCollections, OneThatFillsACacheIsEvictedForItsOwnNextElement) {
+TEST_F(EngineCollections, ACollectionThatFillsTheCacheIsEvictedForItsOwnNextElement) {
   options_.max_memory = 1 << 20;
   options_.eviction = Eviction::kAllkeysLru;
   OpenMasterInMemory();

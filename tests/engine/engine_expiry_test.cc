@@ -60,7 +60,7 @@ TEST_F(EngineExpiry, AnExpiredKeyCanBeSetAgain) {
   EXPECT_EQ(Get("k"), "new");
 }
 
-TEST_F(EngineExpiry, TheThreadDoesItUnasked) {
+TEST_F(EngineExpiry, TheBackgroundThreadDeletesExpiredKeys) {
   options_.housekeeping_period = absl::Milliseconds(1);
   OpenMasterInMemory();
   Set("k", "v", In(absl::Milliseconds(1)));

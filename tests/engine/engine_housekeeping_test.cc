@@ -46,7 +46,7 @@ class HousekeepingTest : public ::testing::Test {
 
 constexpr MonoTime kPassed{};
 
-TEST_F(HousekeepingTest, TheExpirerStopsAtItsDeadlineAndGoesOnFromThere) {
+TEST_F(HousekeepingTest, TheExpirerStopsAtItsDeadlineAndResumesThere) {
   constexpr int kKeys = 10'000;
   for (int i = 0; i < kKeys; ++i) Set(i, {1});
   Expirer expirer(data_, log_, clock_, nullptr);
@@ -100,7 +100,7 @@ TEST_F(HousekeepingTest, TheExpirerWaitsForTheGate) {
   EXPECT_EQ(expirer.expired(), 1u);
 }
 
-TEST_F(HousekeepingTest, TheSweeperGivesFlushedMemoryBack) {
+TEST_F(HousekeepingTest, TheSweeperReleasesFlushedMemory) {
   for (int i = 0; i < 20'000; ++i) Set(i);
   const ShardBytes full = bytes();
   for (size_t i = 0; i < data_.shards(); ++i)

@@ -146,7 +146,7 @@ TEST_F(EngineLargeValues, TheSecondAttemptOfABatchMayMakeAnotherRecord) {
   }
 }
 
-TEST_F(EngineLargeValues, ABodyThatWritesThemRunsOnce) {
+TEST_F(EngineLargeValues, ATransactionThatWritesLargeValuesRunsOnce) {
   OpenWithoutThreads();
   int runs = 0;
   const auto body = [&](Transaction* t) {
@@ -163,7 +163,7 @@ TEST_F(EngineLargeValues, ABodyThatWritesThemRunsOnce) {
 }
 
 // Each takes milliseconds, with the shard locked.
-TEST_F(EngineLargeValues, ABatchThatWouldCopyOneAgainAndAgainIsRefused) {
+TEST_F(EngineLargeValues, ABatchThatWouldCopyALargeValueRepeatedlyIsRefused) {
   OpenWithoutThreads();
   const uint64_t last = Set("k", std::string(1 << 20, 'v'));
   std::vector<Mutation> renames;

@@ -46,7 +46,7 @@ TEST_F(EngineMaxMemoryOnDisk, AWriteEvictsAboutAsMuchAsItTakes) {
   }
 }
 
-TEST_F(EngineMaxMemoryOnDisk, WhatIsDeletedOrFlushedFreesMemoryAtOnce) {
+TEST_F(EngineMaxMemoryOnDisk, DeletingOrFlushingFreesMemoryAtOnce) {
   Open(Eviction::kNoEviction);
   const int keys = FillAndCheckpoint();
   ASSERT_FALSE(Write(keys).ok());

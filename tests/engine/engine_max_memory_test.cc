@@ -61,7 +61,7 @@ TEST_F(EngineMaxMemory, WithoutEvictionAWriteIsRefusedBeforeAnythingChanges) {
 }
 
 // Regression test: the memory of the empty table always counted as too much.
-TEST_F(EngineMaxMemory, WithoutALimitAnEvictingPolicyEvictsNobody) {
+TEST_F(EngineMaxMemory, WithoutALimitAnEvictingPolicyEvictsNothing) {
   options_.eviction = kAllkeysLru;
   OpenMasterInMemory();
   for (int i = 0; i < 1000; ++i) ASSERT_TRUE(Write(Key(i)).ok());
@@ -69,7 +69,7 @@ TEST_F(EngineMaxMemory, WithoutALimitAnEvictingPolicyEvictsNobody) {
   EXPECT_EQ(engine_->KeyCount(), 1000u);
 }
 
-TEST_F(EngineMaxMemory, WhatTakesNoMoreThanBeforeIsAlwaysAllowed) {
+TEST_F(EngineMaxMemory, AWriteThatNeedsNoExtraMemoryIsAlwaysAllowed) {
   Open(kNoEviction);
   Fill();
   EXPECT_TRUE(Write(Key(0), kValueBytes).ok());
@@ -114,7 +114,7 @@ TEST_F(EngineMaxMemory, FlushedKeysGoBeforeAnythingIsRefusedOrEvicted) {
   }
 }
 
-TEST_F(EngineMaxMemory, WhatIsNotAppliedEvictsNobody) {
+TEST_F(EngineMaxMemory, AWriteThatIsNotAppliedEvictsNothing) {
   Open(kAllkeysLru);
   for (int i = 0; i < 2000; ++i) ASSERT_TRUE(Write(Key(i)).ok());
   ASSERT_TRUE(engine_->Get("k1999").has_value());
@@ -163,7 +163,7 @@ TEST_F(EngineMaxMemory, AWriteDoesNotEvictItsOwnKeys) {
   }
 }
 
-TEST_F(EngineMaxMemory, ABatchLargerThanARecordMayBeEvictsNobody) {
+TEST_F(EngineMaxMemory, ABatchAboveTheRecordSizeLimitEvictsNothing) {
   options_.max_key_bytes = 1000;
   options_.max_value_bytes = 100'000;
   Open(kAllkeysLru);
@@ -178,7 +178,7 @@ TEST_F(EngineMaxMemory, ABatchLargerThanARecordMayBeEvictsNobody) {
   EXPECT_EQ(engine_->last_index(), last);
 }
 
-TEST_F(EngineMaxMemory, EvictionGoesOnUntilTheWriteFits) {
+TEST_F(EngineMaxMemory, EvictionContinuesUntilTheWriteFits) {
   for (const Eviction policy : {kAllkeysLru, kAllkeysLfu, kAllkeysRandom, kS3Fifo}) {
     Open(policy);
     for (int i = 0; i < 3000; ++i) {
@@ -246,7 +246,7 @@ TEST_F(EngineMaxMemory, EvictionsCompactWhenTheSizeOfValuesShifts) {
 }
 
 // As in Redis, where EXISTS, TTL, TYPE and OBJECT do not touch the key.
-TEST_F(EngineMaxMemory, WhatOnlyAsksAboutAKeyDoesNotCountAsARead) {
+TEST_F(EngineMaxMemory, AMetadataQueryDoesNotCountAsARead) {
   using Ask = void (*)(const Engine&, const std::string&);
   const struct {
     const char* name;
@@ -283,7 +283,7 @@ TEST_F(EngineMaxMemory, WhatOnlyAsksAboutAKeyDoesNotCountAsARead) {
   }
 }
 
-TEST_F(EngineMaxMemory, AnEvictionIsARecordThatSaysSo) {
+TEST_F(EngineMaxMemory, AnEvictionIsLoggedAsAnEvictionRecord) {
   Open(kS3Fifo);
   for (int i = 0; engine_->status().evicted_keys == 0; ++i) {
     ASSERT_TRUE(Write(Key(i)).ok());
@@ -312,7 +312,7 @@ TEST_F(EngineMaxMemory, AValueLargerThanTheLimitIsRefused) {
   }
 }
 
-TEST_F(EngineMaxMemory, AWriteThatDoesNotFitBesideTheTablesEvictsNobody) {
+TEST_F(EngineMaxMemory, AWriteThatDoesNotFitBesideTheTablesEvictsNothing) {
   for (const Eviction policy : {kAllkeysLru, kS3Fifo}) {
     SCOPED_TRACE(static_cast<int>(policy));
     Open(policy);
@@ -325,7 +325,7 @@ TEST_F(EngineMaxMemory, AWriteThatDoesNotFitBesideTheTablesEvictsNobody) {
   }
 }
 
-TEST_F(EngineMaxMemory, ABatchThatIsRefusedHasEvictedNobodyHoweverCloseItWas) {
+TEST_F(EngineMaxMemory, ABatchThatIsRefusedHasEvictedNothingHoweverCloseItWas) {
   constexpr WallTime kLate{int64_t{1} << 50};
   const std::string large(kMaxMemory, 'w');
   for (const Eviction policy : {kAllkeysLru, kVolatileLru, kVolatileTtl, kS3Fifo}) {
@@ -432,7 +432,7 @@ TEST_F(EngineMaxMemory, EachPolicyCanEvictTheKeysThatAnotherHasStored) {
   }
 }
 
-TEST_F(EngineMaxMemory, AFullSyncUnderWayGetsTheNewPolicy) {
+TEST_F(EngineMaxMemory, AFullSyncInProgressGetsTheNewPolicy) {
   OpenInMemory();
   ASSERT_TRUE(engine_->BeginStaging(0).ok());
   options_.max_memory = kMaxMemory;

@@ -76,7 +76,7 @@ TEST_F(EnginePatch, APatchThatIsLongerThanTheValueIsNotLogged) {
   EXPECT_LT(logged(), kLarge + 100);
 }
 
-TEST_F(EnginePatch, WhoWantsSetsGetsEachEdit) {
+TEST_F(EnginePatch, ASubscriberToSetsReceivesEachPatch) {
   ASSERT_TRUE(MutateMany(*engine_, {Write(5, "a"), Write(9, "b")}, kForever).ok());
   Do({.kind = Kind::kExpire, .key = "k", .expires_at = {clock_.Wall().ms + 1000}});
   const LogSlice slice = *engine_->ReadLog(2, 1 << 20);
@@ -106,7 +106,7 @@ TEST_F(EnginePatch, AReplicaThatLacksTheBaseStops) {
   EXPECT_FALSE(engine_->health().ok());
 }
 
-TEST_F(EnginePatch, ARewindUndoesOneThatIsAllOfTheTail) {
+TEST_F(EnginePatch, ARewindUndoesATailThatConsistsOfOnePatch) {
   const auto master = *Engine::Open(options_, nullptr, clock_, nullptr);
   master->OpenGate({});
   ASSERT_TRUE(SetKey(*master, "k", Get("k"), {}, kForever).ok());
@@ -122,7 +122,7 @@ TEST_F(EnginePatch, ARewindUndoesOneThatIsAllOfTheTail) {
   ExpectSameAfterReopening();
 }
 
-TEST(PatchEncoding, WhatIsCutShortOrWouldBeHugeIsNoPatch) {
+TEST(PatchEncoding, ATruncatedOrOversizedPatchIsRejected) {
   const std::string patch = EncodePatch(7, {300, "edit"});
   EXPECT_TRUE(Patch::IsValid(patch));
   for (size_t size = 0; size < patch.size(); ++size)

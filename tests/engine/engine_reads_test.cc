@@ -86,7 +86,7 @@ TEST_F(EngineReads, APageOfAScanDoesNotTakeLongAfterAFlush) {
   EXPECT_EQ(found, std::vector<std::string>{"k"});
 }
 
-TEST_F(EngineReads, GetManyOfNothingAndOfWhatIsNotThere) {
+TEST_F(EngineReads, GetManyHandlesAnEmptyListAndMissingKeys) {
   EXPECT_TRUE(GetMany(*engine_, {}).empty());
   Set("k", "v");
   Set("expired", "v", {1});

@@ -255,7 +255,7 @@ TEST_F(EngineReplicaOfLittleMemory, FreesTheOldDataFirst) {
   ASSERT_TRUE(engine_->Apply(SetRecords(1001, 1010)).ok());
 }
 
-TEST_F(EngineReplicaOfLittleMemory, LoadsThemAgainIfTheSyncIsDropped) {
+TEST_F(EngineReplicaOfLittleMemory, ReloadsTheOldDataIfTheSyncIsAborted) {
   for (int round = 0; round < 3; ++round) {
     ASSERT_TRUE(engine_->BeginStaging(1000).ok());
     ASSERT_TRUE(engine_->StageEntries(SetRecord(7, "a", "1")).ok());
@@ -275,7 +275,7 @@ TEST_F(EngineReplicaOfLittleMemory, LoadsThemAgainIfTheSyncIsDropped) {
 }
 
 // What is missing in memory must not count as deleted.
-TEST_F(EngineReplicaOfLittleMemory, MeanwhileNoCheckpointIsWritten) {
+TEST_F(EngineReplicaOfLittleMemory, WritesNoCheckpointWhileTheDataAreUnloaded) {
   const uint64_t checkpoint = engine_->status().checkpoint_index;
   ASSERT_LT(checkpoint, last_);
   ASSERT_TRUE(engine_->BeginStaging(1000).ok());
@@ -292,7 +292,7 @@ TEST_F(EngineReplicaOfLittleMemory, MeanwhileNoCheckpointIsWritten) {
   ExpectOldData();
 }
 
-TEST_F(EngineReplicaOfLittleMemory, MeanwhileNothingContinuesTheOldLog) {
+TEST_F(EngineReplicaOfLittleMemory, DoesNotExtendTheOldLogWhileTheDataAreUnloaded) {
   const std::string map = engine_->database_map();
   ASSERT_TRUE(engine_->BeginStaging(1000).ok());
   EXPECT_TRUE(absl::IsFailedPrecondition(engine_->Apply(SetRecords(last_ + 1, last_ + 1))));

@@ -125,7 +125,7 @@ TEST_F(EngineRewind, ATailThatTheSnapshotOnDiskHasSeenIsLeftToAFullSync) {
   EXPECT_TRUE(engine_->Checkpoint().ok()) << "checkpoints go on";
 }
 
-TEST_F(EngineRewind, ReplacesWhatTheTailTouchedAndGoesOn) {
+TEST_F(EngineRewind, ReplacesWhatTheTailTouchedAndContinues) {
   ASSERT_TRUE(engine_->Checkpoint().ok());
   ASSERT_TRUE(engine_
                   ->Apply(SetRecord(11, "k1", "dropped") + DeleteRecord(12, "k2") +
@@ -159,7 +159,7 @@ TEST_F(EngineRewind, ReplacesWhatTheTailTouchedAndGoesOn) {
 
 // The log since the common index may empty and swap databases: only the tail
 // must not.
-TEST_F(EngineRewind, WhatTheGroupFlushedOrSwappedIsSo) {
+TEST_F(EngineRewind, AppliesTheFlushesAndSwapsOfTheGroup) {
   engine_->OpenGate({});
   Set("mine", "v");
   Set("k1", "dropped");
@@ -202,7 +202,7 @@ TEST_F(EngineRewind, ATailOfNothingButMarkersAsksForNoKey) {
   RewindToMaster();
 }
 
-TEST_F(EngineRewind, WithoutADiskToo) {
+TEST_F(EngineRewind, WorksWithoutADisk) {
   OpenInMemory();
   ASSERT_TRUE(engine_->Apply(SetRecords(1, 10)).ok());
   ASSERT_TRUE(engine_->Apply(SetRecord(11, "k1", "dropped")).ok());
@@ -222,7 +222,7 @@ TEST_F(EngineRewind, LargeValuesAndExpiryComeAsTheyAre) {
   EXPECT_EQ(engine_->status().keys, 10u) << "k2 is expired, and there";
 }
 
-TEST_F(EngineRewind, WhatTouchesMoreThanKeysIsLeftToAFullSync) {
+TEST_F(EngineRewind, ATailThatChangesMoreThanSingleKeysNeedsAFullSync) {
   ASSERT_TRUE(engine_->Apply(FlushRecord(11)).ok());
   EXPECT_TRUE(absl::IsUnimplemented(engine_->BeginRewind(10, 100).status()));
 }
@@ -256,7 +256,7 @@ TEST(Rewind, IsBounded) {
   EXPECT_EQ(log.last_index(), 13u);
 }
 
-TEST(Rewind, OfEachKeyTheLastEffectIsLeft) {
+TEST(Rewind, KeepsTheLastEffectOfEachKey) {
   Rewind rewind(LogRing(10), kPlenty, kPlenty);
   ASSERT_TRUE(rewind
                   .AddTail(SetRecord(11, "a", "mine") + SetRecord(12, "b", "mine") +
@@ -298,7 +298,7 @@ TEST(Rewind, AsksInTheOrderOfTheKeys) {
   EXPECT_TRUE(std::is_sorted(keys.begin(), keys.end()));
 }
 
-TEST(Rewind, AsksForEachKeyOnceInPieces) {
+TEST(Rewind, RequestsEachKeyOnceInChunks) {
   Rewind rewind(LogRing(10), kPlenty, kPlenty);
   std::string tail;
   for (uint64_t i = 0; i < 100; ++i) tail += SetRecord(11 + i, "k" + std::to_string(i % 20), "v");

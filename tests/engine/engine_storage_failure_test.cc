@@ -161,7 +161,7 @@ TEST_F(EngineGoesOnInMemory, MemoryIsBoundedAndNobodyWaits) {
   EXPECT_EQ(engine_->DeleteExpired(), 1u);
 }
 
-TEST_F(EngineGoesOnInMemory, WhatWasWrittenSinceIsGoneAfterARestart) {
+TEST_F(EngineGoesOnInMemory, WritesAfterTheFailureAreGoneAfterARestart) {
   Set("after", "v");
   disk_->FailWrites(absl::OkStatus());
   OpenOnDisk();

@@ -14,7 +14,7 @@ namespace {
 
 using ::testing::HasSubstr;
 
-TEST_F(EngineTest, AFreshOneIsEmptyAndClosed) {
+TEST_F(EngineTest, ANewEngineIsEmptyAndItsWriteGateIsClosed) {
   OpenInMemory();
   EXPECT_TRUE(engine_->memory_only());
   EXPECT_EQ(engine_->last_index(), 0u);
@@ -71,7 +71,7 @@ TEST_F(EngineTest, InMemoryEverythingIsPersistedAndDurableAtOnce) {
   EXPECT_EQ(engine_->durable_index(), 1u);
 }
 
-TEST_F(EngineTest, InMemoryAWriteWakesNobodyWhoDidNotAskForIt) {
+TEST_F(EngineTest, InMemoryAWriteCausesNoUnrequestedWakeUp) {
   OpenMasterInMemory();
   uint64_t seen = engine_->progress().Seen();
   Set("a", "1");
@@ -191,7 +191,7 @@ TEST_F(EngineTest, ARequestedSyncMovesDurable) {
   EXPECT_EQ(Get("a"), "1");
 }
 
-TEST_F(EngineTest, WithFsyncAlwaysEveryWriteBecomesDurableUnasked) {
+TEST_F(EngineTest, WithFsyncAlwaysEveryWriteBecomesDurableAutomatically) {
   options_.fsync = Fsync::kAlways;
   OpenMasterOnDisk();
   for (int i = 0; i < 100; ++i) Set("a", std::to_string(i));

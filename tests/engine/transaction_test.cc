@@ -124,7 +124,7 @@ class TransactionModel {
   Random random_{7};
 };
 
-TEST_F(EngineTransaction, GoesOnUnderItsLocksOnlyUntilAnotherThreadWaits) {
+TEST_F(EngineTransaction, CommitAndContinueKeepsItsLocksOnlyUntilAnotherThreadWaits) {
   OpenMasterInMemory();
   std::jthread reader;
   std::string read;
@@ -141,7 +141,7 @@ TEST_F(EngineTransaction, GoesOnUnderItsLocksOnlyUntilAnotherThreadWaits) {
   EXPECT_EQ(read, std::to_string(commits));
 }
 
-TEST_F(EngineTransaction, GoingOnStopsAtAClosedGateAndKeepsTheEarlierCommits) {
+TEST_F(EngineTransaction, CommitAndContinueStopsAtAClosedGateAndKeepsEarlierCommits) {
   OpenMasterInMemory();
   const auto last = Run({{"a"}, {"b"}}, [&](Transaction& t) {
     Put(t, "a", "kept");
@@ -156,7 +156,7 @@ TEST_F(EngineTransaction, GoingOnStopsAtAClosedGateAndKeepsTheEarlierCommits) {
   EXPECT_EQ(Get("b"), "(none)");
 }
 
-TEST_F(EngineTransaction, GoingOnLeavesEvictionToTheUsualCommit) {
+TEST_F(EngineTransaction, CommitAndContinueLeavesEvictionToTheUsualCommit) {
   options_.max_memory = 1 << 20;
   options_.eviction = Eviction::kAllkeysLru;
   OpenMasterInMemory();
@@ -275,7 +275,7 @@ TEST_F(EngineTransaction, NoChangeOfARuleThatFailsAfterwardsIsCommitted) {
   EXPECT_EQ(Get("k"), "(none)");
 }
 
-TEST_F(EngineTransaction, GoingBeyondItsKeysFailsItEvenInALockedShard) {
+TEST_F(EngineTransaction, AccessingAnUndeclaredKeyFailsEvenInALockedShard) {
   options_.shards = 1;
   OpenMasterInMemory();
   Set("other", "v");
@@ -295,7 +295,7 @@ TEST_F(EngineTransaction, GoingBeyondItsKeysFailsItEvenInALockedShard) {
   EXPECT_EQ(engine_->last_index(), 1u);
 }
 
-TEST_F(EngineTransaction, OnlyOneThatWritesNeedsTheGate) {
+TEST_F(EngineTransaction, OnlyAWritingTransactionNeedsAnOpenWriteGate) {
   OpenInMemory();
   EXPECT_TRUE(absl::IsFailedPrecondition(Run({{"k"}}, [](Transaction&) { FAIL(); }).status()));
   const auto writes = [](Transaction& t) {
@@ -321,7 +321,7 @@ TEST_F(EngineTransaction, AViewOutlivesWritesOfItsKeyAndTimeStandsStill) {
               }).ok());
 }
 
-TEST_F(EngineTransaction, OneThatIsTooLargeIsRefusedBeforeItFillsTheMemory) {
+TEST_F(EngineTransaction, AnOversizedTransactionIsRefusedBeforeItFillsTheMemory) {
   options_.max_key_bytes = 10;
   options_.max_value_bytes = 100;
   OpenMasterInMemory();
@@ -394,7 +394,7 @@ TEST_F(EngineTransactionMemory, TheVersionsThatAProposalHasReadCount) {
                 [](Transaction& t, const std::string& key) { t.Get(key, 0); });
 }
 
-TEST_F(EngineTransaction, OneThatIsRevokedAppliesNothingAndTheNextOneCommits) {
+TEST_F(EngineTransaction, ARevokedTransactionAppliesNothingAndTheNextCommits) {
   OpenMasterInMemory();
   RunningBodies& bodies = engine_->running_bodies();
   uint64_t first = 0;
@@ -537,7 +537,7 @@ TEST_F(EngineTransaction, AWatchOnAReplicaNoticesRecordsAndAFullSync) {
   }));
 }
 
-TEST(KeyWatches, ThoseThatWereDroppedArePurged) {
+TEST(KeyWatches, DroppedWatchesArePurged) {
   KeyWatches watches;
   const KeyWatches::Token kept = watches.Add(0);
   for (uint64_t hash = 1; hash < 1000; ++hash) watches.Add(hash);

@@ -55,7 +55,7 @@ print({os.wait()[1] for _ in range(20)})
         with vigil.Node(data_dir=self.directory / "data") as node:
             self.assertEqual((node.get("idle"), node.get("asked")), (b"v", b"v"))
 
-    def test_a_process_that_calls_nothing_starts_another(self):
+    def test_an_idle_process_starts_a_replacement_host(self):
         node = self.open()
         client = node.redis()
         node.set("k", "v", ack="disk"), client.ping()
@@ -63,7 +63,7 @@ print({os.wait()[1] for _ in range(20)})
         until(lambda: self.log().count(" starts") == 2)
         self.assertEqual(client.get("k"), b"v")
 
-    def test_a_forked_child_starts_another_after_its_parent_has_ended(self):
+    def test_a_forked_child_starts_a_new_host_after_its_parent_has_ended(self):
         parent = self.start_python("""
 node = vigil.Node(data_dir="data", shared=True)
 node.set("k", "v", ack="disk")
@@ -75,7 +75,7 @@ if os.fork() == 0:
         kill_hosts_in(self.directory)
         self.assertEqual(self.finish(parent), "b'v'\n")
 
-    def test_a_later_revision_replaces_it_and_earlier_ones_go_on(self):
+    def test_a_later_revision_replaces_the_host_and_earlier_clients_continue(self):
         old = self.open()
         old.set("k", "v")
         self.assertRaisesRegex(vigil.FailedPreconditionError, "revision", self.open, max_memory="64mb")
@@ -90,7 +90,7 @@ if os.fork() == 0:
             self.open(revision=1, group="g", node_id="a", members={"a": "%s:%d" % taken.getsockname()})
         self.assertEqual(old.get("k", timeout=60), b"v")
 
-    def test_one_in_the_foreground_replaces_it(self):
+    def test_a_foreground_host_replaces_the_running_host(self):
         node = self.open()
         node.set("k", "v")
         (self.directory / "options").write_text("data_dir data\n")

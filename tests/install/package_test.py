@@ -90,7 +90,7 @@ class Installed(PackageTest):
         self.prefix = self.directory / "prefix"
         run(CMAKE, "--install", BUILD, "--prefix", self.prefix)
 
-    def test_there_is_the_api_and_the_library(self):
+    def test_the_headers_and_the_library_are_installed(self):
         include = self.prefix / "include"
         self.assertCountEqual(
             [path.relative_to(include) for path in include.rglob("*") if path.is_file()],

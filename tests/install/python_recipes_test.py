@@ -226,7 +226,7 @@ class Lock(NodeTest):
             self.node.close()
             until(lambda: not lock.held)
 
-    def test_one_leads_until_it_stops_and_then_another(self):
+    def test_one_process_leads_until_it_stops_and_then_another_leads(self):
         leads = threading.Event()
         first = self.threads.submit(vigil.Lock(self.node, "l").lead,
                                     lambda ending: leads.set() or ending.wait(), self.stop)

@@ -29,7 +29,7 @@ class WatchedDisk {
   uint64_t held_ = 1;
 };
 
-TEST(DiskWatchdog, ADiskHangsThatLacksWhatIsAwaited) {
+TEST(DiskWatchdog, ADiskHangsIfAnAwaitedWriteDoesNotComplete) {
   EXPECT_FALSE(WatchedDisk().Write(1, absl::Seconds(2)));
   WatchedDisk disk;
   EXPECT_TRUE(disk.Write(1, absl::Milliseconds(2500)));

@@ -26,7 +26,7 @@ TEST(Inbox, EventsComeOutInOrderWhateverTheyAre) {
   EXPECT_FALSE(inbox.Take().has_value());
 }
 
-TEST(Inbox, AQuestionTooManyIsRefusedUntilOneIsTaken) {
+TEST(Inbox, AnExcessRequestIsRefusedUntilAnotherIsTaken) {
   Signal wakeup;
   Inbox inbox(1024, wakeup);
   for (size_t i = 0; i < Inbox::kEventsMax; ++i)
@@ -60,7 +60,7 @@ TEST(Inbox, MessagesWithoutDataTakeMemoryToo) {
   replica.join();
 }
 
-TEST(Inbox, ClosedItTakesNothingAndHoldsNobody) {
+TEST(Inbox, AClosedInboxAcceptsNothingAndBlocksNoSender) {
   Signal wakeup;
   Inbox inbox(0, wakeup);
   inbox.PutData(MessageReceived{.link = 1, .message = ReplicaAck{}}, 1);

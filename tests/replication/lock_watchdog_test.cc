@@ -26,7 +26,7 @@ class LockWatchdogTest : public testing::Test {
   MonoTime now_;
 };
 
-TEST_F(LockWatchdogTest, AHolderHangsAfterItsOwnTimeAndThePatienceUntilItEnds) {
+TEST_F(LockWatchdogTest, AHolderCountsAsHungAfterItsTimeLimitPlusAGracePeriod) {
   EXPECT_THAT(Watch(8, {{7, kBusyAfter}}), IsEmpty());
   EXPECT_FALSE(locks_.hangs());
   EXPECT_THAT(Watch(1, {{7, kBusyAfter}}), ElementsAre(7u));
@@ -40,7 +40,7 @@ TEST_F(LockWatchdogTest, HoldersThatFollowEachOtherDoNotAddUp) {
   for (uint64_t id = 1; id < 100; ++id) EXPECT_THAT(Watch(6, {{id, kBusyAfter}}), IsEmpty());
 }
 
-TEST_F(LockWatchdogTest, OneThatMayTakeLongCoversForNoOther) {
+TEST_F(LockWatchdogTest, AHolderWithALongTimeLimitDoesNotHideAnotherHungHolder) {
   EXPECT_THAT(Watch(1000, {{1, absl::InfiniteDuration()}, {2, kBusyAfter}}), ElementsAre(2u));
 }
 

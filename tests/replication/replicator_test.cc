@@ -99,7 +99,7 @@ TEST(Replicator, WritesReachReplicasAndAreCommitted) {
 }
 
 // Regression test: right after the answer a write could still be refused.
-TEST(Replicator, WhoHearsOfAPromotionFindsAMaster) {
+TEST(Replicator, APromotionIsAnnouncedOnlyOnceTheNodeIsMaster) {
   GroupOptions options;
   options.members = 1;
   EngineGroup group(options);
@@ -185,7 +185,7 @@ TEST(Replicator, TheCommitPointStandsStillWithoutAQuorumAndEndsWithItsEpoch) {
   fence.join();
 }
 
-TEST(Replicator, AStoppedNodeLetsItsWritersGo) {
+TEST(Replicator, AStoppedNodeUnblocksItsWriters) {
   EngineGroup group;
   group.Bootstrap();
   std::thread stop([&] { group[0].replicator->Stop(); });
@@ -249,7 +249,7 @@ TEST(Replicator, AFullSyncWhileWritingIsExact) {
   EXPECT_EQ(group[2].status().dropped.dropped_writes, 0u);
 }
 
-TEST(Replicator, AFullSyncGoesOnAfterABrokenStream) {
+TEST(Replicator, AFullSyncContinuesAfterABrokenStream) {
   GroupOptions options = LittleLog();
   // The log of the master reaches back to the beginning of the full sync.
   options.engine.log_memory_bytes = 4 << 20;
@@ -286,7 +286,7 @@ TEST(Replicator, AFullSyncGoesOnAfterABrokenStream) {
   EXPECT_GE(c.status().counters.resumed_full_syncs, 1u);
 }
 
-TEST(Replicator, WhoReadsTheLogLearnsOfASwitchAfterAResumedSync) {
+TEST(Replicator, ALogReaderLearnsOfTheSwitchAfterAResumedSync) {
   GroupOptions options = LittleLog();
   options.engine.log_memory_bytes = 4 << 20;
   EngineGroup group(options);
@@ -441,7 +441,7 @@ TEST(Replicator, AReplicaThatHangsHoldsNoReadUp) {
 
 // Only a master continues in memory. A replica that cannot store records is of
 // no use.
-TEST(Replicator, AReplicaThatGoesOnInMemoryIsOutWhenItsDiskFails) {
+TEST(Replicator, AReplicaThatContinuesInMemoryIsOutWhenItsDiskFails) {
   GroupOptions options;
   options.engine.on_storage_failure = OnStorageFailure::kContinueInMemory;
   EngineGroup group(options);
@@ -474,7 +474,7 @@ TEST(Replicator, AMasterWithABrokenDiskStepsDown) {
 }
 
 // Its thread writes a change of members to the disk, and waits for it.
-TEST(Replicator, AMasterWhoseThreadHangsCountsOnNobody) {
+TEST(Replicator, AMasterWhoseThreadHangsCountsNoReplicaAsGood) {
   GroupOptions options;
   options.replication.min_replicas_to_write = 1;
   options.replication.min_replicas_max_lag = absl::Milliseconds(500);
@@ -584,7 +584,7 @@ class OldMasterOfALittleLog : public OldMaster {
   OldMasterOfALittleLog() : OldMaster(LittleLog()) {}
 };
 
-TEST_F(OldMaster, RewindsAndHandsItsWritesBack) {
+TEST_F(OldMaster, RewindsAndReportsItsDroppedWrites) {
   WriteAlone(100);
   EngineGroup::Node& master = FailOverAndWrite();
   group_.Follow(group_[0], master, kSecond);
@@ -656,7 +656,7 @@ TEST_F(OldMaster, AFenceInTheMiddleOfTheRewindFallsBack) {
   group_.network().Freeze("a:1", false);
 }
 
-TEST_F(OldMaster, WhatCannotBeRewoundIsHandedBackByAFullSync) {
+TEST_F(OldMaster, AFullSyncReportsDroppedWritesThatCannotBeRewound) {
   WriteAlone(10);
   const int all[] = {0};
   const auto flushed =
@@ -669,7 +669,7 @@ TEST_F(OldMaster, WhatCannotBeRewoundIsHandedBackByAFullSync) {
   EXPECT_EQ(group_[0].status().counters.full_syncs, 1u);
 }
 
-TEST_F(OldMasterOfALittleLog, AfterALongTimeAFullSyncHandsItsWritesBack) {
+TEST_F(OldMasterOfALittleLog, AfterALongTimeAFullSyncReportsItsDroppedWrites) {
   WriteAlone(20);
   EngineGroup::Node& master = FailOverAndWrite();
   ASSERT_TRUE(WriteMoreThanTheLogKeeps(group_, master));
@@ -740,7 +740,7 @@ TEST(Replicator, ReadersAreRefusedWhileTooManyWaitForAThreadThatHangsOnItsDisk) 
   group.Close(node);
 }
 
-TEST(Replicator, AStoppedNodeTellsWhoAsksThatNobodyIsThere) {
+TEST(Replicator, AStoppedNodeAnswersReadsWithNoMaster) {
   EngineGroup group;
   group[0].replicator->Stop();
   std::optional<ReadOutcome> told;

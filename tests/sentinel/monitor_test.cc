@@ -259,7 +259,7 @@ TEST(Monitor, AnswersTheQuestionsOfOthers) {
   EXPECT_TRUE(absl::IsPermissionDenied(stranger.status())) << stranger.status();
 }
 
-TEST(Monitor, WhatIsNotSavedIsNotPromised) {
+TEST(Monitor, AVoteThatIsNotSavedIsNotGranted) {
   TestGroup group;
   TestNode a("a", group);
   a.FailSaves();
@@ -272,7 +272,7 @@ TEST(Monitor, WhatIsNotSavedIsNotPromised) {
   EXPECT_FALSE(std::get<VoteReply>(*again).granted);
 }
 
-TEST(Monitor, StopAnswersWhatIsOpen) {
+TEST(Monitor, StopAnswersPendingRequests) {
   TestGroup group;
   TestNode a("a", group);
   a.member().StaySilent();

@@ -70,7 +70,7 @@ TEST_F(ReadReplicas, WithoutAStreamOnlyTheMembersArePingedMoreOften) {
   EXPECT_LE(unfed, idle + 16 * 5);
 }
 
-TEST_F(ReadReplicas, OneThatFallsSilentIsSeenDownAndSeenToReturn) {
+TEST_F(ReadReplicas, ASilentReadReplicaIsMarkedDownAndUpAgain) {
   GrowTo(8);
   group_.Pause("r5");
   Pass(6);  // the turns of three members, one more, and down_after
@@ -88,7 +88,7 @@ TEST_F(ReadReplicas, OneThatFallsSilentIsSeenDownAndSeenToReturn) {
   EXPECT_FALSE(Seen("r5", "r0").sdown);
 }
 
-TEST_F(ReadReplicas, LabelsTravelBetweenThemAndTheMembersWithinFourSeconds) {
+TEST_F(ReadReplicas, LabelsAreExchangedWithTheMembersWithinFourSeconds) {
   GrowTo(8);
   for (const std::string& name : {master_, readers_[5]}) {
     group_.ChangeOptions(name, [](Options& options) { options.profile.labels["zone"] = "west"; });
@@ -100,7 +100,7 @@ TEST_F(ReadReplicas, LabelsTravelBetweenThemAndTheMembersWithinFourSeconds) {
       << "the stream is a sign of life";
 }
 
-TEST_F(ReadReplicas, OneThatTheLeaderMissedFindsTheNewMasterItself) {
+TEST_F(ReadReplicas, AReadReplicaThatTheLeaderMissedFindsTheNewMasterItself) {
   GrowTo(8);
   group_.Partition({{"a", "b", "c", "r0"}});
   group_.Kill(master_);
@@ -116,7 +116,7 @@ TEST_F(ReadReplicas, OneThatTheLeaderMissedFindsTheNewMasterItself) {
   }
 }
 
-TEST_F(ReadReplicas, OneThatIsRemovedIsForgottenAtOnce) {
+TEST_F(ReadReplicas, ARemovedReadReplicaIsForgottenAtOnce) {
   GrowTo(8);
   auto staying = group_.member(master_).configuration().readers;
   staying.pop_back();

@@ -92,7 +92,7 @@ TEST_F(RunningGroup, ALongerDownAfterOutlastsAPause) {
 }
 
 // The last answer is older than the new down_after, because pings were rare.
-TEST_F(RunningGroup, AShorterDownAfterSuspectsOnlyWhoIsSilentFromThenOn) {
+TEST_F(RunningGroup, AShorterDownAfterCountsOnlySilenceAfterTheChange) {
   SetDownAfter(absl::Seconds(10));
   Wait(absl::Milliseconds(2900));
   const size_t events = cluster_.log().size();

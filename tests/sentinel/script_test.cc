@@ -239,7 +239,7 @@ class Script {
 
 class ScriptTest : public testing::TestWithParam<std::string> {};
 
-TEST_P(ScriptTest, Plays) {
+TEST_P(ScriptTest, MeetsTheExpectationsOfTheScript) {
   std::ifstream lines(Folder() / absl::StrCat(GetParam(), ".txt"));
   ASSERT_TRUE(lines.good());
   const std::string error = Script().Run(lines);

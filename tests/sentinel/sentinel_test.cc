@@ -150,7 +150,7 @@ TEST_F(SentinelTest, AnswersAPingWithItsMember) {
 // This includes a node that believes to be a member. Regression test: a node
 // that had been removed while it was down was refused as a stranger, and so
 // never learned of its removal.
-TEST_F(SentinelTest, WhoIsNoMemberIsAnsweredAndNotHeard) {
+TEST_F(SentinelTest, ANonMemberIsAnsweredButItsReportsAreIgnored) {
   const auto actions = Receive({"g", "x", {99}, Ping{.epoch = 77, .opinion = {}}});
   const auto replies = Only<SendReply>(actions);
   ASSERT_THAT(replies, SizeIs(1));
@@ -161,7 +161,7 @@ TEST_F(SentinelTest, WhoIsNoMemberIsAnsweredAndNotHeard) {
       Only<SendReply>(Receive({"g", "x", {99}, VoteRequest{.number = 2}}))[0].answer.status()));
 }
 
-TEST(SentinelOfANewcomer, AsksWhomItWasToldOfAndThenTheMembers) {
+TEST(SentinelOfANewcomer, ContactsItsJoinAddressesAndThenTheMembers) {
   Options options = OptionsFor("d");
   options.members.clear();
   options.address = "d:1";
@@ -198,7 +198,7 @@ TEST(SentinelOfANewcomer, SaysOnceWhyItIsRefused) {
 
 // Regression test: a node that had promised a higher epoch in a failover that
 // failed, and was then removed, could not come back before the next failover.
-TEST_F(SentinelTest, ANewcomerThatCannotFollowTheMasterBringsAFailover) {
+TEST_F(SentinelTest, AJoiningNodeThatCannotFollowTheMasterBringsAFailover) {
   int64_t ms = 0;
   const auto is_down_while = [&](const Question& asks) {
     for (const int64_t end = ms + 1000; ms < end; ms += 125) {
@@ -215,7 +215,7 @@ TEST_F(SentinelTest, ANewcomerThatCannotFollowTheMasterBringsAFailover) {
   EXPECT_FALSE(is_down_while(From("d", Ping{}))) << "it no longer waits";
 }
 
-TEST_F(SentinelTest, WhoIsLeftAloneIsToldAWayOut) {
+TEST_F(SentinelTest, ALoneSurvivorReportsHowToRecover) {
   for (int64_t ms = 0; ms <= 1000; ms += 125) Pass(ms);
   const std::string unavailable_reason = sentinel_.status(At(1000)).unavailable_reason;
   EXPECT_THAT(unavailable_reason, StartsWith("waiting for b, c: 1 of 3 members are present, 1 with "
@@ -264,7 +264,7 @@ TEST_F(SentinelTest, AnOldCopyIsNotOneOfAllMembers) {
 }
 
 // Nodes without a disk that restart together lose their votes together.
-TEST(SentinelOfAReborn, IsToldAWayOut) {
+TEST(SentinelOfAReborn, AMemberWithANewIdentityReportsHowToRecover) {
   Options options = OptionsFor("b");
   options.id = {99};
   Sentinel sentinel(options, {}, At(0));
@@ -281,7 +281,7 @@ struct StrangerRow {
   const char* why;
 };
 
-TEST_F(SentinelTest, StrangersAreRefusedAndReportedOnce) {
+TEST_F(SentinelTest, ForeignNodesAreRefusedAndReportedOnce) {
   const StrangerRow rows[] = {
       {{"other", "b", IdOf("b"), Ping{}}, "another group"},
       {{"g", "x", {99}, VoteRequest{.number = 2}}, "no member"},
@@ -308,7 +308,7 @@ TEST_F(SentinelTest, StrangersAreRefusedAndReportedOnce) {
   EXPECT_LT(reported, 20) << "a stranger cannot fill the log with made-up names";
 }
 
-TEST_F(SentinelTest, OneThatDoesNotLetUsInIsToldOnceAndNotTakenForDead) {
+TEST_F(SentinelTest, APeerThatRefusesAccessIsReportedOnceAndNotConsideredDead) {
   const auto refused = [&](int64_t ms) {
     return Step(AskFailed{"b", Topic::kPing, pings_.at("b"), Failure::kUnwelcome,
                           "b:1 refused this node: no"},
@@ -355,7 +355,7 @@ TEST_F(SentinelTest, AReadReplicaIsNotReportedAsRefused) {
 
 // While this node was down, c was replaced by d, and then b died. So it knows
 // no running member, and would refuse d for ever.
-TEST_F(SentinelTest, WhoBecameAMemberMeanwhileIntroducesItself) {
+TEST_F(SentinelTest, ANewlyAddedMemberIntroducesItself) {
   const MemberView d = Formed("d", {kOne, 9}, {"a", "b", "d"});
   Receive(From("d", Ping{.introduction = d}));
   const auto asked = Addressees(Step(TimePassed{}, 2));
@@ -386,7 +386,7 @@ TEST_F(SentinelTest, AGroupWithoutThisNodeChangesNothingHere) {
 }
 
 // A backup was restored at the address of b, and has elected itself there.
-TEST_F(SentinelTest, AGroupOfStrangersIsNotFollowed) {
+TEST_F(SentinelTest, AForeignGroupIsNotFollowed) {
   Pass(0);
   MemberView restored = Master("b", kTwo);
   restored.id = NodeId{99};
@@ -395,7 +395,7 @@ TEST_F(SentinelTest, AGroupOfStrangersIsNotFollowed) {
   EXPECT_THAT(Only<Ask>(Pass(125)), SizeIs(2)) << "c is still monitored";
 }
 
-TEST_F(SentinelTest, IntroducesItselfToWhoDoesNotKnowIt) {
+TEST_F(SentinelTest, IntroducesItselfToAPeerThatDoesNotKnowIt) {
   EXPECT_FALSE(Introduces(0));
   ReceivePong(Formed("b", {kOne, 5}), 1);
   EXPECT_FALSE(Introduces(125));
@@ -417,7 +417,7 @@ TEST_F(SentinelTest, OnlyAMasterWithAMajorityIntroducesItselfToAWipedMember) {
   EXPECT_FALSE(Introduces(375));
 }
 
-TEST_F(SentinelTest, ALeadersWordsGoToTheMember) {
+TEST_F(SentinelTest, ALeadersRequestsArePassedToTheMember) {
   for (const Question::Body& body :
        {Question::Body(FenceRequest{kTwo}), Question::Body(PromoteRequest{.epoch = kTwo}),
         Question::Body(ReplicaOfRequest{.epoch = kTwo})}) {
@@ -443,7 +443,7 @@ TEST_F(SentinelTest, AfterAFailedSaveNoVoteIsGiven) {
   EXPECT_FALSE(std::get<VoteReply>(*replies.at(0).answer).granted);
 }
 
-TEST_F(SentinelTest, AFencedMemberFirstWaitsForTheLeadersWord) {
+TEST_F(SentinelTest, AFencedMemberFirstWaitsForTheLeadersRequest) {
   own_.promise = kTwo;
   Pass(0);
   ReceivePong(Formed("c", {kOne, 5}), 1);

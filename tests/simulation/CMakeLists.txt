@@ -24,7 +24,7 @@ set_tests_properties(simulation_test.exhaustive PROPERTIES TIMEOUT 3600 PROCESSO
 
 if(TARGET vigil-server)
   vigil_test(deployment_test simulation SOURCES servers/*.cc LINK vigil_simulation vigil_server_cores
-    EXHAUSTIVE Restarts.AllEndWithOneMasterOrAnExplanation)
+    EXHAUSTIVE Restarts.AllCombinationsEndWithOneMasterOrAnExplanation)
   set_tests_properties(deployment_test.exhaustive PROPERTIES TIMEOUT 3600 PROCESSORS ${cores})
   if(VIGIL_SANITIZE)  # all would take hours: a second sample
     set_property(TEST deployment_test.exhaustive APPEND PROPERTY ENVIRONMENT "VIGIL_PART=1 307")

@@ -77,7 +77,7 @@ TEST(Simulation, KeepsTheInvariantsWithMoreSeeds) {
 }
 
 // Resumed full syncs are rare with other fault profiles.
-TEST(Simulation, FullSyncsGoOnAfterBrokenStreams) {
+TEST(Simulation, FullSyncsContinueAfterBrokenStreams) {
   uint64_t resumed = 0;
   RunSeeds(kSlow ? 20 : 100, {"syncs"},
            [&](const Outcome& outcome) { resumed += outcome.resumed_syncs; });
@@ -286,15 +286,15 @@ TEST(Simulation, ACopiedDirectoryCountsForNothingWhileTheOriginalAnswers) {
 
 TEST(Simulation, AFailoverThatTheWitnessesExpectSucceeds) { PlayScript("quorum_check"); }
 
-TEST(Simulation, AnInitialMasterWinsOnlyOverThoseWhoNameIt) { PlayScript("ordered_restart"); }
+TEST(Simulation, AnInitialMasterWinsOnlyOverNodesThatNameIt) { PlayScript("ordered_restart"); }
 
 TEST(Simulation, WritesAfterAnUncleanElectionOutlastTheAbsentMembersReturn) {
   PlayScript("missed_epochs");
 }
 
-TEST(Simulation, AMasterThatIsCutOffWithANewcomerReplacesNobody) { PlayScript("lonely_change"); }
+TEST(Simulation, AMasterThatIsCutOffWithAJoiningNodeReplacesNobody) { PlayScript("lonely_change"); }
 
-TEST(Simulation, AMasterGoesOnWhileWipedMembersCopyItsData) { PlayScript("long_copy"); }
+TEST(Simulation, AMasterContinuesWhileWipedMembersCopyItsData) { PlayScript("long_copy"); }
 
 TEST(Simulation, ReplicasKeepTheirDataIfTheMasterIsLostInTheirFullSyncs) {
   RunSeeds(kSlow ? 2 : 16, {"master_lost_in_syncs"}, [](const Outcome&) {});

@@ -12,7 +12,7 @@
 namespace vigil {
 namespace {
 
-TEST(Values, WhatWasNotFoundIsNotThere) {
+TEST(Values, AKeyThatWasNotFoundHasNoValue) {
   Values values = internal::Access::NewValues(2);
   internal::Access::Put(values, 1, {.data = "one", .version = 7});
   ASSERT_EQ(values.size(), 2u);

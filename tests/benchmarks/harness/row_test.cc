@@ -12,7 +12,7 @@ Row Make(Target target, Numbers numbers) {
   return {{.name = "get", .unit = "ns", .what = "a Get", .target = target}, numbers};
 }
 
-TEST(Row, EachBoundDecides) {
+TEST(Row, EachKindOfBoundDecidesWhetherTheTargetIsMet) {
   const struct {
     Target target;
     Numbers numbers;
@@ -60,7 +60,7 @@ TEST(Row, IsALineOfJson) {
             R"({"row":"get","ours":1234.5,"peer":null,"ratio":null,"target":null,"ok":null})");
 }
 
-TEST(Table, SaysWhatIsMissed) {
+TEST(Table, ReportsMissedTargets) {
   const std::string text = Table({Make({Bound::kOursAtMost, 2}, {.ours = 3, .note = "Set 17"})});
   EXPECT_NE(text.find("MISSED"), std::string::npos) << text;
   EXPECT_NE(text.find("ours <= 2"), std::string::npos) << text;

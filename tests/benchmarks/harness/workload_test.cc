@@ -67,7 +67,7 @@ TEST(Latency, QuantilesAreExactToOneIn64) {
   EXPECT_EQ(latency.max_ns(), 100'000);
 }
 
-TEST(Latency, SmallOnesAreExact) {
+TEST(Latency, SmallLatenciesAreExact) {
   Latency latency;
   for (int64_t ns : {3, 3, 3, 7}) latency.Add(ns);
   EXPECT_EQ(latency.QuantileNs(0.5), 3);

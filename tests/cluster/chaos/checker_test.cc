@@ -54,7 +54,7 @@ class ChaosChecker : public testing::Test {
   std::vector<Dropped> dropped_;
 };
 
-TEST_F(ChaosChecker, WhatIsThereHolds) {
+TEST_F(ChaosChecker, AcceptsAcknowledgedWritesThatAreInTheData) {
   Acknowledge("q", 1, Promise::kQuorum, 1, 10);
   Acknowledge("m", 1, Promise::kMemory, 1, 11);
   Have("q", 1, 10);
@@ -78,14 +78,14 @@ TEST_F(ChaosChecker, AQuorumWriteThatIsOlderThanItWasIsLost) {
   EXPECT_FALSE(Check().holds());
 }
 
-TEST_F(ChaosChecker, ALaterWriteStandsForTheOnesBefore) {
+TEST_F(ChaosChecker, ALaterWriteAccountsForEarlierWritesOfItsKey) {
   Acknowledge("q", 1, Promise::kQuorum, 1, 10);
   Write("q", 2, Promise::kQuorum, Outcome::kUnknown);
   Have("q", 2, 11);
   ExpectHolds();
 }
 
-TEST_F(ChaosChecker, AQuorumWriteInAFileIsWrongEvenIfItWasOverwritten) {
+TEST_F(ChaosChecker, ADroppedQuorumWriteIsAViolationEvenIfOverwritten) {
   Acknowledge("q", 1, Promise::kQuorum, 1, 10);
   Acknowledge("q", 2, Promise::kQuorum, 2, 10);
   Have("q", 2, 10);
@@ -104,7 +104,7 @@ TEST_F(ChaosChecker, AMemoryWriteIsThereOrReported) {
   EXPECT_EQ(Check().reported, 1u);
 }
 
-TEST_F(ChaosChecker, SeveralNodesMayHaveDroppedIt) {
+TEST_F(ChaosChecker, SeveralNodesMayReportTheSameDroppedWrite) {
   Acknowledge("m", 1, Promise::kMemory, 1, 10);
   Drop(kA, "m", 1, 1, 10);
   Drop(kB, "m", 1, 1, 10);
@@ -112,14 +112,14 @@ TEST_F(ChaosChecker, SeveralNodesMayHaveDroppedIt) {
   EXPECT_EQ(Check().reported, 1u);
 }
 
-TEST_F(ChaosChecker, ButNoneOfThemTwice) {
+TEST_F(ChaosChecker, ANodeThatReportsADroppedWriteTwiceIsAViolation) {
   Acknowledge("m", 1, Promise::kMemory, 1, 10);
   Drop(kA, "m", 1, 1, 10);
   Drop(kA, "m", 1, 1, 10);
   ExpectViolation("twice");
 }
 
-TEST_F(ChaosChecker, WhatIsThereWasNotDropped) {
+TEST_F(ChaosChecker, AWriteInTheDataMustNotBeReportedAsDropped) {
   Acknowledge("m", 1, Promise::kMemory, 1, 10);
   Have("m", 1, 10);
   Drop(kA, "m", 1, 1, 10);
@@ -128,13 +128,13 @@ TEST_F(ChaosChecker, WhatIsThereWasNotDropped) {
   EXPECT_EQ(Check().measured, 0u);
 }
 
-TEST_F(ChaosChecker, TheFileSaysWhatWasWritten) {
+TEST_F(ChaosChecker, ADroppedWriteMustHaveTheValueThatWasWritten) {
   Acknowledge("m", 1, Promise::kMemory, 1, 10);
   dropped_.push_back({kA, "m", "something", 1, 10});
   ExpectViolation("nobody wrote something");
 }
 
-TEST_F(ChaosChecker, AndWhere) {
+TEST_F(ChaosChecker, ADroppedWriteMustHaveThePositionOfItsReceipt) {
   Acknowledge("m", 1, Promise::kMemory, 1, 10);
   Drop(kA, "m", 1, 1, 11);
   ExpectViolation("its receipt says (1, 10)");
@@ -158,7 +158,7 @@ TEST_F(ChaosChecker, ARefusedWriteIsNowhere) {
   ExpectViolation("was refused");
 }
 
-TEST_F(ChaosChecker, AnUnknownOneMayBeAnywhere) {
+TEST_F(ChaosChecker, AWriteOfUnknownOutcomeMayBePresentDroppedOrAbsent) {
   Write("m", 1, Promise::kMemory, Outcome::kUnknown);
   ExpectHolds();
   Drop(kA, "m", 1, 1, 10);
@@ -168,7 +168,7 @@ TEST_F(ChaosChecker, AnUnknownOneMayBeAnywhere) {
   ExpectHolds();
 }
 
-TEST_F(ChaosChecker, NobodyElseWrites) {
+TEST_F(ChaosChecker, AKeyThatNoClientWroteIsAViolation) {
   Have("x", 1, 10);
   ExpectViolation("nobody wrote it");
 }
@@ -206,7 +206,7 @@ class ChaosTransactions : public ChaosChecker {
   }
 };
 
-TEST_F(ChaosTransactions, OneOfUnknownOutcomeIsThereWholeOrNotAtAll) {
+TEST_F(ChaosTransactions, ATransactionOfUnknownOutcomeMustBeWholeOrAbsent) {
   Write("t:b", 2, Promise::kTransaction, Outcome::kUnknown);
   ExpectHolds();
   HaveCounts("2", "2", "4");
@@ -218,21 +218,21 @@ TEST_F(ChaosTransactions, OneOfUnknownOutcomeIsThereWholeOrNotAtAll) {
   ExpectViolation("torn");
 }
 
-TEST_F(ChaosTransactions, OneThatIsDoubledOrLostIsFoundThoughItIsWhole) {
+TEST_F(ChaosTransactions, ADuplicatedOrLostTransactionIsDetectedEvenIfWhole) {
   HaveCounts("2", "2", "4");
   ExpectViolation("t:b is 2 after 1 acknowledged");
   HaveCounts("1", "1", "2");
   ExpectViolation("t:a is 1 after 2 acknowledged");
 }
 
-TEST_F(ChaosTransactions, OneThatWasRefusedIsNowhere) {
+TEST_F(ChaosTransactions, ARefusedTransactionMustBeAbsent) {
   Write("t:b", 2, Promise::kTransaction, Outcome::kRefused);
   ExpectHolds();
   HaveCounts("2", "2", "4");
   ExpectViolation("t:b is 2");
 }
 
-TEST_F(ChaosTransactions, OneIsDroppedWhole) {
+TEST_F(ChaosTransactions, ATransactionMustBeDroppedAsAWhole) {
   dropped_.push_back({kA, "t:a", "3", 1, 13});
   ExpectViolation("dropped half of the transaction (1, 13)");
   dropped_.push_back({kA, kTotalKey, "4", 1, 13});
@@ -250,7 +250,7 @@ TEST_F(ChaosTransactions, MessagesFollowEachOtherUnlessThereIsAGap) {
   ExpectViolation("heard the total 3 after 1");
 }
 
-TEST_F(ChaosTransactions, NoMessageIsHeardOfOneThatIsNotThere) {
+TEST_F(ChaosTransactions, AnAbsentTransactionMustDeliverNoMessage) {
   checker_.OnHeard(kA, 3, 4);
   ExpectViolation("the total 4 was published");
 }
@@ -265,7 +265,7 @@ class ChaosCrashes : public ChaosChecker {
   }
 };
 
-TEST_F(ChaosCrashes, AKilledMasterTakesWhatItsDiskDoesNotHave) {
+TEST_F(ChaosCrashes, AKilledMasterExcusesTheLossOfWritesMissingFromItsDisk) {
   crashes_.OnCrash({kA, 0});
   crashes_.OnLoaded({kA, 1}, 49);
   ExpectHolds();
@@ -273,13 +273,13 @@ TEST_F(ChaosCrashes, AKilledMasterTakesWhatItsDiskDoesNotHave) {
   EXPECT_EQ(Check().measured, 0u);
 }
 
-TEST_F(ChaosCrashes, ButNotWhatItHas) {
+TEST_F(ChaosCrashes, AMasterCrashDoesNotExcuseTheLossOfWritesOnItsDisk) {
   crashes_.OnCrash({kA, 0});
   crashes_.OnLoaded({kA, 1}, 50);
   ExpectViolation("nobody said so");
 }
 
-TEST_F(ChaosCrashes, NotWhatItHadHandedOver) {
+TEST_F(ChaosCrashes, AMasterCrashDoesNotExcuseTheLossOfPersistedWrites) {
   crashes_.OnMaster({kA, 0}, 3, 50);
   crashes_.OnMaster({kA, 0}, 3, 50);  // still master in the next report
   crashes_.OnCrash({kA, 0});
@@ -287,14 +287,14 @@ TEST_F(ChaosCrashes, NotWhatItHadHandedOver) {
   ExpectViolation("nobody said so");
 }
 
-TEST_F(ChaosCrashes, NotWhatWasSynced) {
+TEST_F(ChaosCrashes, AMasterCrashDoesNotExcuseTheLossOfSyncedWrites) {
   Acknowledge("d", 1, Promise::kDisk, 3, 50);
   crashes_.OnCrash({kA, 0});
   crashes_.OnLoaded({kA, 1}, 49);
   ExpectViolation("d: 1 (3, 50) is not there");
 }
 
-TEST_F(ChaosCrashes, ALostDiskTakesTheWritesThatNoQuorumHas) {
+TEST_F(ChaosCrashes, ALostDiskExcusesTheLossOfWritesWithoutAQuorum) {
   Acknowledge("d", 1, Promise::kDisk, 3, 51);
   crashes_.OnDiskLost({kA, 0}, {.epoch = 3, .index = 49});
   ExpectHolds();
@@ -314,22 +314,22 @@ TEST_F(ChaosCrashes, ALostDiskExplainsNoWriteOfAnotherMasterOrEpoch) {
   ExpectViolation("nobody said so");
 }
 
-TEST_F(ChaosCrashes, NotIfAnotherNodeDied) {
+TEST_F(ChaosCrashes, ACrashOfAnotherNodeExcusesNoLoss) {
   crashes_.OnCrash({kB, 0});
   crashes_.OnLoaded({kB, 1}, 10);
   ExpectViolation("nobody said so");
 }
 
-TEST_F(ChaosCrashes, NotIfItWasALaterProcess) {
+TEST_F(ChaosCrashes, ACrashOfALaterProcessExcusesNoLoss) {
   crashes_.OnCrash({kA, 1});
   crashes_.OnLoaded({kA, 1}, 60);
   crashes_.OnLoaded({kA, 2}, 10);
   ExpectViolation("nobody said so");
 }
 
-TEST_F(ChaosCrashes, NotIfNobodyDied) { ExpectViolation("nobody said so"); }
+TEST_F(ChaosCrashes, NoLossIsExcusedWithoutACrash) { ExpectViolation("nobody said so"); }
 
-TEST_F(ChaosCrashes, OneWhoDiedBeforeItSpokeIsKnownFromTheOthers) {
+TEST_F(ChaosCrashes, AMasterThatDiedBeforeReportingIsIdentifiedByOtherNodes) {
   Acknowledge("m", 2, Promise::kMemory, 4, 70);
   crashes_.OnNamed(kB, 4);
   crashes_.OnCrash({kB, 0});

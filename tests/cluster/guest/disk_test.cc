@@ -154,7 +154,9 @@ TEST(GuestDiskSlow, UseIsBoundedWithMoreData) { StaysWithinTheBound(70'000, 1000
 TEST(GuestDiskSlow, UseIsBoundedWithMuchData) { StaysWithinTheBound(300'000, 1500); }
 TEST(GuestDisk, DefaultOptionsFitASmallVolume) { NeverFills(64, 80); }
 TEST(GuestDisk, ACacheOfAFifthOfItsVolumeIsRewrittenAgainAndAgain) { NeverFills(64, 100, 13'000); }
-TEST(GuestDiskSlow, SoIsOneOf100MBOnAVolumeOf512MB) { NeverFills(488, 3000, 100'000); }
+TEST(GuestDiskSlow, ACacheOf100MBOnAVolumeOf512MBCanBeRewrittenRepeatedly) {
+  NeverFills(488, 3000, 100'000);
+}
 TEST(GuestDiskSlow, DefaultOptionsFitAVolumeOf256MiB) { NeverFills(256, 2000); }
 
 TEST(GuestDisk, ANodeWhoseDataFillTheVolumeOpensAndIsRelievedByDeletions) {
@@ -269,7 +271,7 @@ TEST(GuestDisk, AMasterWhoseVolumeIsLowIsReplacedAndReturns) {
   });
 }
 
-TEST(GuestDisk, AFullSyncThatDoesNotFitGivesItsSpaceBackAndIsRepeated) {
+TEST(GuestDisk, AFullSyncThatDoesNotFitReleasesItsSpaceAndIsRepeated) {
   InSandbox([](const std::string& folder) {
     constexpr uint64_t kKeys = 80 << 10;
     const auto master = Node::Open({.group = "g",
@@ -338,11 +340,13 @@ void OutlastsALackOfDescriptors(int members, absl::Duration at_least) {
   });
 }
 
-TEST(GuestDescriptors, ANodeResumesWhenItGetsOneAgain) {
+TEST(GuestDescriptors, ANodeResumesWhenDescriptorsAreAvailableAgain) {
   OutlastsALackOfDescriptors(1, absl::ZeroDuration());
 }
-TEST(GuestDescriptors, SoDoesAGroup) { OutlastsALackOfDescriptors(3, absl::Seconds(1)); }
-TEST(GuestDescriptors, ANodeThatIsClosedMeanwhileWaitsAndLosesNothing) {
+TEST(GuestDescriptors, AGroupResumesWhenDescriptorsAreAvailableAgain) {
+  OutlastsALackOfDescriptors(3, absl::Seconds(1));
+}
+TEST(GuestDescriptors, ANodeClosedDuringAShortageWaitsAndLosesNothing) {
   InSandbox([](const std::string& folder) {
     const Options options{.data_dir = folder + "/data"};
     std::unique_ptr<Node> node = Node::Open(options).value();
@@ -360,7 +364,7 @@ TEST(GuestDescriptors, ANodeThatIsClosedMeanwhileWaitsAndLosesNothing) {
     Require(Node::Open(options).value()->KeyCount().value() == keys, "all keys");
   });
 }
-TEST(GuestDescriptors, PersistLogDoesNotWaitForOne) {
+TEST(GuestDescriptors, PersistLogDoesNotWaitForADescriptor) {
   InSandbox([](const std::string& folder) {
     const auto node = Node::Open({.data_dir = folder + "/data"}).value();
     const rlimit few{256, 256};
@@ -377,11 +381,11 @@ TEST(GuestDescriptors, PersistLogDoesNotWaitForOne) {
     RequireWritable(*node, Ack::kDisk);
   });
 }
-TEST(GuestDescriptorsSlow, AlsoAfterItsSentinelsHaveGivenUpOnTheMaster) {
+TEST(GuestDescriptorsSlow, AGroupResumesAfterAShortageLongEnoughToMarkItsMasterDown) {
   OutlastsALackOfDescriptors(3, absl::Seconds(10));
 }
 
-TEST(GuestDescriptors, NeitherTheyNorFilesPileUp) {
+TEST(GuestDescriptors, NeitherDescriptorsNorFilesAccumulate) {
   InSandbox([](const std::string& folder) {
     const auto entries = [](const std::string& dir) {
       return std::distance(std::filesystem::directory_iterator(dir), {});

@@ -328,7 +328,7 @@ TEST(NetworkNames, ANodeSaysWhereItListensAndWhyEachPeerIsDown) {
   });
 }
 
-TEST(NetworkNames, WhatCurlReachesIsReachedWithTlsAndPastAnyProxy) {
+TEST(NetworkNames, AddressesThatCurlAcceptsWorkWithTlsAndBypassProxies) {
   InASite([](Site& site) {
     for (const char* proxy : {"http_proxy", "https_proxy", "grpc_proxy"})
       setenv(proxy, "http://127.0.0.1:1", 1);

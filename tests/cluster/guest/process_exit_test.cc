@@ -67,7 +67,7 @@ TEST_F(ProcessExit, AGlobalNodeIsClosedAndStillAnswersOlderGlobals) {
   ExpectDataIntact();
 }
 
-TEST_F(ProcessExit, WhoOutlivesAStaticNodeIsTold) {
+TEST_F(ProcessExit, AnOnCloseSubscriptionThatOutlivesAStaticNodeIsNotified) {
   InFreshProcess([&] {
     static bool told = false;
     static Subscription outlives;
@@ -100,7 +100,7 @@ TEST_F(ProcessExit, AGroupWithTlsEndsBeforeOpenSslDoes) {
   });
 }
 
-TEST_F(ProcessExit, WhatAReplicaHasAcceptedIsStillSent) {
+TEST_F(ProcessExit, WritesThatAReplicaHasAcceptedAreStillForwarded) {
   InFreshProcess([&] {
     std::vector<Options> options = test::OptionsOfGroup(2, "");
     options[1].priority = 0;
@@ -115,7 +115,7 @@ TEST_F(ProcessExit, WhatAReplicaHasAcceptedIsStillSent) {
   });
 }
 
-TEST_F(ProcessExit, OtherThreadsMayGoOnUsingANodeThatIsNeverDestroyed) {
+TEST_F(ProcessExit, OtherThreadsMayKeepUsingANodeThatIsNeverDestroyed) {
   InFreshProcess([&] {
     Node* const node = Filled(Alone()).release();
     const std::string value(64 << 10, 'v');

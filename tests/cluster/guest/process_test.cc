@@ -73,7 +73,7 @@ TEST_F(ProcessSignals, NoThreadOfANodeTakesASignalThatTheApplicationAwaits) {
   });
 }
 
-TEST_F(ProcessSignals, InterruptedWaitsGoOn) {
+TEST_F(ProcessSignals, InterruptedWaitsContinue) {
   InFreshProcess([&] {
     struct sigaction without_restart {};
     without_restart.sa_handler = [](int) {};

@@ -66,7 +66,7 @@ absl::Status SetAsync(Node& node, const SetOptions& options) {
 // process. gRPC 1.51 adds 7 or 8 on two cores.
 constexpr size_t kThreadsOfThree = 3 * 6 + 1;
 
-TEST(Threads, ThoseOfAGroupEndWhenTheirWorkIsDone) {
+TEST(Threads, AGroupsThreadsEndWhenTheirWorkIsDone) {
   const NewThreads threads;
   LiveGroup group(3, [](Options& o) { o.sentinel = {}; });
   for (size_t i = 0; i < 3; ++i) {
@@ -80,7 +80,7 @@ TEST(Threads, ThoseOfAGroupEndWhenTheirWorkIsDone) {
   EXPECT_TRUE(Eventually([&] { return threads.count() <= kThreadsOfThree; })) << threads.text();
 }
 
-TEST(Threads, APrivateStoreHasTwoAndOneForCallbacks) {
+TEST(Threads, APrivateStoreHasTwoThreadsPlusOneForCallbacks) {
   const NewThreads threads;
   const auto node = Node::Open({});
   ASSERT_TRUE(node.ok()) << node.status();
@@ -91,7 +91,7 @@ TEST(Threads, APrivateStoreHasTwoAndOneForCallbacks) {
   EXPECT_LE(threads.count(), 3u) << threads.text();
 }
 
-TEST(Threads, WhileTheSystemRefusesThemWritesGoOnOrAreRefused) {
+TEST(Threads, WritesContinueOrAreRefusedWhileThreadCreationFails) {
   const NewThreads threads;
   const TempDir dir;
   const auto opened = Node::Open({.data_dir = dir.path()});
@@ -110,7 +110,7 @@ TEST(Threads, WhileTheSystemRefusesThemWritesGoOnOrAreRefused) {
   EXPECT_TRUE(SetAsync(node, {.ack = Ack::kDisk}).ok());
 }
 
-TEST(SlowLogger, NeitherItNorOnEventHoldsUpAFailover) {
+TEST(SlowLogger, NeitherTheLoggerNorOnEventDelaysAFailover) {
   std::promise<void> release;
   const std::shared_future<void> released = release.get_future();
   std::atomic<bool> blocks[3] = {};

@@ -63,7 +63,7 @@ class AdminAccess : public testing::Test {
   std::unique_ptr<LiveNode> node_;
 };
 
-TEST_F(AdminAccess, EachSecretAllowsWhatItSays) {
+TEST_F(AdminAccess, EachSecretGrantsItsOwnAccessLevel) {
   Open(1);
   EXPECT_TRUE(absl::IsUnauthenticated(Connect("").status()));
   EXPECT_TRUE(absl::IsUnauthenticated(Connect("what nobody knows").status()));
@@ -154,7 +154,7 @@ TEST_F(AdminAccess, NoClientActsAsAMember) {
   EXPECT_TRUE((*node_)->status().replicas.empty());
 }
 
-TEST_F(AdminAccess, AStrangerGetsOnlyTheHealth) {
+TEST_F(AdminAccess, AnUnauthenticatedClientGetsOnlyTheHealth) {
   Open(1);
   for (const admin::Request& like : admin::AllRequests()) {
     const std::string path = admin::PathOf(like);

@@ -49,7 +49,7 @@ class ConnectionTableTest : public testing::Test {
   MonoTime now_;
 };
 
-TEST_F(ConnectionTableTest, OnlyWhoHasAuthenticatedStaysForLong) {
+TEST_F(ConnectionTableTest, OnlyAuthenticatedClientsStayConnectedForLong) {
   const std::pair<const char*, const char*> spellings[] = {
       {"10.0.0.1:1", "ipv4:10.0.0.1:1"},
       {"::ffff:10.0.0.1:2", "ipv4:10.0.0.1:2"},
@@ -71,7 +71,7 @@ TEST_F(ConnectionTableTest, OnlyWhoHasAuthenticatedStaysForLong) {
   EXPECT_FALSE(table_.needs_sweeps()) << "the thread may sleep";
 }
 
-TEST_F(ConnectionTableTest, OnlyWhoHasAuthenticatedMaySendMuch) {
+TEST_F(ConnectionTableTest, OnlyAuthenticatedClientsMaySendMuchData) {
   Add("10.0.0.1:1");
   Add("10.0.0.2:1");
   for (const size_t peer : {0, 1}) Send(peer, ConnectionTable::kAnonymousBytesMax);
@@ -95,14 +95,14 @@ TEST_F(ConnectionTableTest, WhenAllTogetherHaveSentTooMuchTheLargestIsClosed) {
   EXPECT_EQ(Sweep(), Hosts(14, "10.0.0.2"));
 }
 
-TEST_F(ConnectionTableTest, WhereNobodyIsAskedAFirstCallMayBeLarge) {
+TEST_F(ConnectionTableTest, WithoutAuthenticationAFirstCallMayBeLarge) {
   credentials_.Replace(replication::Security());
   Add("10.0.0.1:1");
   Send(0, ConnectionTable::kUnauthenticatedBytesMax + 1);
   EXPECT_EQ(Sweep(), Hosts{});
 }
 
-TEST_F(ConnectionTableTest, TheOldestStrangerMakesRoom) {
+TEST_F(ConnectionTableTest, TheOldestUnauthenticatedConnectionIsEvicted) {
   for (size_t i = 0; i < ConnectionTable::kConnectionsMax; ++i)
     Add(absl::StrCat("10.0.1.", i, ":1"));
   table_.Authenticated("ipv4:10.0.1.0:1");
@@ -112,7 +112,7 @@ TEST_F(ConnectionTableTest, TheOldestStrangerMakesRoom) {
   EXPECT_EQ(Sweep(), (Hosts{"10.0.1.1", "10.0.1.2"}));
 }
 
-TEST_F(ConnectionTableTest, StrangersLeaveTheApplicationItsLastDescriptors) {
+TEST_F(ConnectionTableTest, UnauthenticatedClientsLeaveTheApplicationItsLastDescriptors) {
   for (size_t i = 0; i < 100; ++i) Add(absl::StrCat("10.0.1.", i, ":1"));
   table_.Authenticated("ipv4:10.0.1.0:1");
   EXPECT_EQ(Sweep(), Hosts{});

@@ -150,7 +150,7 @@ class Flood : public testing::TestWithParam<bool> {
 };
 
 // Each member takes two bytes here, and dozens as an object.
-TEST_P(Flood, AHugeQuestionIsNotParsed) {
+TEST_P(Flood, AHugeRequestIsNotParsed) {
   LiveGroup group = Open(1);
   v1::Question one;
   for (int i = 0; i < 1000; ++i) one.mutable_ping()->mutable_founders()->add_members();
@@ -250,7 +250,7 @@ TEST_P(Flood, ConnectionsThatAreResetAtOnceLeaveNoDescriptor) {
 }
 
 // gRPC and the system must agree on who the peer of a connection is.
-TEST_P(Flood, MembersAreNotTakenForStrangers) {
+TEST_P(Flood, MembersAreNotTakenForUnauthenticatedClients) {
   LiveGroup group(2, [this](Options& o) {
     Secure(o);
     // As on "[::]", its peers have IPv4 addresses in the form of IPv6.

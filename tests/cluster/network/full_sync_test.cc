@@ -91,7 +91,7 @@ class NodeFullSync : public testing::Test {
   size_t away_ = 0;
 };
 
-TEST_F(NodeFullSync, OneThatLastsLongerThanDownAfterCausesNoFailover) {
+TEST_F(NodeFullSync, ASyncLongerThanDownAfterCausesNoFailover) {
   ASSERT_NO_FATAL_FAILURE(LeaveOneBehind([](Options&) {}));
   const uint64_t epoch = master().role().epoch;
   ASSERT_NO_FATAL_FAILURE(BeginSync());
@@ -108,7 +108,7 @@ TEST_F(NodeFullSync, OneThatLastsLongerThanDownAfterCausesNoFailover) {
   EXPECT_EQ(master().role().epoch, epoch);
 }
 
-TEST_F(NodeFullSync, AReplicaServesItsOldDataMeanwhile) {
+TEST_F(NodeFullSync, AReplicaServesItsOldDataDuringTheSync) {
   ASSERT_NO_FATAL_FAILURE(LeaveOneBehind([](Options&) {}));
   ASSERT_NO_FATAL_FAILURE(BeginSync());
   EXPECT_TRUE(replica().Get("old").ok());
@@ -142,7 +142,7 @@ TEST_F(NodeFullSync, ItsProgressIsInTheStatus) {
 
 class NodeFullSyncBytes : public NodeFullSync, public testing::WithParamInterface<bool> {};
 
-TEST_P(NodeFullSyncBytes, AreFewerOnlyWithCompression) {
+TEST_P(NodeFullSyncBytes, OnlyCompressionReducesTheBytesSent) {
   ASSERT_NO_FATAL_FAILURE(LeaveOneBehind([](Options& o) { o.compress_replication = GetParam(); }));
   const int64_t before = link().bytes();
   ASSERT_NO_FATAL_FAILURE(BeginSync());

@@ -149,7 +149,7 @@ TEST(NodeSecurity, ANodeOfAnotherAuthorityIsRefusedAndTheOthersSayWhy) {
 }
 
 // A member's certificate is not accepted from another member's address.
-TEST(NodeSecurity, ACertificateForAnotherHostIsRefusedUnlessThatIsNotAsked) {
+TEST(NodeSecurity, ACertificateForAnotherHostIsRefusedUnlessTheHostCheckIsOff) {
   const TestAuthority authority;
   for (const bool check : {true, false}) {
     const auto tls = [&](const std::string& name, const std::string& host) {
@@ -446,7 +446,7 @@ TEST(NodeSecurity, TheExpiryInTheStatusFollowsEachReplacement) {
   EXPECT_NEAR(minutes_left(), 60, 5);
 }
 
-TEST(NodeSecurity, ANodeIsNotOpenedWithWhatNobodyWouldBelieve) {
+TEST(NodeSecurity, OpenRefusesInvalidTlsSettings) {
   const TestAuthority authority;
   const Files files;
   const TempDir folder;
@@ -505,7 +505,7 @@ TEST(NodeUnixSocket, AGroupOnUnixSocketsReplicatesAndFailsOver) {
   EXPECT_TRUE(Eventually([&] { return group.live(master)->Exists("k").value_or(false); }));
 }
 
-TEST(NodeUnixSocket, OneThatIsInUseIsRefusedAndGoesOnWorking) {
+TEST(NodeUnixSocket, ASocketInUseIsRefusedAndKeepsWorking) {
   const TempDir sockets;
   const std::string address = "unix:" + sockets.path() + "/a";
   LiveGroup group(1, [&](Options& o) { o.members[0].address = address; });

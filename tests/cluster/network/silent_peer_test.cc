@@ -66,7 +66,7 @@ class SilentPeer : public Silent, public testing::WithParamInterface<bool> {};
 
 INSTANTIATE_TEST_SUITE_P(WithoutASecretAndWithOne, SilentPeer, testing::Bool());
 
-TEST_P(SilentPeer, DialAndCloseDoNotWaitForIt) {
+TEST_P(SilentPeer, DoesNotBlockDialOrClose) {
   // With a secret, closing must not wait for the admission call either.
   const Credentials credentials(Security{.secrets = GetParam() ? std::vector<std::string>{"secret"}
                                                                : std::vector<std::string>()});

@@ -289,7 +289,7 @@ TEST_F(Stranger, IsAnsweredAgainAfterTheProcessHadNoDescriptorLeft) {
 
 // The same calls on a node without security settings have an effect. Otherwise
 // the tests above would prove nothing.
-TEST_F(Stranger, LearnsAndChangesWhereNobodyIsAsked) {
+TEST_F(Stranger, CanReadAndChangeStateIfTheNodeHasNoSecuritySettings) {
   Open({});
   const std::string before = State();
   const CallResult result = Call(replication::MakeChannel(address_, {}, 1 << 20, {}),

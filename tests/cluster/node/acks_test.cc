@@ -31,7 +31,7 @@ TEST(NodeAcks, EachLevelIsReached) {
   EXPECT_GE(members, 2);
 }
 
-TEST(NodeAcks, WhatAMasterAloneAcceptsIsBoundedAndTold) {
+TEST(NodeAcks, UnreplicatedWritesAreBoundedAndReported) {
   testing::Group group(3, {.directories = true, .configure = [](Options& o) {
                              o.max_unreplicated_bytes = 1;
                              o.sentinel.down_after = absl::Seconds(20);
@@ -88,7 +88,7 @@ TEST(NodeAcks, AMasterWithoutEnoughReplicasRefusesWrites) {
   EXPECT_TRUE(Eventually([&] { return master.Set("k", "v").ok(); }));
 }
 
-TEST(NodeAcks, AnIsolatedMasterRefusesQuorumWritesAndByOptionAll) {
+TEST(NodeAcks, AnIsolatedMasterRefusesQuorumWritesAndOptionallyAll) {
   for (const bool all : {false, true}) {
     testing::Group group(2, {.directories = true, .configure = [&](Options& o) {
                                o.refuse_writes_when_isolated = all;

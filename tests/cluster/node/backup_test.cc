@@ -30,7 +30,7 @@ class NodeBackup : public ::testing::Test {
   const TempDir folder_;
 };
 
-TEST_F(NodeBackup, HasWhatWasWrittenBeforeAndIsWholeThoughWritesGoOn) {
+TEST_F(NodeBackup, HasAllEarlierWritesAndIsConsistentUnderConcurrentWrites) {
   Group group(1, OnDisk());
   Node& node = Master(group);
   ASSERT_TRUE(SetKeys(node, "before", 1000).ok());
@@ -101,7 +101,7 @@ TEST_F(NodeBackup, AGroupBeginsAgainFromOneRestoredMember) {
 
 // Two of three machines are lost for good, so no master can be elected any
 // more. A backup of the survivor is the other way out, besides Admin::Recover.
-TEST_F(NodeBackup, WhoIsLeftOfALostMajorityBeginsAgainAlone) {
+TEST_F(NodeBackup, TheSurvivorOfALostMajorityStartsAgainAlone) {
   std::map<std::string, std::string> data;
   {
     Group group(3, OnDisk());
@@ -129,7 +129,7 @@ class NodeBackupOfLostMember : public NodeBackup, public testing::WithParamInter
 
 // Regression test: the others took the restored node for their master, and gave
 // up all that was written after the backup.
-TEST_P(NodeBackupOfLostMember, RestoredAloneAtItsAddressItLeavesTheGroupAlone) {
+TEST_P(NodeBackupOfLostMember, AMemberRestoredAloneAtItsOldAddressDoesNotDisturbTheGroup) {
   const std::vector<Options> options = NewGroup(3);
   std::vector<std::unique_ptr<LiveNode>> nodes;
   for (const Options& each : options) nodes.push_back(std::make_unique<LiveNode>(each));
@@ -162,7 +162,7 @@ TEST_P(NodeBackupOfLostMember, RestoredAloneAtItsAddressItLeavesTheGroupAlone) {
 
 INSTANTIATE_TEST_SUITE_P(ReplicaAndMaster, NodeBackupOfLostMember, testing::Bool());
 
-TEST_F(NodeBackup, AForeignOrDamagedOneIsRefusedAndLeavesNothing) {
+TEST_F(NodeBackup, AForeignOrDamagedBackupIsRefusedAndLeavesNothing) {
   Group group(1, OnDisk());
   ASSERT_TRUE(Master(group).Set("k", "v").ok());
   ASSERT_TRUE(Master(group).admin().Backup(Dir("backup")).ok());
@@ -209,7 +209,7 @@ TEST_F(NodeBackup, WithoutADirectoryThereIsNothingToBackUp) {
             absl::StatusCode::kFailedPrecondition);
 }
 
-TEST_F(NodeBackup, VerifyAndRestoreTellKeysAndBytesOfHowMany) {
+TEST_F(NodeBackup, VerifyAndRestoreReportProgressInKeysAndBytes) {
   Group group(1, OnDisk());
   ASSERT_TRUE(SetKeys(Master(group), "k", 2000).ok());
   ASSERT_TRUE(Master(group).admin().Backup(Dir("backup")).ok());
@@ -228,7 +228,7 @@ TEST_F(NodeBackup, VerifyAndRestoreTellKeysAndBytesOfHowMany) {
   }
 }
 
-TEST_F(NodeBackup, OpeningTellsHowFarItIs) {
+TEST_F(NodeBackup, OpenReportsItsProgress) {
   Group group(1, OnDisk());
   ASSERT_TRUE(SetKeys(Master(group), "k", 2000).ok());
   ASSERT_TRUE(Master(group).admin().Backup(Dir("backup")).ok());

@@ -21,7 +21,7 @@ constexpr int64_t kLargest = std::numeric_limits<int64_t>::max();
 
 class NodeBatch : public OneNode {};
 
-TEST_F(NodeBatch, ABatchHappensAsOne) {
+TEST_F(NodeBatch, ABatchIsAtomic) {
   ASSERT_TRUE(node().Set("n", "5", {.ttl = absl::Hours(1)}).ok());
   ASSERT_TRUE(node().Set("old", "v").ok());
   const uint64_t last = Last();

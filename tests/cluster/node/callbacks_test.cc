@@ -17,7 +17,7 @@ namespace {
 // A callback of any type.
 constexpr auto kThrows = [](const auto&...) { throw std::runtime_error("oops"); };
 
-TEST(Callbacks, WhatThoseOfANodeThrowIsLoggedAndCounted) {
+TEST(Callbacks, ExceptionsFromNodeCallbacksAreLoggedAndCounted) {
   LiveNode live({});
   Node& node = *live;
   const auto caught = [&](uint64_t count) {
@@ -55,7 +55,7 @@ TEST(Callbacks, ALoggerThatThrowsIsCounted) {
   EXPECT_TRUE(Eventually([&] { return node->status().callback_exceptions > 0; }));
 }
 
-TEST(Callbacks, ThoseForEventsAndThoseOfAClientMayThrow) {
+TEST(Callbacks, EventCallbacksAndClientCallbacksMayThrow) {
   Group group(3, InMemory([](Options& options) { options.on_event = kThrows; }));
   const Subscription events = Master(group).OnEvent(kThrows);
   const auto lines = std::make_shared<std::atomic<int>>(0);
@@ -70,7 +70,7 @@ TEST(Callbacks, ThoseForEventsAndThoseOfAClientMayThrow) {
   EXPECT_TRUE(Eventually([&] { return *lines > 0; }));
 }
 
-TEST(Callbacks, ThoseOfCallsWithoutANodeMayThrow) {
+TEST(Callbacks, CallbacksOfCallsWithoutANodeMayThrow) {
   const TempDir folder;
   const auto node = Node::Open({.data_dir = folder.path() + "/data"}).value();
   ASSERT_TRUE(node->admin().Backup(folder.path() + "/backup").ok());

@@ -107,7 +107,7 @@ class NodeCollectionModel : public testing::Test {
   engine::ReferenceStore reference_;
 };
 
-TEST_F(NodeCollectionModel, AgreesOnEveryWayAndAfterARestart) {
+TEST_F(NodeCollectionModel, AgreesWithTheModelOnEveryCallPathAndAfterARestart) {
   const auto registered = Hooks(Master(group_)).RegisterProcedure("rule", Send);
   for (int i = 0; i < 1000; ++i) ASSERT_NO_FATAL_FAILURE(Step());
   group_.Restart(group_.replicas()[0]);

@@ -67,7 +67,7 @@ void ExpectAllAlike(testing::Group& group) {
     EXPECT_TRUE(Eventually([&] { return DataOf(group[i]) == DataOf(master); })) << i;
 }
 
-TEST(NodeDropped, AMasterThatWroteAloneHandsItBackAndRewinds) {
+TEST(NodeDropped, AnIsolatedMasterReportsItsDroppedWritesAndRewinds) {
   HandedBack back;
   testing::Group group(3, {.directories = true, .configure = back.Listen()});
   Node& master = group[group.master()];
@@ -160,7 +160,7 @@ TEST(NodeDropped, AMasterThatWroteAloneHandsItBackAndRewinds) {
   EXPECT_TRUE(absl::IsDataLoss(files[1].error)) << files[1].error;
 }
 
-TEST(NodeDropped, AFileThatIsNoneIsRefused) {
+TEST(NodeDropped, AnInvalidFileIsRefused) {
   const auto none = [](const DroppedWrite&) { FAIL(); };
   EXPECT_TRUE(absl::IsNotFound(ReadDroppedWrites("/nowhere/at/all", none)));
   EXPECT_TRUE(absl::IsDataLoss(ReadDroppedWrites("/proc/self/status", none)));

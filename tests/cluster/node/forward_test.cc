@@ -19,7 +19,7 @@ namespace {
 
 const WriteOptions kPatient{.ack = Ack::kQuorum, .timeout = absl::Seconds(60)};
 
-TEST(NodeForward, EveryWriteOnAReplicaIsTheMastersAndIsSeenHere) {
+TEST(NodeForward, EveryWriteOnAReplicaRunsOnTheMasterAndIsVisibleLocally) {
   LiveGroup group(3);
   Node& here = *group.replicas()[0];
   ASSERT_TRUE(Eventually([&] { return !here.status().role.master.empty(); }));
@@ -122,7 +122,7 @@ TEST(NodeForward, OneWriteMayBeLargerThanAnyMessageOfThePort) {
   EXPECT_TRUE(popped->value == std::vector(20, value));
 }
 
-TEST(NodeForward, WhatAReplicaHasAcceptedIsSentWhenItIsClosed) {
+TEST(NodeForward, AClosingReplicaStillForwardsAcceptedWrites) {
   LiveGroup group(3, [](Options& o) { o.data_dir.clear(); });
   const size_t replica = (group.master_index() + 1) % 3;
   constexpr int kWrites = 1000;
@@ -149,7 +149,7 @@ TEST(NodeForward, WithoutAMasterTheCloseCancelsWritesWithinItsTimeout) {
   EXPECT_TRUE(absl::IsCancelled(result)) << result;
 }
 
-TEST(NodeForward, WhatWaitsForAMasterIsToldAsMemory) {
+TEST(NodeForward, WritesWaitingForAMasterAreReportedAsMemoryUse) {
   Group group(2, InMemory([](Options& o) { o.close_timeout = absl::Seconds(1); }));
   Node& here = Replica(group);
   group.Stop(group.master());

@@ -128,7 +128,7 @@ void ExpectEvictsKeys(Node& master) {
   EXPECT_EQ(master.admin().ConfigGet()->at("eviction"), "s3-fifo");
 }
 
-TEST(NodeDefaultEviction, ADirectoryThatEvictedKeysGoesOnUntilAPolicyIsChosen) {
+TEST(NodeDefaultEviction, ADirectoryThatEvictedKeysContinuesUntilAPolicyIsChosen) {
   Group group(1, OnDisk(EvictKeysAtOldLimit));
   ASSERT_TRUE(Master(group).Set("k", "v").ok());
   group.options(0).eviction.reset();

@@ -150,7 +150,7 @@ TEST(NodeHandover, PriorityZeroAndAnUnhealthyApplicationAreNotChosen) {
   EXPECT_TRUE(BecomesMaster(group[0]));
 }
 
-TEST(NodeHandover, WhatOnlyAMemberWithPriorityZeroHasIsPassedOn) {
+TEST(NodeHandover, RecordsThatOnlyAMemberWithPriorityZeroHasReachTheNewMaster) {
   Group group(3, OnDisk([](Options& options) {
                 if (options.node_id == "a") options.priority = 1;
                 if (options.node_id == "b") options.priority = 0;

@@ -64,7 +64,7 @@ TEST_F(NodeHangingDisk, ADamagedIdentityIsRefusedWithAWayForward) {
   EXPECT_NE(opened.message().find("Restore a backup"), std::string::npos) << opened;
 }
 
-TEST_F(NodeHangingDisk, ByOptionWritesGoOnInMemoryAfterAFailure) {
+TEST_F(NodeHangingDisk, OptionallyWritesContinueInMemoryAfterAFailure) {
   options_.on_storage_failure = OnStorageFailure::kContinueInMemory;
   const auto node = Open();
   ASSERT_TRUE(node.ok()) << node.status();
@@ -92,7 +92,7 @@ TEST_F(NodeHangingDisk, OpenEndsInTimeAndTheDirectoryIsFreeWhenTheDiskAnswers) {
   EXPECT_TRUE(IsMaster(**node));
 }
 
-TEST_F(NodeHangingDisk, TheDestructorLeavesItBehindAndTellsEverybodyBefore) {
+TEST_F(NodeHangingDisk, TheDestructorCancelsPendingCallsAndAbandonsTheDisk) {
   auto node = Open();
   ASSERT_TRUE(node.ok()) << node.status();
   ASSERT_TRUE(IsMaster(**node));
@@ -125,7 +125,7 @@ TEST_F(NodeHangingDisk, TheDestructorLeavesItBehindAndTellsEverybodyBefore) {
 
 // Each callback waits, without a time-out, in a call that the hanging disk
 // blocks.
-TEST_F(NodeHangingDisk, TheDestructorGetsBackACallbackThatWaitsInACall) {
+TEST_F(NodeHangingDisk, TheDestructorUnblocksACallbackThatWaitsInACall) {
   options_.log_memory_bytes = 1 << 20;
   const std::string large(64 << 10, 'x');
   const auto set = [&](Node& node, const Ack& ack) {

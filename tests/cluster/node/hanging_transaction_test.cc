@@ -96,7 +96,7 @@ TEST(NodeHangingTransaction, AMasterWithAllKeysLockedIsReplaced) {
 }
 
 // Only time can show that nothing happens: three times down_after.
-TEST(NodeHangingTransaction, OneWithinItsTimeOrOnALoneNodeIsLeftAlone) {
+TEST(NodeHangingTransaction, ATransactionWithinItsTimeLimitOrOnALoneNodeIsLeftAlone) {
   const auto hasty = InMemory([](Options& o) { o.sentinel.down_after = absl::Milliseconds(500); });
   Group pair(2, hasty);
   Group alone(1, hasty);

@@ -148,7 +148,7 @@ TEST(NodeMembers, AGroupGrowsFromOneToFiveAndLosesNoQuorumWrite) {
   EXPECT_EQ(MembersOf(group[next]), "a b c d e");
 }
 
-TEST(NodeMembers, AMemberIsRemovedAndTheRestGoesOn) {
+TEST(NodeMembers, AMemberIsRemovedAndTheRestContinues) {
   Group group(3, OnDisk(Joining));
   ASSERT_EQ(GrowTo(group, 3), absl::OkStatus());
   EXPECT_TRUE(absl::IsNotFound(group[0].admin().RemoveMember("x")));
@@ -292,7 +292,7 @@ TEST(NodeMembers, OnlyTheMasterChangesTheMembersAndSaysWhatItWaitsFor) {
 }
 
 // The messages of a full sync may be larger than the longest accepted value.
-TEST(NodeMembers, ANewcomerGetsManySmallValuesWhereLongOnesAreNotAccepted) {
+TEST(NodeMembers, AJoiningNodeGetsManySmallValuesWhereLongOnesAreNotAccepted) {
   LiveGroup group(1, [](Options& o) {
     o.max_value_bytes = 16 << 10;
     o.max_key_bytes = 1 << 10;

@@ -53,7 +53,7 @@ class NodeMemory : public testing::Test {
   const uint64_t resident_ = ResidentBytes();
 };
 
-TEST_F(NodeMemory, WhatItTellsIsWhatItAddsToItsProcess) {
+TEST_F(NodeMemory, ReportedMemoryMatchesTheGrowthOfTheProcess) {
   Write(500'000, 300);
   EXPECT_GT(node_.status().memory.storage_bytes, 0u);
   ExpectItTellsTheTruth();
@@ -73,7 +73,7 @@ class NodeMemoryWithALimit : public NodeMemory {
         }) {}
 };
 
-TEST_F(NodeMemoryWithALimit, AFullNodeTellsTheTruth) {
+TEST_F(NodeMemoryWithALimit, AFullNodeReportsItsMemoryAccurately) {
   Write(500'000, 300);
   EXPECT_GT(node_.status().evicted_keys, 0u);
   ExpectItTellsTheTruth();

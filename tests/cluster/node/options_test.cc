@@ -39,7 +39,7 @@ auto TwoMiBWith(Eviction eviction) {
 class NodeEviction : public testing::TestWithParam<Eviction> {};
 
 // Writes three times as much as max_memory allows.
-TEST_P(NodeEviction, WritesGoOnAndKeysGo) {
+TEST_P(NodeEviction, WritesContinueWhileKeysAreEvicted) {
   testing::Group group(1, {.directories = true, .configure = TwoMiBWith(GetParam())});
   Node& node = group[0];
   std::atomic<uint64_t> evicted{0};
@@ -132,7 +132,7 @@ TEST(NodeMemory, TheVolatilePoliciesTakeOnlyWhatExpires) {
 }
 
 // Regression test: keys were evicted before the write was checked.
-TEST(NodeMemory, WhatCanNeverBeDoneEvictsNobody) {
+TEST(NodeMemory, AnImpossibleWriteEvictsNothing) {
   testing::Group group(1, {.configure = TwoMiBWith(Eviction::kAllkeysLru)});
   Node& node = group[0];
   ASSERT_TRUE(SetKeys(node, "k", 1000, kValue).ok());
@@ -199,7 +199,7 @@ TEST(NodeDisk, FsyncAlwaysMakesEveryWriteWaitForTheDisk) {
 }
 
 // Regression test: renaming a key of the largest accepted size was refused.
-TEST(NodeLimits, WhateverIsAcceptedCanBeRenamed) {
+TEST(NodeLimits, TheLargestAcceptedKeyAndValueCanBeRenamed) {
   testing::Group group(1, {.directories = true, .configure = [](Options& o) {
                              o.max_key_bytes = 8;
                              o.max_value_bytes = 1000;
@@ -307,7 +307,7 @@ TEST(NodeLifetime, APinnedValueOutlivesTheNode) {
   EXPECT_EQ(short_one.data(), "v");
 }
 
-TEST(NodeWatch, TellsWhatHappenedInOrder) {
+TEST(NodeWatch, ReportsChangesInOrder) {
   testing::Group group(1);
   Node& node = group[0];
   std::mutex mu;
@@ -339,7 +339,7 @@ TEST(NodeWatch, TellsWhatHappenedInOrder) {
 }
 
 // Regression test: changes had the number of the database's place in the store.
-TEST(NodeWatch, TellsTheApplicationsNumbersAfterASwap) {
+TEST(NodeWatch, ReportsTheApplicationsDatabaseNumbersAfterASwap) {
   testing::Group group(1);
   Node& node = group[0];
   ASSERT_TRUE(node.SwapDatabases(3, 4).ok());
@@ -363,7 +363,7 @@ TEST(NodeWatch, TellsTheApplicationsNumbersAfterASwap) {
   EXPECT_THAT(reported, ElementsAre("3a", "5", "3", "5b", "5"));
 }
 
-TEST(NodeAsync, OfTooManyOperationsSomeAreNotAcceptedAndEachOfTheOthersIsToldOnce) {
+TEST(NodeAsync, ExcessOperationsAreRefusedAndEachAcceptedOperationCompletesOnce) {
   testing::Group group(
       1, {.directories = true, .configure = [](Options& o) { o.max_async_operations = 4; }});
   Node& node = group[0];

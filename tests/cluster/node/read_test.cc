@@ -45,7 +45,7 @@ TEST_F(NodeRead, ARangeEndsWithTheValue) {
   EXPECT_EQ(StatusName(node().GetRange("none", 0, 5)), "NOT_FOUND");
 }
 
-TEST_F(NodeRead, GetManySeesNoBatchInHalf) {
+TEST_F(NodeRead, GetManyNeverSeesAPartialBatch) {
   std::atomic<bool> stop{false};
   std::thread writer([&] {
     for (int i = 0; !stop; ++i) {

@@ -76,7 +76,7 @@ TEST(NodeRecovery, NobodyIsFencedWhileAWipedMemberCopiesTheData) {
   EXPECT_LT(log.find("is exact at"), log.find(": fenced")) << log;
 }
 
-TEST(NodeRecovery, ACacheGoesOnWithOneMemberDownAndAnotherRestarted) {
+TEST(NodeRecovery, ACacheContinuesWithOneMemberDownAndAnotherRestarted) {
   testing::Group group(3, {.configure = [](Options& o) {
                          o.sentinel.unclean_election_after = absl::Milliseconds(100);
                        }});

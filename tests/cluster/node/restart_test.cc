@@ -11,7 +11,7 @@
 namespace vigil::test {
 namespace {
 
-TEST(NodeRestart, NotKnowingIsNeverReportedAsAbsent) {
+TEST(NodeRestart, ANodeWithoutTheDataNeverReportsAKeyAsAbsent) {
   Group group(3, OnDisk());
   ASSERT_TRUE(Master(group).Set("k", "v", {.ack = Ack::kQuorum}).ok());
   for (int i = 0; i < 3; ++i) group.Stop(i);

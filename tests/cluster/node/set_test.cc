@@ -14,7 +14,7 @@ using absl::StatusCode;
 
 class NodeSet : public OneNode {};
 
-TEST_F(NodeSet, SetSaysWhereItStandsAndGetReadsItBack) {
+TEST_F(NodeSet, SetReturnsItsPositionAndGetReadsTheValue) {
   const auto first = node().Set("k", "v");
   ASSERT_TRUE(first.ok()) << first.status();
   EXPECT_TRUE(first->applied);
@@ -99,7 +99,7 @@ TEST_F(NodeSet, AnExpiredKeyIsGoneForEveryReadAndWrite) {
   EXPECT_TRUE(Eventually([] { return node().KeyCount().value() == 0; })) << "the master deletes it";
 }
 
-TEST_F(NodeSet, WhatIsOutOfRangeChangesNothing) {
+TEST_F(NodeSet, OutOfRangeArgumentsChangeNothing) {
   const std::string long_key(65537, 'k');
   const std::string long_value((16 << 20) + 1, 'v');
   const uint64_t last = Last();
@@ -153,7 +153,7 @@ TEST_F(NodeSet, ReadsOfNoSuchDatabaseFindNothing) {
   }
 }
 
-TEST_F(NodeSet, WaitReachesMore) {
+TEST_F(NodeSet, WaitRaisesAReceiptToAStrongerAck) {
   const auto set = node().Set("k", "v");
   EXPECT_EQ(node().Wait(set->receipt, Ack::kMemory)->reached, Ack::kMemory);
   EXPECT_EQ(node().Wait(set->receipt, Ack::kDisk)->reached, Ack::kDisk);

@@ -17,7 +17,7 @@ const OperationStatus* Find(const NodeStatus& status, const std::string& operati
   return it == status.operations.end() ? nullptr : &*it;
 }
 
-TEST(NodeStats, TellsWhatWasDoneAndToWhichKeys) {
+TEST(NodeStats, ReportsOperationsAndTheirKeys) {
   Group group(1, InMemory([](Options& o) {
                 o.slow_log_threshold = absl::ZeroDuration();
                 o.slow_log_length = 10;

@@ -112,7 +112,7 @@ TEST(NodeTransaction, ABodyThatCallsItsNodeFailsWhateverItReturns) {
   EXPECT_TRUE(node->Update({"n"}, allowed).ok());
 }
 
-TEST(NodeTransaction, AnOptionThatItCannotObeyFailsIt) {
+TEST(NodeTransaction, AnUnsupportedOptionFailsTheTransaction) {
   const auto node = *Node::Open({});
   const auto update = [&](const SetOptions& set, const TransactOptions& options = {}) {
     const auto body = [&](Transaction& t) {

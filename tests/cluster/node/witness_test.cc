@@ -10,7 +10,7 @@
 namespace vigil::test {
 namespace {
 
-TEST(Witness, LetsOneOfTwoMembersGoOn) {
+TEST(Witness, LetsOneOfTwoMembersContinue) {
   const std::string secret = "the secret of the members";
   LiveGroup group(2, [&](Options& o) { o.security.secrets = {secret}; });
   const Options& options = group.options(0);
@@ -39,7 +39,7 @@ TEST(Witness, LetsOneOfTwoMembersGoOn) {
       Eventually([&] { return group.master().Get("alone", Freshness::Linearizable()).ok(); }));
 }
 
-TEST(Takeovers, AGroupThatAllowsThemRefusesQuorumWrites) {
+TEST(Takeovers, AGroupThatAllowsTakeoversRefusesQuorumWrites) {
   LiveGroup group(2, [](Options& o) {
     o.autopilot.emplace();
     o.sentinel.takeover_after = absl::Seconds(5);

@@ -39,7 +39,7 @@ TEST(SmallBuffer, DoesWhatAStringDoesWhileItGrowsAndMoves) {
   }
 }
 
-TEST(Varint, EachLengthComesBackAndNoBeginningOfItIsOne) {
+TEST(Varint, EachLengthRoundTripsAndNoPrefixDecodes) {
   for (int bits = 0; bits < 64; ++bits) {
     for (const uint64_t value : {uint64_t{1} << bits, UINT64_MAX >> bits}) {
       std::string bytes;
@@ -70,7 +70,7 @@ T SentAndRead(const T& value) {
   return TupleReader(bytes).Read<T>();
 }
 
-TEST(Tuple, ComesBackAsItWas) {
+TEST(Tuple, RoundTrips) {
   const std::tuple all(INT64_MIN, UINT64_MAX, -0.1, std::string(1, '\0'), std::optional<int>(),
                        std::optional(0), std::vector<std::string>{"", "b"}, absl::InfinitePast(),
                        absl::InfiniteFuture(), absl::InfiniteDuration());

@@ -54,19 +54,19 @@ class UnixSocket : public testing::Test {
   const std::string path_ = folder_.path() + "/socket";
 };
 
-TEST_F(UnixSocket, APlaceWhereNothingIsIsGood) { EXPECT_EQ(Why(path_), ""); }
+TEST_F(UnixSocket, AnUnusedPathIsAccepted) { EXPECT_EQ(Why(path_), ""); }
 
-TEST_F(UnixSocket, WhatAKilledProcessLeftIsGood) {
+TEST_F(UnixSocket, AStaleSocketOfAKilledProcessIsAccepted) {
   { const Bound killed(path_); }
   EXPECT_EQ(Why(path_), "");
 }
 
-TEST_F(UnixSocket, OneInUseIsNotTaken) {
+TEST_F(UnixSocket, ASocketInUseIsNotReplaced) {
   const Bound other(path_);
   EXPECT_THAT(Why(path_), HasSubstr("another process listens on it"));
 }
 
-TEST_F(UnixSocket, WhatIsNoSocketIsKept) {
+TEST_F(UnixSocket, AFileThatIsNotASocketIsKept) {
   std::ofstream(path_) << "precious";
   EXPECT_THAT(Why(path_), HasSubstr("not a socket"));
   std::ofstream{path_}.flush();

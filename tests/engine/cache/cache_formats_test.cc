@@ -12,7 +12,7 @@
 namespace vigil::engine {
 namespace {
 
-TEST(CacheEntry, ComesBackAsItWasEncoded) {
+TEST(CacheEntry, RoundTrips) {
   const CacheEntry entry{CacheEntry::Kind::kNotFound,   3,    {4}, {5},
                          std::vector<uint64_t>(255, 6), "why"};
   const std::string bytes = entry.Encode();

@@ -97,7 +97,7 @@ class EngineCacheAfterAClear : public EngineCache {
   }
 };
 
-TEST_F(EngineCacheAfterAClear, ARestartKeepsIt) {
+TEST_F(EngineCacheAfterAClear, ARestartKeepsTheClear) {
   OpenOnDisk();  // from the log
   ExpectOnlyTheNewEntry();
   ASSERT_TRUE(engine_->Checkpoint().ok());
@@ -105,20 +105,20 @@ TEST_F(EngineCacheAfterAClear, ARestartKeepsIt) {
   ExpectOnlyTheNewEntry();
 }
 
-TEST_F(EngineCacheAfterAClear, AReplicaAppliesIt) {
+TEST_F(EngineCacheAfterAClear, AReplicaAppliesTheClear) {
   const auto master = Replace();
   ASSERT_TRUE(engine_->Apply(master->ReadLog(1, 1 << 20)->records).ok());
   ExpectOnlyTheNewEntry();
 }
 
-TEST_F(EngineCacheAfterAClear, AFullSyncCarriesItInTheSnapshot) {
+TEST_F(EngineCacheAfterAClear, AFullSyncCarriesTheClearInTheSnapshot) {
   const auto master = Replace();
   StageSnapshotOf(*master);
   ASSERT_TRUE(engine_->CommitStaging({}).ok());
   ExpectOnlyTheNewEntry();
 }
 
-TEST_F(EngineCacheAfterAClear, AFullSyncCarriesItInTheLog) {
+TEST_F(EngineCacheAfterAClear, AFullSyncCarriesTheClearInTheLog) {
   const auto master = Replace();
   ASSERT_TRUE(engine_->BeginStaging(0).ok());
   ASSERT_TRUE(engine_->StageLog(master->ReadLog(1, 1 << 20)->records).ok());
@@ -126,7 +126,7 @@ TEST_F(EngineCacheAfterAClear, AFullSyncCarriesItInTheLog) {
   ExpectOnlyTheNewEntry();
 }
 
-TEST_F(EngineCacheAfterAClear, ARewindBringsIt) {
+TEST_F(EngineCacheAfterAClear, ARewindFetchesTheClear) {
   const auto master = Replace();
   engine_->OpenGate({});
   Fill("old", "v");

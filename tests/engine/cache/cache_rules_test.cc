@@ -185,7 +185,7 @@ TEST_F(EngineCache, OtherRulesCannotNameTheDatabaseOfCaches) {
   EXPECT_EQ(engine_->last_index(), 1u);
 }
 
-TEST_F(EngineCache, ItsRulesCannotNameOtherDatabases) {
+TEST_F(EngineCache, CacheRulesCannotNameOtherDatabases) {
   Set("k", "v");
   for (CacheWrite write : OneWriteOfEachCacheRule()) {
     internal::Command command = write.command();

@@ -51,7 +51,7 @@ TEST(Executor, RunsNothingBeforeItBegins) {
   EXPECT_TRUE(ran.get_future().get());
 }
 
-TEST(Executor, WhatIsPostedForLaterHoldsUpNobody) {
+TEST(Executor, ADelayedTaskBlocksNoOtherTask) {
   Executor executor;
   std::vector<int> order;
   std::promise<void> last;

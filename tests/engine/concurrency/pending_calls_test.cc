@@ -19,7 +19,7 @@ class PendingCallsTest : public testing::Test {
   PendingCalls<absl::Status> calls_{3};
 };
 
-TEST_F(PendingCallsTest, EachIsAnsweredOnce) {
+TEST_F(PendingCallsTest, EachCallIsAnsweredOnce) {
   const uint64_t answered = Add({10});
   const uint64_t late = Add({10});
   const uint64_t left = Add({11});

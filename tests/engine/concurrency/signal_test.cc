@@ -42,7 +42,7 @@ TEST(Signal, LosesNoWakeUp) {
   EXPECT_EQ(value, kRounds);
 }
 
-TEST(IndexSignal, AWaiterForAnyIndexIsWokenByEach) {
+TEST(IndexSignal, AWaiterForAnyIndexIsWokenByEveryAdvance) {
   IndexSignal signal;
   uint64_t seen = signal.Seen();
   signal.Notify(4, 5);
@@ -53,7 +53,7 @@ TEST(IndexSignal, AWaiterForAnyIndexIsWokenByEach) {
   EXPECT_FALSE(signal.WaitPast(signal.Seen(), SystemClock().Mono(), 7));
 }
 
-TEST(IndexSignal, EverybodyIsWokenByTheStepThatReachesThem) {
+TEST(IndexSignal, EachWaiterIsWokenWhenItsIndexIsReached) {
   IndexSignal signal;
   std::atomic<uint64_t> reached{0};
   constexpr uint64_t kWaiters = 8;

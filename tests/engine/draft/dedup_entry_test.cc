@@ -69,7 +69,7 @@ TEST_F(DedupEntryTest, IsInTheRecordOfItsWrite) {
             (std::vector<LogEffect>{{dedup.index, "n", 0}, DedupEntryAt(dedup.index)}));
 }
 
-TEST_F(DedupEntryTest, ItsCheckEndsTheWriteAndSeesWhichRecordHasIt) {
+TEST_F(DedupEntryTest, ItsCheckRefusesADuplicateAndSeesTheIndexOfTheOriginal) {
   DedupEntry first = Once("a");
   ASSERT_TRUE(Increment(first).ok());
   DedupEntry again = Once("a");
@@ -79,7 +79,7 @@ TEST_F(DedupEntryTest, ItsCheckEndsTheWriteAndSeesWhichRecordHasIt) {
   EXPECT_EQ(Get("n"), "1");
 }
 
-TEST_F(DedupEntryTest, AtWhateverRecordAPowerCutEndsTheLogNeitherIsThereWithoutTheOther) {
+TEST_F(DedupEntryTest, APowerCutKeepsOrLosesTheEntryAndItsWriteTogether) {
   for (int synced = 0; synced < 2; ++synced) {
     const std::string text = absl::StrCat("t", synced);
     const std::string before = Get("n");
@@ -98,7 +98,7 @@ TEST_F(DedupEntryTest, AtWhateverRecordAPowerCutEndsTheLogNeitherIsThereWithoutT
   }
 }
 
-TEST_F(DedupEntryTest, WhatChangesNothingHasOneOnlyIfAsked) {
+TEST_F(DedupEntryTest, ANoOpWriteStoresAnEntryOnlyOnRequest) {
   const Mutation absent{.kind = Mutation::Kind::kDelete, .key = "none"};
   const uint64_t before = engine_->last_index();
   DedupEntry plain = Once("a");
@@ -116,7 +116,7 @@ TEST_F(DedupEntryTest, WhatChangesNothingHasOneOnlyIfAsked) {
   EXPECT_EQ(LogAfter(before), std::vector<LogEffect>{DedupEntryAt(before + 1)});
 }
 
-TEST_F(DedupEntryTest, SoHasAnErrorOfTheMutationItself) {
+TEST_F(DedupEntryTest, AFailedWriteStoresAnEntryOnlyOnRequest) {
   Set("n", "no number");
   DedupEntry plain = Once("a");
   EXPECT_TRUE(absl::IsInvalidArgument(Increment(plain).status()));
@@ -155,7 +155,7 @@ TEST_F(DedupEntryTest, IsRefusedInAnotherGenerationOfTheGate) {
   EXPECT_TRUE(Increment(now).ok());
 }
 
-TEST_F(DedupEntryTest, GoesWithFlushAndSwapToo) {
+TEST_F(DedupEntryTest, IsAlsoStoredWithFlushAndSwap) {
   Set("k", "v");
   const int first[] = {0};
   DedupEntry flush = Once("f");

@@ -138,7 +138,7 @@ TEST_F(DraftTest, ABorrowedValueIsCopiedOnlyToBeEdited) {
   });
 }
 
-TEST_F(DraftTest, ARuleThatFailsHalfwayLeavesNothingAndTheTransactionGoesOn) {
+TEST_F(DraftTest, ARuleThatFailsHalfwayLeavesNothingAndTheTransactionContinues) {
   std::string push;
   TupleWriter out(push);
   out.Add("list.push", false, true, false);

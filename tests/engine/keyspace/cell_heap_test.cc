@@ -23,7 +23,7 @@ class CellHeapTest : public ::testing::Test {
   CellHeap heap_{pool_};
 };
 
-TEST_F(CellHeapTest, EveryByteIsAccountedForAndGivenBack) {
+TEST_F(CellHeapTest, EveryByteIsAccountedForAndReleased) {
   std::vector<Cell*> cells;
   size_t expected = 0;
   for (const size_t bytes : {0, 100, 2000, 2033, 2034, 70'000, 1 << 20}) {

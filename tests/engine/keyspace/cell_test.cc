@@ -45,7 +45,7 @@ TEST_F(CellTest, AShortKeyAndValueCostFifteenBytesBesideThem) {
   EXPECT_EQ(Cell::BytesFor({.key = "k", .value = "v", .expires_at = {1}}), 2u + 15 + 8);
 }
 
-TEST_F(CellTest, WhatIsReplacedInPlaceKeepsWhatIsKnownOfTheKey) {
+TEST_F(CellTest, ReplacingInPlaceKeepsTheMetadataOfTheKey) {
   Cell& cell = Make({.key = "k", .value = "old", .version = 1});
   cell.set_access(0xabcdef);
   cell.set_overflow(true);
@@ -59,7 +59,7 @@ TEST_F(CellTest, WhatIsReplacedInPlaceKeepsWhatIsKnownOfTheKey) {
   EXPECT_FALSE(cell.Fits({.key = "k", .value = "new", .expires_at = {1}}));
 }
 
-TEST_F(CellTest, ItsOwnValueMayReplaceIt) {
+TEST_F(CellTest, CanBeReplacedWithItsOwnValue) {
   Cell& cell = Make({.key = "k", .value = "v", .expires_at = {1}});
   cell.Replace({.key = "k", .value = cell.value(), .version = 2, .expires_at = {9}});
   EXPECT_EQ(cell.value(), "v");

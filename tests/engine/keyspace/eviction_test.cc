@@ -48,7 +48,7 @@ TEST(Eviction, AllkeysPoliciesEmptyTheShardHoweverOftenItWasRead) {
   }
 }
 
-TEST(Eviction, TheOnlyKeyGoes) {
+TEST(Eviction, TheOnlyKeyCanBeEvicted) {
   for (const Policy policy : kAllkeys) {
     Cache cache(policy);
     cache.Set("k");
@@ -100,7 +100,7 @@ TEST(Eviction, NoSearchPassesManyDeletedKeysUnderOneLock) {
 }
 
 // The policy's own memory counts, too: when it grows, more keys are evicted.
-TEST(Eviction, WhatAPolicyRemembersOfTheEvictedGrowsWithThem) {
+TEST(Eviction, TheHistoryOfEvictedKeysGrowsWithTheirNumber) {
   for (const Policy policy : kAllkeys) {
     Cache cache(policy);
     for (int i = 0; i < 20'000; ++i) cache.Set(Key(i));
@@ -264,7 +264,7 @@ TEST(S3Fifo, AKeyThatWasDeletedIsNotRemembered) {
   EXPECT_EQ(cache.Evict(), Key(0)) << "as young as any other new key";
 }
 
-TEST(S3Fifo, WhatWasLoadedCountsAsOld) {
+TEST(S3Fifo, LoadedKeysCountAsOld) {
   Cache cache(Policy::kS3Fifo);
   for (int i = 0; i < 100; ++i) cache.Load(Key(i));
   for (int i = 0; i < 1000; ++i) cache.Use("scan" + Key(i), 110);

@@ -94,7 +94,7 @@ TEST_F(ShardTest, AValueOfAnyOtherSizeTakesItsPlace) {
   EXPECT_EQ(shard_.cells(), 1u);
 }
 
-TEST_F(ShardTest, WhatIsDeletedLeavesNoBytes) {
+TEST_F(ShardTest, DeletedKeysLeaveNoBytes) {
   const size_t empty = shard_.bytes().cells;
   for (uint64_t i = 1; i <= 100; ++i)
     Apply(Set(i, "k" + std::to_string(i), std::string(i * 100, 'v')));
@@ -134,7 +134,7 @@ TEST_F(ShardTest, LooksAtNoKeyWhereNoneIsDue) {
   EXPECT_FALSE(shard_.VisitExpired(at, {1000}, 3, none));
 }
 
-TEST_F(ShardTest, WhatCouldNotBeDeletedIsStillDue) {
+TEST_F(ShardTest, AnExpiredKeyThatCouldNotBeDeletedStaysDue) {
   Apply(Set(1, "k", "v", {100}));
   uint64_t at = 0;
   shard_.VisitExpired(at, kReadAt, 10, [](const Cell&) { return false; });
@@ -242,7 +242,7 @@ TEST_F(ShardTest, AScanSeesEveryKeyThatExistsThroughout) {
   EXPECT_EQ(stayed, 5000u);
 }
 
-TEST_F(ShardTest, CompactionGivesPagesBackAndLosesNothing) {
+TEST_F(ShardTest, CompactionReleasesPagesAndLosesNothing) {
   // Use cells of one size, because each size keeps a page that is not full.
   const auto key = [](uint64_t i) { return std::to_string(100'000 + i); };
   for (uint64_t i = 1; i <= 20'000; ++i) Apply(Set(i, key(i), std::string(100, 'v')));

@@ -79,7 +79,7 @@ TEST_F(ShardWork, ExpiryDeletesNoMoreThanItsLimit) {
   EXPECT_LE(MostOfARound(expire), kMost);
 }
 
-TEST_F(ShardWork, AFlushTouchesNoneAndIsErasedASegmentAtATime) {
+TEST_F(ShardWork, AFlushTouchesNoKeyAndIsErasedASegmentAtATime) {
   Fill();
   shard_.Flush(0, ++index_);
   EXPECT_EQ(shard_.cells(), kKeys);

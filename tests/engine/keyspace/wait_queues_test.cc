@@ -23,7 +23,7 @@ class WaitQueue : public testing::Test {
   std::string woken_;
 };
 
-TEST_F(WaitQueue, OnlyTheFirstIsWokenAndPassesItsTurnOn) {
+TEST_F(WaitQueue, OnlyTheFirstWaiterIsWokenAndPassesItsTurnOn) {
   const auto a = Join('a', {{"k"}}), b = Join('b', {{"k"}, {"k"}}), c = Join('c', {{"k"}});
   EXPECT_EQ(Woken(), "a");
   queues_.OnChange("k");
@@ -37,7 +37,7 @@ TEST_F(WaitQueue, OnlyTheFirstIsWokenAndPassesItsTurnOn) {
   EXPECT_TRUE(queues_.empty());
 }
 
-TEST_F(WaitQueue, ThoseWhoDoNotCompeteAreAllWoken) {
+TEST_F(WaitQueue, NonCompetingWaitersAreAllWoken) {
   Join('a', {{"k"}});
   Join('a', {{"k", {.database = 1}}});
   Join('a', {{"k"}}, "zset");
@@ -48,7 +48,7 @@ TEST_F(WaitQueue, ThoseWhoDoNotCompeteAreAllWoken) {
   EXPECT_EQ(Woken(), "aaaaa");
 }
 
-TEST_F(WaitQueue, WhoComesBackEmptyHandedKeepsItsPlace) {
+TEST_F(WaitQueue, AWaiterThatFindsNothingKeepsItsPlace) {
   Join('b', {{"k"}}, "list", {2});
   Join('a', {{"k"}}, "list", {1});
   queues_.OnChange("k");

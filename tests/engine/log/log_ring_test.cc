@@ -191,7 +191,7 @@ TEST(LogRing, TakesEncodedRecordsAsTheyAre) {
   EXPECT_EQ(ring.Read(5, 1000).Slice().records, record);
 }
 
-TEST(LogRing, UpToIsWhatIsLeftAndGoesOnByItself) {
+TEST(LogRing, UpToReturnsAnIndependentPrefix) {
   LogRing ring(0);
   for (int i = 1; i <= 5000; ++i) ring.Append({.key = "k", .value = std::string(100, 'v')});
   const LogRing::View dropped = ring.Read(4000, 1 << 20);

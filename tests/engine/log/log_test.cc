@@ -14,7 +14,7 @@ namespace vigil::engine {
 namespace {
 
 // The checkpointer of a replica waits like this all the time.
-TEST(Log, WhoWaitsForWhatAReplicaAppendsIsNeverLeftBehind) {
+TEST(Log, AWaiterNeverMissesAReplicasAppend) {
   constexpr uint64_t kRecords = 200'000;
   Log log(LogRing(0), 1 << 20, /*memory_only=*/false);
   std::atomic<bool> appended{false};
@@ -120,7 +120,7 @@ TEST(Log, AManualFlushWakesTheWriterOnlyOnRequestOrUnderBackPressure) {
   EXPECT_EQ(writer.wakeups(), 2u);
 }
 
-TEST(Log, TheWriterIsWokenOnceForAllRecordsSinceItLooked) {
+TEST(Log, TheWriterIsWokenOnceForAllRecordsSinceItsLastCheck) {
   Log log(LogRing(0), /*memory_bytes=*/1000, /*memory_only=*/false);
   log.OpenGate({});
   Worker writer("writer", [] { return Worker::kIdle; });

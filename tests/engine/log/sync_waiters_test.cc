@@ -7,7 +7,7 @@ namespace {
 
 constexpr MonoTime kAtOnce{};
 
-TEST(SyncWaiters, WhoseSyncRunsIsWokenByIt) {
+TEST(SyncWaiters, AWaiterIsWokenByTheRunningSyncThatCoversIt) {
   SyncWaiters waiters;
   waiters.Begin(100);
   const auto ticket = waiters.TicketFor(100);
@@ -16,7 +16,7 @@ TEST(SyncWaiters, WhoseSyncRunsIsWokenByIt) {
   EXPECT_TRUE(waiters.Await(ticket, kAtOnce));
 }
 
-TEST(SyncWaiters, WhoComesWhileOneRunsSleepsUntilTheNext) {
+TEST(SyncWaiters, AWaiterThatArrivesDuringASyncSleepsUntilTheNextSync) {
   SyncWaiters waiters;
   waiters.Begin(100);
   const auto ticket = waiters.TicketFor(101);
@@ -30,7 +30,7 @@ TEST(SyncWaiters, WhoComesWhileOneRunsSleepsUntilTheNext) {
 
 // Even if an earlier sync had the index, which may now belong to another data
 // set.
-TEST(SyncWaiters, WhileNoneRunsEverybodyWaitsForTheNext) {
+TEST(SyncWaiters, WithoutARunningSyncAllWaitersWaitForTheNextSync) {
   SyncWaiters waiters;
   for (int i = 0; i < 3; ++i) {
     waiters.Begin(100);

@@ -20,7 +20,7 @@ namespace {
 constexpr size_t kBytes = LargeMemory::kBytesMin;
 constexpr MonoTime kPast{};
 
-TEST(Reclaimer, HoweverMuchIsGivenIsFreedByDrain) {
+TEST(Reclaimer, DrainFreesAllQueuedMemory) {
   Signal wakeup;
   Reclaimer reclaimer(wakeup);
   constexpr uint64_t kMany = 3000;
@@ -38,7 +38,7 @@ TEST(Reclaimer, HoweverMuchIsGivenIsFreedByDrain) {
   EXPECT_EQ(reclaimer.counts().freed, kMany);
 }
 
-TEST(Reclaimer, WhoeverWantsMoreWaitsWhileTooMuchIsToBeFreed) {
+TEST(Reclaimer, AllocationWaitsWhileTooMuchMemoryIsQueued) {
   Signal wakeup;
   Reclaimer reclaimer(wakeup);
   EXPECT_TRUE(reclaimer.AwaitCapacity(kPast).ok());
@@ -56,7 +56,7 @@ TEST(Reclaimer, WhoeverWantsMoreWaitsWhileTooMuchIsToBeFreed) {
   EXPECT_EQ(reclaimer.counts().delays.ended, 1u);
 }
 
-TEST(Reclaimer, AfterItIsClosedWhoeverGivesFrees) {
+TEST(Reclaimer, AfterCloseTheCallerFreesTheMemoryItself) {
   auto wakeup = std::make_unique<Signal>();
   Reclaimer reclaimer(*wakeup);
   reclaimer.Give(reclaimer.Allocate(kBytes), kBytes);
@@ -82,7 +82,7 @@ class CellReclaim : public testing::Test {
   CellHeap heap_{pool_, reclaimer_};
 };
 
-TEST_F(CellReclaim, OnlyWhatTakesLongToFreeIsHandedOver) {
+TEST_F(CellReclaim, OnlyCellsThatAreSlowToFreeGoToTheReclaimer) {
   for (const size_t bytes : {100, 3000, 60'000}) heap_.Free(Make(bytes));
   EXPECT_EQ(waiting(), 0u);
   Cell* const large = Make(100'000);
@@ -117,7 +117,7 @@ TEST_F(CellReclaim, ADraftBecomesTheCellUnlessOnlyOneOfThemExpires) {
   EXPECT_EQ(heap_.used_bytes(), 0u);
 }
 
-TEST_F(CellReclaim, TheLastPinHandsOver) {
+TEST_F(CellReclaim, TheLastPinPassesTheCellToTheReclaimer) {
   Cell* const cell = Make(100'000);
   CellPin pin(*cell);
   heap_.Free(cell);
@@ -158,7 +158,7 @@ class EngineReclaim : public EngineTest {
 };
 
 // More at once than fitted into a former, bounded list.
-TEST_F(EngineReclaim, NoValueIsFreedByTheOneWhoDeletesOrReadsIt) {
+TEST_F(EngineReclaim, NoValueIsFreedByTheThreadThatDeletesOrReadsIt) {
   constexpr uint64_t kMany = 2000;
   constexpr uint64_t kPinned = 20;
   const std::string value(kBytes, 'v');

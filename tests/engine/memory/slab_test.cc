@@ -107,7 +107,7 @@ TEST(Slab, ReturningAPageToTheSystemSparesItsNeighbors) {
   for (size_t i = 0; i < pages.size(); i += 3) ASSERT_EQ(*pages[i], 'x') << i;
 }
 
-TEST(SlabAllocator, ADequeTakesItsBlocksFromThePoolAndGivesThemBack) {
+TEST(SlabAllocator, ADequeTakesItsBlocksFromThePoolAndReleasesThem) {
   PagePool pool;
   DequeBlocks blocks(pool);
   std::deque<uint64_t, SlabAllocator<uint64_t>> deque{SlabAllocator<uint64_t>(blocks)};

@@ -13,7 +13,7 @@ bool GlobMatches(std::string_view pattern, std::string_view text) {
   return Glob(pattern, text.size()).Matches(text);
 }
 
-TEST(Glob, Table) {
+TEST(Glob, MatchesATableOfPatterns) {
   const struct {
     const char* pattern;
     const char* text;
@@ -69,7 +69,7 @@ TEST(Glob, Table) {
   }
 }
 
-TEST(Glob, BytesAreBytes) {
+TEST(Glob, IsBinarySafe) {
   EXPECT_TRUE(GlobMatches(std::string_view("a\0?", 3), std::string_view("a\0b", 3)));
   EXPECT_TRUE(GlobMatches("[\x7f-\xff]", "\x80"));
   EXPECT_FALSE(GlobMatches("[a-\xff]", "A"));

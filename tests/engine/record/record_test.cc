@@ -160,7 +160,7 @@ TEST(BatchRecord, EffectsComeBackInOrderWithTheBatchsIndex) {
   EXPECT_EQ(effects[2].key, "");
 }
 
-TEST(BatchRecord, ARecordThatIsNoneIsItsOwnOnlyEffect) {
+TEST(BatchRecord, ANonBatchRecordIsItsOwnOnlyEffect) {
   int visited = 0;
   ForEachEffect({.type = RecordType::kSet, .index = 4, .key = "k"}, [&](const RecordView& effect) {
     EXPECT_EQ(effect.key, "k");
@@ -196,7 +196,7 @@ TEST(Record, PrefixUpToCutsBetweenRecords) {
   EXPECT_TRUE(absl::IsDataLoss(PrefixUpTo(bytes, 8).status()));
 }
 
-TEST(Record, ThoseOfOneTypeAreFoundAmongOthers) {
+TEST(Record, RecordsOfOneTypeAreFoundAmongOthers) {
   std::string bytes;
   EncodeRecord({.index = 5, .key = "k", .value = "v"}, bytes);
   EncodeRecord({RecordType::kConfiguration, 6, {}, "", "c"}, bytes);

@@ -133,7 +133,7 @@ TEST_F(RocksDbBackup, HasCollectionsWhosePagesWerePatchedAfterTheCheckpoint) {
   EXPECT_EQ(Workload::ContentIn(*engine), workload.content());
 }
 
-TEST_F(RocksDbBackup, IsExactWhileWritesGoOn) {
+TEST_F(RocksDbBackup, IsExactWhileWritesContinue) {
   std::atomic<bool> stop{false};
   std::thread writer([&] {
     while (!stop) EXPECT_TRUE(model_.Step(*storage_).ok());
@@ -181,7 +181,7 @@ TEST_F(RocksDbBackup, EveryDamagedOrMissingFileIsNamedAndNotRestored) {
   EXPECT_TRUE(Verify().ok()) << Verify().status();
 }
 
-TEST_F(RocksDbBackup, RefusesADamagedAnUnfinishedAndAForeignOne) {
+TEST_F(RocksDbBackup, RefusesDamagedUnfinishedAndForeignBackups) {
   Run(20);
   ASSERT_TRUE(Backup().ok());
   EXPECT_EQ(Restore({{"group", "other"}}).status().code(), absl::StatusCode::kFailedPrecondition);
@@ -252,7 +252,7 @@ TEST_F(RocksDbBackup, IsNotOpenedAsTheDataOfANode) {
   EXPECT_TRUE(Verify().ok());
 }
 
-TEST_F(RocksDbBackup, WhatACrashedRestoreLeftIsReplaced) {
+TEST_F(RocksDbBackup, LeftoversOfACrashedRestoreAreReplaced) {
   Run(20);
   ASSERT_TRUE(Backup().ok());
   fs::create_directory(restored() + ".restoring");

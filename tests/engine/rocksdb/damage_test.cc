@@ -499,7 +499,7 @@ TEST(RocksDbDamage, OfOneTableAmongOthersIsNeitherSkippedNorBackedUp) {
   }
 }
 
-TEST(RocksDbDamage, NoneIsDoneIfTheDiskFillsUpWhileOldTablesAreDeleted) {
+TEST(RocksDbDamage, AFullDiskWhileOldTablesAreDeletedCausesNoDamage) {
   const TempDir dir;
   WriteLevelsOfTables(dir.path());
   const auto files = std::make_shared<FaultFiles>(dir.path());
@@ -521,7 +521,7 @@ TEST(RocksDbDamage, NoneIsDoneIfTheDiskFillsUpWhileOldTablesAreDeleted) {
 
 // The manifest then names the table, although RocksDB takes it for not added.
 // The sync before that one only reserves the table's number.
-TEST(RocksDbDamage, NoneIsDoneIfTheManifestFailsToSyncATableOfAFullSync) {
+TEST(RocksDbDamage, AFailedManifestSyncDuringAFullSyncCausesNoDamage) {
   const TempDir dir;
   const auto files = std::make_shared<FaultFiles>(dir.path());
   auto storage =
@@ -683,7 +683,7 @@ TEST(RocksDbDamage, OfAnyBitOfAHeaderInTheManifestIsReportedAndNothingIsDeleted)
   }
 }
 
-TEST(RocksDbDamage, NoneIsSeenInAManifestThatIsTornAnywhere) {
+TEST(RocksDbDamage, AManifestTornAnywhereIsNotReportedAsDamage) {
   const TempDir temp;
   const fs::path manifest = temp.path() + "/" + WriteStateToATable(temp.path());
   const std::string whole = ReadFile(manifest);

@@ -49,14 +49,14 @@ class DirectTablesTest : public testing::Test {
   const std::unique_ptr<RocksDb> db_ = *OpenRocksDb(dir_.path(), {.file_system = files_});
 };
 
-TEST_F(DirectTablesTest, OnlyThoseOfTheLogBypassTheCache) {
+TEST_F(DirectTablesTest, OnlyLogTablesBypassTheCache) {
   WriteTable(db_->log());
   EXPECT_EQ(files_->asked, 1);
   WriteTable(db_->state());
   EXPECT_EQ(files_->asked, 1);
 }
 
-TEST_F(DirectTablesTest, AFileSystemThatRefusesThemGetsOrdinaryWrites) {
+TEST_F(DirectTablesTest, AFileSystemWithoutDirectIoGetsOrdinaryWrites) {
   files_->refuses = true;
   WriteTable(db_->log());
   EXPECT_EQ(files_->asked, 1);

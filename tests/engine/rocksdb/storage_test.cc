@@ -28,7 +28,7 @@ class RocksDbBench final : public StorageDisk {
 INSTANTIATE_TEST_SUITE_P(RocksDb, StorageContract,
                          ::testing::Values([] { return std::make_unique<RocksDbBench>(); }));
 
-TEST(RocksDbStorage, EachHasAHashSeedOfItsOwn) {
+TEST(RocksDbStorage, EachStorageHasItsOwnHashSeed) {
   RocksDbBench one;
   RocksDbBench other;
   EXPECT_NE(one.Open()->snapshot().hash_seed, other.Open()->snapshot().hash_seed);
@@ -80,7 +80,7 @@ TEST_F(RocksDbLargeBlob, IsReadWholeAndCanBeCut) {
   EXPECT_TRUE(Log() == first_ + SetRecords(2, 2));
 }
 
-TEST_F(RocksDbLargeBlob, PartsThatACrashHasLeftMeanNothing) {
+TEST_F(RocksDbLargeBlob, PartsLeftByACrashAreIgnored) {
   for (const std::string& next : {SetRecords(1, 1), first_}) {
     storage_.reset();
     std::filesystem::remove_all(dir_.path());

@@ -42,7 +42,7 @@ TEST_F(SyncedMarkTest, HoldsTheMostThatWasRecorded) {
   EXPECT_EQ(SyncedMark::Read(temp_.path()), rewound);
 }
 
-TEST_F(SyncedMarkTest, APartThatIsNotWhatWasWrittenSaysNothing) {
+TEST_F(SyncedMarkTest, ADamagedOrTruncatedPartIsIgnored) {
   constexpr size_t kFirstPart = 16;  // the sequence number and its check
   const Mark mark{0x0102030405060708, {.serial = 3, .last_index = 90}};
   ASSERT_TRUE(SyncedMark::Create(temp_.path()).ok());

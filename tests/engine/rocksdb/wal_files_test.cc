@@ -90,7 +90,7 @@ TEST_F(WalFilesTest, AfterASmallSyncZerosAreWrittenAhead) {
   EXPECT_GE(FileBytes(), ahead + WalWriter::kAheadBytes / 2) << "and again";
 }
 
-TEST_F(WalFilesTest, WhoSyncsMuchAtOnceDoesNotPayForZeros) {
+TEST_F(WalFilesTest, LargeSyncsDoNotWriteZerosAhead) {
   for (int i = 1; i <= 3; ++i) {
     Append(std::string(WalWriter::kSmallSyncBytes + 1, 'x'));
     Sync();
@@ -132,7 +132,7 @@ TEST_F(WalFilesTest, NoSpaceForZerosIsNoFailure) {
   EXPECT_EQ(Read(), Part(100) + Part(200) + Part(300));
 }
 
-TEST_F(WalFilesTest, WhatFollowsZerosIsABreak) {
+TEST_F(WalFilesTest, DataAfterZerosCountAsABreakInTheLog) {
   const std::string rest = std::string(500, '\0') + Part(100);
   Append(Part(100) + rest);
   EXPECT_EQ(Read(), Part(100) + std::string(rest.size(), '\xff'));
@@ -209,7 +209,7 @@ TEST(WalSequence, ARecordWithoutItsEndDoesNotCount) {
   EXPECT_FALSE(sequence.Add(kFull, MutationBatch(7, 1)));
 }
 
-TEST(WalSequence, AFirstLogWithoutARecordHasLostThem) {
+TEST(WalSequence, RecordsAfterAnEmptyFirstLogAreRejected) {
   WalSequence sequence;
   sequence.BeginLog();
   sequence.BeginLog();

@@ -73,11 +73,11 @@ TEST_F(CheckpointBesideWriters, KeysThatAreDeletedMeanwhileAreGone) {
   });
 }
 
-TEST_F(CheckpointBesideWriters, SoAreThoseThatAreFlushedMeanwhile) {
+TEST_F(CheckpointBesideWriters, KeysFlushedDuringTheCheckpointAreGone) {
   CheckpointAndDie([this] { EXPECT_TRUE(Flush(*engine_, {0}, kForever).ok()); });
 }
 
-TEST_F(CheckpointBesideWriters, WhatIsWrittenMeanwhileIsThere) {
+TEST_F(CheckpointBesideWriters, KeysWrittenDuringTheCheckpointAreKept) {
   CheckpointAndDie([this] { SetAll('2'); });
 }
 
@@ -86,7 +86,7 @@ TEST_F(CheckpointBesideWriters, ATailThatIsWrittenMeanwhileCannotBeRewound) {
   EXPECT_TRUE(absl::IsOutOfRange(engine_->BeginRewind(kKeys, 100).status()));
 }
 
-TEST_F(CheckpointBesideWriters, OneThatFailsLeavesTheLastOne) {
+TEST_F(CheckpointBesideWriters, AFailedCheckpointKeepsThePreviousCheckpoint) {
   storage_->after_blob = [this] { disk_->FailWrites(absl::InternalError("EIO")); };
   EXPECT_FALSE(engine_->Checkpoint().ok());
   EXPECT_FALSE(engine_->health().ok());

@@ -297,7 +297,7 @@ TEST_F(EngineDiskBudget, AFullDiskAdmitsNothingUntilItHasRoom) {
   ExpectSameAfterReopening();
 }
 
-TEST_F(EngineDiskBudget, DamagedFilesGiveWayOnlyOnALowVolume) {
+TEST_F(EngineDiskBudget, DamagedFilesAreDeletedOnlyOnALowVolume) {
   OpenTight();
   storage_->has_damaged = true;
   Set("k", "v");
@@ -375,7 +375,7 @@ TEST_F(EngineDiskBudget, AnEngineOnAFullDiskCanBeClosed) {
   engine_.reset();
 }
 
-TEST_F(EngineDiskBudget, ByOptionWritesGoOnInMemoryWhenTheLogIsFull) {
+TEST_F(EngineDiskBudget, OptionallyWritesContinueInMemoryWhenTheLogIsFull) {
   options_.on_storage_failure = OnStorageFailure::kContinueInMemory;
   OpenTight();
   FillDisk();

@@ -41,7 +41,7 @@ class SnapshotIteratorTest : public EngineTest {
   }
 };
 
-TEST_F(SnapshotIteratorTest, GoesOnWhereAnotherStopped) {
+TEST_F(SnapshotIteratorTest, ResumesWhereAnotherIteratorStopped) {
   Fill(10'000);
   Content content;
   auto iterator = engine_->NewSnapshotIterator();
@@ -77,7 +77,7 @@ TEST_F(SnapshotIteratorTest, VisitsOneShardAfterTheOther) {
   EXPECT_TRUE(std::ranges::is_sorted(shards));
 }
 
-TEST_F(SnapshotIteratorTest, ASecondOneBeginsWhereTheFirstIsAndSharesTheRest) {
+TEST_F(SnapshotIteratorTest, ASecondIteratorStartsAtTheFirstOnesCursorAndSharesChunks) {
   Fill(20'000);
   Content first;
   Content second;
@@ -97,7 +97,7 @@ TEST_F(SnapshotIteratorTest, ASecondOneBeginsWhereTheFirstIsAndSharesTheRest) {
   ExpectExact(std::move(second), b->begin_index());
 }
 
-TEST_F(SnapshotIteratorTest, WhoFallsBehindEncodesForItself) {
+TEST_F(SnapshotIteratorTest, AnIteratorThatFallsBehindEncodesItsOwnChunks) {
   Fill(3000);
   Content content;
   const auto slow = engine_->NewSnapshotIterator();
@@ -137,7 +137,7 @@ TEST_F(SnapshotIteratorTest, AnInvalidCursorMeansTheBeginning) {
   }
 }
 
-TEST_F(SnapshotIteratorTest, OfOneShardAndOneSegment) {
+TEST_F(SnapshotIteratorTest, HandlesASingleSegmentAndAnEmptyStore) {
   options_.shards = 1;
   Fill(3);
   Content content;

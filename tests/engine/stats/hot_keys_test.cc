@@ -11,7 +11,7 @@
 namespace vigil::engine {
 namespace {
 
-TEST(HotKeys, FindsTheHotOnesAndTheirShare) {
+TEST(HotKeys, FindsTheHotKeysAndTheirShare) {
   HotKeys hot;
   Random random(5);
   for (int i = 0; i < 30'000; ++i) {
@@ -43,7 +43,7 @@ TEST(HotKeys, UniformLoadHasNone) {
   EXPECT_TRUE(hot.Top(10).empty());
 }
 
-TEST(HotKeys, WhatWasHotIsForgotten) {
+TEST(HotKeys, FormerlyHotKeysAreForgotten) {
   HotKeys hot;
   for (uint64_t i = 0; i < HotKeys::kHalfLife; ++i) hot.Sample(0, "past");
   for (uint64_t i = 0; i < 3 * HotKeys::kHalfLife; ++i) hot.Sample(0, "present");

@@ -76,7 +76,7 @@ TEST_F(OperationTimerTest, TheStatusSaysWhatWasCalledAndHowLongItTook) {
   EXPECT_GT(exec.buckets[1].below, absl::Milliseconds(20));
 }
 
-TEST_F(OperationTimerTest, SlowOnesAreLoggedWithTheStartOfTheirKey) {
+TEST_F(OperationTimerTest, SlowOperationsAreLoggedWithTheStartOfTheirKey) {
   const std::string key(1000, 'k');
   Run(OperationKind::kSet, "fast", absl::Milliseconds(10) - absl::Nanoseconds(1));
   Run(OperationKind::kSet, key, absl::Milliseconds(10));

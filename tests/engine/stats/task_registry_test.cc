@@ -56,7 +56,7 @@ TEST_F(TaskRegistryTest, ManyKeysAreReportedTenTimesASecondAndAtTheEnd) {
 }
 
 // Copying files counts no keys, and a full sync of large values only a few.
-TEST_F(TaskRegistryTest, SoAreManyBytesWithoutKeys) {
+TEST_F(TaskRegistryTest, ProgressInBytesAloneIsReportedPeriodically) {
   {
     TaskRegistry::Task task(registry_, "backup", 0, 0);
     for (int i = 0; i < 100; ++i) {
@@ -68,7 +68,7 @@ TEST_F(TaskRegistryTest, SoAreManyBytesWithoutKeys) {
   EXPECT_LE(reported_.size(), 11u);
 }
 
-TEST_F(TaskRegistryTest, InFilesAsLargeAPartOfTheKeysIsDoneAsOfTheBytes) {
+TEST_F(TaskRegistryTest, KeyProgressInFilesIsProportionalToByteProgress) {
   TaskRegistry::Task task(registry_, "verify", 50, 1000);
   for (const auto& [bytes, keys] :
        {std::pair(0, 0), {20, 1}, {480, 25}, {499, 49}, {1, 50}, {10, 50}}) {

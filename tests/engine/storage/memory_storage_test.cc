@@ -55,7 +55,7 @@ TEST_F(MemoryDiskTest, MetaSyncsWhatWasWrittenBefore) {
   EXPECT_EQ(last(), 1u);
 }
 
-TEST_F(MemoryDiskTest, TheDeadCannotWrite) {
+TEST_F(MemoryDiskTest, ADeadProcessCannotWrite) {
   disk_->Kill();
   EXPECT_FALSE(storage_->AppendLog(1, 1, SetRecords(1, 1), false).ok());
   EXPECT_FALSE(storage_->WriteMeta("vote", "1").ok());

@@ -96,7 +96,7 @@ class StorageContract
   std::unique_ptr<Storage> storage_;
 };
 
-TEST_P(StorageContract, NewOneIsEmpty) {
+TEST_P(StorageContract, ANewStorageIsEmpty) {
   EXPECT_TRUE(storage_->ReadMeta()->empty());
   EXPECT_EQ(storage_->checkpoint(), 0u);
   const Loaded loaded = Load();
@@ -170,7 +170,7 @@ TEST_P(StorageContract, LoadsTheNewestSnapshotAndTheLogAfterIt) {
   }
 }
 
-TEST_P(StorageContract, TheLogGoesOnDuringACheckpointThatIsNeverCommitted) {
+TEST_P(StorageContract, TheLogContinuesDuringACheckpointThatIsNeverCommitted) {
   Append(1, 10);
   Checkpoint(5, 5, {SetRecord(3, "old", "v")});
   for (const bool dropped : {true, false}) {

@@ -44,14 +44,14 @@ Mutation Rename(std::string_view from, std::string_view to) {
   return {.kind = Kind::kRename, .key = from, .value = to};
 }
 
-TEST_F(BatchTest, EachSeesThoseBeforeItAndAKeyHasOneEffect) {
+TEST_F(BatchTest, EachOperationSeesEarlierOperationsAndAKeyHasOneEffect) {
   ASSERT_TRUE(Decide({Set("n", "1"), Set("other", "x"), Increment("n"), Increment("n")}).ok());
   EXPECT_EQ(Effects(), (Strings{"0/n=3", "0/other=x"}));
   EXPECT_EQ(results_[3].integer, 3);
 }
 
 // Regression test: the batch gave the key back its value, for ever.
-TEST_F(BatchTest, WhatItSetWithAnExpiryInThePastIsGone) {
+TEST_F(BatchTest, AKeySetWithAnExpiryInThePastIsGone) {
   Mutation past = Set("k", "v");
   past.expires_at = OneWrite::kNow;
   const Mutation persist = {.kind = Kind::kExpire, .key = "k"};
@@ -66,7 +66,7 @@ TEST_F(BatchTest, TheSameKeyInTwoDatabasesIsTwoKeys) {
   EXPECT_EQ(Effects(), (Strings{"3/k=three", "0/k=zero"}));
 }
 
-TEST_F(BatchTest, OneConditionThatDoesNotHoldTakesAllWithIt) {
+TEST_F(BatchTest, OneUnmetConditionAbortsTheWholeBatch) {
   Mutation check{.kind = Kind::kCheck, .key = "k"};
   check.existence = Mutation::Existence::kPresent;
   const absl::Status s = Decide({Set("a", "1"), check});
@@ -74,7 +74,7 @@ TEST_F(BatchTest, OneConditionThatDoesNotHoldTakesAllWithIt) {
   EXPECT_NE(s.message().find("operation 1"), std::string::npos) << s;
 }
 
-TEST_F(BatchTest, SoDoesOneThatFails) {
+TEST_F(BatchTest, OneFailedOperationAbortsTheWholeBatch) {
   Store("text", "abc");
   EXPECT_EQ(Decide({Set("a", "1"), Increment("text")}).code(), absl::StatusCode::kInvalidArgument);
 }

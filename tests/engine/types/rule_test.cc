@@ -74,7 +74,7 @@ TEST(Signature, IsCheckedForEachCommandOfABatch) {
   EXPECT_EQ(check(known + TupleOf(longer.command())), absl::StatusCode::kUnimplemented);
 }
 
-TEST(Rules, NoneReadsOrReplacesAHeadOfALaterVersion) {
+TEST(Rules, NoRuleReadsOrReplacesACollectionHeadOfALaterVersion) {
   const auto with_key = [](internal::Request request, std::string_view key) {
     request.AddKey({key});
     return request;

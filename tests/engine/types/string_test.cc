@@ -41,7 +41,7 @@ Decided Do(const Mutation& mutation, const KeyState& present, const WriteLimits&
 
 // --- Conditions
 
-TEST(Conditions, Table) {
+TEST(Conditions, AreEvaluatedAsTheTableOfCasesExpects) {
   using Existence = Mutation::Existence;
   const struct {
     Existence existence;

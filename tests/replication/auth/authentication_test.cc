@@ -48,7 +48,7 @@ TEST_F(AuthenticationTest, AChallengeDoesNotTellTheClock) {
             other.Challenge(kChallenge, kPeer, kRandom, now_)->substr(0, 8));
 }
 
-TEST_F(AuthenticationTest, BothKnowTheSecret) {
+TEST_F(AuthenticationTest, SucceedsIfBothSidesKnowTheSecret) {
   const Secrets secrets = {"one"};
   const Proof proof = ProofWith(secrets);
   const auto granted = Prove(proof, secrets);
@@ -57,7 +57,7 @@ TEST_F(AuthenticationTest, BothKnowTheSecret) {
   EXPECT_TRUE(b_.Check(granted->pass, kPeer, version_, now_).ok());
 }
 
-TEST_F(AuthenticationTest, WhileASecretIsReplacedAllPairsOfNodesGetOn) {
+TEST_F(AuthenticationTest, AllPairsOfNodesAuthenticateWhileASecretIsReplaced) {
   const std::vector<Secrets> order = {
       {},      {"old", kOpenSecret}, {"old"},   {"old", "new"},         {"new", "old"},
       {"new"}, {"newer", "new"},     {"newer"}, {kOpenSecret, "newer"}, {}};
@@ -83,7 +83,7 @@ TEST_F(AuthenticationTest, AWitnessIsNeitherAClientNorAMember) {
   EXPECT_FALSE(Prove(ProofWith({kOpenSecret}), {"one"}).ok());
 }
 
-TEST_F(AuthenticationTest, TheKeyOfAPasswordStandsForIt) {
+TEST_F(AuthenticationTest, TheKeyDerivedFromAPasswordCanReplaceThePassword) {
   const std::string key = KeyOfSecret("redis-password=swordfish");
   EXPECT_THAT(key, testing::Not(HasSubstr("swordfish")));
   EXPECT_TRUE(Prove(ProofWith({"a", "b", "c", "redis-password=swordfish"}), {key}).ok());
@@ -99,7 +99,7 @@ TEST_F(AuthenticationTest, AProofForAnEndpointHoldsOnlyThere) {
               own == proof.address);
 }
 
-TEST_F(AuthenticationTest, WhoIsRefusedIsToldWhy) {
+TEST_F(AuthenticationTest, ARefusedPeerGetsTheReason) {
   const struct {
     const char* what;
     Secrets dials, dialled;
@@ -164,7 +164,7 @@ TEST_F(AuthenticationTest, AProofIsGoodForItsConnectionAndMoment) {
   EXPECT_FALSE(Prove(proof, secrets).ok());
 }
 
-TEST_F(AuthenticationTest, APassIsGoodForItsConnectionVersionAndTime) {
+TEST_F(AuthenticationTest, ASessionTokenIsBoundToItsConnectionVersionAndTime) {
   const auto granted = Prove(ProofWith({"one"}), {"one"});
   ASSERT_TRUE(granted.ok()) << granted.status();
   const std::string& pass = granted->pass;
@@ -176,7 +176,7 @@ TEST_F(AuthenticationTest, APassIsGoodForItsConnectionVersionAndTime) {
   EXPECT_FALSE(restarted.Check(pass, kPeer, version_, now_).ok());
 }
 
-TEST_F(AuthenticationTest, AClientsPassGrantsItsAccessAndNoMore) {
+TEST_F(AuthenticationTest, AClientsSessionTokenGrantsOnlyItsAccessLevel) {
   const std::vector<ClientCredential> clients = {
       {"read", Access::kRead}, {"write", Access::kWrite}, {"admin", Access::kAdmin}};
   for (const auto& [secret, access] : clients) {
@@ -194,7 +194,7 @@ TEST_F(AuthenticationTest, AClientsPassGrantsItsAccessAndNoMore) {
   EXPECT_TRUE(absl::IsUnauthenticated(CheckToken(clients, "one", Access::kRead)));
 }
 
-TEST_F(AuthenticationTest, EachChangedByteOfAPassIsNoticed) {
+TEST_F(AuthenticationTest, EachChangedByteOfASessionTokenIsDetected) {
   const auto granted = Prove(ProofWith({"one"}), {"one"});
   ASSERT_TRUE(granted.ok()) << granted.status();
   for (size_t i = 0; i < granted->pass.size(); ++i) {
@@ -208,7 +208,7 @@ TEST_F(AuthenticationTest, EachChangedByteOfAPassIsNoticed) {
 
 // A node that returns what it received, or random bytes, is not accepted as a
 // member.
-TEST_F(AuthenticationTest, WhoIsDialledHasToProveToo) {
+TEST_F(AuthenticationTest, TheDialledNodeMustAuthenticateToo) {
   const Secrets secrets = {"one"};
   const Proof proof = ProofWith(secrets);
   EXPECT_FALSE(IsProofOfDialled(secrets, proof, proof.proof));
@@ -230,7 +230,7 @@ TEST(Hmac, IsHmacSha256) {
   EXPECT_EQ(mac.size(), 32u);
 }
 
-TEST(SameBytes, ComparesAllOfThem) {
+TEST(SameBytes, ComparesEveryByte) {
   EXPECT_TRUE(SameBytes("", ""));
   EXPECT_TRUE(SameBytes("abc", "abc"));
   EXPECT_FALSE(SameBytes("abc", "abd"));

@@ -28,7 +28,7 @@ class CertificateTest : public testing::Test {
   const TestAuthority theirs_{"their authority"};
 };
 
-TEST_F(CertificateTest, OneOfTheAuthorityIsBelieved) {
+TEST_F(CertificateTest, ACertificateSignedByTheCaIsTrusted) {
   const auto a = ours_.Issue("a");
   EXPECT_TRUE(Verify(a, Side::kDials).ok());
   EXPECT_TRUE(Verify(a, Side::kIsDialled).ok());
@@ -54,7 +54,7 @@ TEST_F(CertificateTest, TheExpiryIsTheEarliestEndThatTheNodeDependsOn) {
   EXPECT_LT(of_authority, absl::Now() + decades / 2);
 }
 
-TEST_F(CertificateTest, WhatIsNotBelievedIsNamed) {
+TEST_F(CertificateTest, TheReasonForDistrustIsNamed) {
   const struct {
     const char* what;
     TestAuthority::Issued issued;
@@ -107,7 +107,7 @@ TEST_F(CertificateTest, OneOfSeveralAuthoritiesIsEnough) {
   }
 }
 
-TEST_F(CertificateTest, AnAuthorityWithADamagedPartIsNone) {
+TEST_F(CertificateTest, APartlyDamagedCaFileIsRejected) {
   std::string damaged = ours_.certificate() + theirs_.certificate();
   damaged[damaged.size() - 100] = '!';
   EXPECT_FALSE(VerifyPeer({.certificate = ours_.Issue("a").certificate, .chain = {}}, damaged,
@@ -133,7 +133,7 @@ TEST_F(CertificateTest, AWeakKeyIsRefused) {
   EXPECT_THAT(Why(Verify(weak, Side::kDials)), HasSubstr("too weak"));
 }
 
-TEST_F(CertificateTest, WhatANodeIsGivenFitsTogether) {
+TEST_F(CertificateTest, ANodesCertificateKeyAndCaMustMatch) {
   const auto a = ours_.Issue("a");
   const auto b = ours_.Issue("b");
   const auto server = ours_.Issue("s", {.use = "serverAuth"});

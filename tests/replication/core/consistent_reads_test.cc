@@ -88,7 +88,7 @@ TEST_F(MasterReads, AMasterThatStepsDownAnswersNoReadOfItsEpoch) {
   EXPECT_EQ(a.Answer(kRead), nullptr) << "it waits for the next master";
 }
 
-TEST_F(MasterReads, WhatWasSeenHasToBeCommittedInThisEpoch) {
+TEST_F(MasterReads, TheDataReadMustBeCommittedInThisEpoch) {
   a.Step(CommitAsked{kCommit, E(2), 11, kForever});
   EXPECT_EQ(a.Answer(kCommit), nullptr);
   Echo(kLinkOfB, 0, true, /*held=*/11);
@@ -105,7 +105,7 @@ TEST_F(MasterReads, FailAtOnceWhenTheMasterIsIsolated) {
   EXPECT_EQ(a.Outcome(kRead), ReadOutcome::kIsolated) << "also the one that comes later";
 }
 
-TEST_F(MasterReads, AreToldWhenTheyAreLate) {
+TEST_F(MasterReads, FailAfterTheirDeadline) {
   a.Step(ReadAsked{kRead, At(100)});
   a.Step(CommitAsked{kCommit, E(2), 11, At(200)});
   a.TickAt(99);
@@ -115,14 +115,14 @@ TEST_F(MasterReads, AreToldWhenTheyAreLate) {
   EXPECT_EQ(a.Answer(kCommit), nullptr);
 }
 
-TEST_F(MasterReads, WhoGaveUpIsNotAnswered) {
+TEST_F(MasterReads, AnAbandonedReadIsNotAnswered) {
   const uint64_t round = AskRead();
   a.Step(ReadGivenUp{kRead});
   Echo(kLinkOfB, round);
   EXPECT_EQ(a.Answer(kRead), nullptr);
 }
 
-TEST_F(MasterReads, AReplicasReadIsToldTheLogsEndOfWhenItArrived) {
+TEST_F(MasterReads, AReplicasReadGetsTheLogEndAtItsArrival) {
   a.Progress(15);
   a.Receive(kLinkOfB, ReplicaAck{.epoch = E(2), .held = 11, .formed = true, .read = 1});
   const auto* asked = Find<AskRound>(a.actions);
@@ -139,7 +139,7 @@ TEST_F(MasterReads, AReplicasReadIsToldTheLogsEndOfWhenItArrived) {
 
 // A group of one at its first start. The master is promoted before it has any
 // record.
-TEST(FirstMaster, AnswersWhoHasWaitedForIt) {
+TEST(FirstMaster, AnswersReadsThatWaitedForItsPromotion) {
   MemberState fresh = Fresh("a");
   Configuration alone = fresh.configurations.newest();
   alone.members.resize(1);
@@ -187,7 +187,7 @@ TEST_F(ReplicaReads, WaitUntilTheLogIsThere) {
   EXPECT_EQ(b.Outcome(kRead), ReadOutcome::kConfirmed);
 }
 
-TEST_F(ReplicaReads, AnAnswerToAnEarlierReadIsNone) {
+TEST_F(ReplicaReads, AnAnswerToAnEarlierReadIsIgnored) {
   b.Step(ReadAsked{40, kForever});
   ReceiveReadIndex(1, 12);
   b.Step(ReadAsked{kRead, kForever});
@@ -223,7 +223,7 @@ TEST_F(ReplicaReads, AskAgainOnTheNextStream) {
   EXPECT_NE(b.Answer(kRead), nullptr);
 }
 
-TEST_F(ReplicaReads, WithoutAMasterTheyAreToldSo) {
+TEST_F(ReplicaReads, ReportThatThereIsNoMaster) {
   b.Step(ReadAsked{kRead, At(500)});
   b.Step(LinkClosed{b.upstream(), "reset"});
   b.TickAt(500);
@@ -247,7 +247,7 @@ TEST_F(ReplicaReads, ARecordIsNotThereUntilTheDataAreLoaded) {
   EXPECT_EQ(b.Outcome(kRecord), ReadOutcome::kConfirmed);
 }
 
-TEST_F(ReplicaReads, ARecordOfALaterEpochIsWaitedForOneThatWasReplacedIsLost) {
+TEST_F(ReplicaReads, ARecordOfALaterEpochIsAwaitedAndAReplacedRecordIsLost) {
   b.Step(RecordAsked{40, E(3), 12, kForever});
   EXPECT_EQ(b.Answer(40), nullptr) << "this log may be the one that is replaced";
   b.Step(RecordAsked{kRecord, E(1), 12, kForever});
@@ -265,7 +265,7 @@ TEST_F(ReplicaReads, ARecordOfAnotherEpochOfTheSameNumberIsNotThere) {
 }
 
 // Epoch 2 wrote at 12, and epoch 3 was won with a longer tail of epoch 1.
-TEST(LostRecord, MayHaveOneOfAnOlderEpochInItsPlace) {
+TEST(LostRecord, IsDetectedIfARecordOfAnOlderEpochHasItsIndex) {
   ReadingMember b{"b"};
   b.Follow("a", WelcomeOf(H({{1, 1}, {3, 15}}), 10, 15));
   b.Progress(15);
@@ -281,7 +281,7 @@ TEST_F(ReplicaReads, TheRecordBeforeTheFirstIsAlwaysThere) {
   EXPECT_EQ(b.Outcome(kRecord), ReadOutcome::kConfirmed);
 }
 
-TEST_F(ReplicaReads, WhatWasSeenIsCommittedWhenTheMasterSaysSo) {
+TEST_F(ReplicaReads, TheDataReadAreCommittedWhenTheMasterSaysSo) {
   b.Step(CommitAsked{kCommit, E(2), 12, kForever});
   EXPECT_EQ(b.Answer(kCommit), nullptr);
   ReceiveReadIndex(0, 12, /*commit=*/12);

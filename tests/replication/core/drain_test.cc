@@ -42,7 +42,7 @@ class DrainTest : public testing::Test {
   TestMember a_{"a", {.link_timeout = absl::Minutes(1)}};
 };
 
-TEST_F(DrainTest, WritesGoOnUntilTheSuccessorHasCaughtUp) {
+TEST_F(DrainTest, WritesContinueUntilTheSuccessorHasCaughtUp) {
   Acked(kC, 20, 20);
   a_.TickAt(5000);
   EXPECT_EQ(state(), DrainState::kCatchingUp);

@@ -28,7 +28,7 @@ Hello HelloOfB() {
           .formed = true};
 }
 
-TEST(Handshake, RefusesWhoeverMayNotFollow) {
+TEST(Handshake, RefusesIneligibleReplicas) {
   struct Case {
     const char* why;  // a part of the refusal
     std::function<void(Hello&, HandshakeFacts&)> change;
@@ -58,7 +58,7 @@ TEST(Handshake, RefusesWhoeverMayNotFollow) {
   }
 }
 
-TEST(Handshake, WhoMayHaveLostWhatItAcknowledgedMayFollow) {
+TEST(Handshake, AReplicaThatMayHaveLostAcknowledgedRecordsMayFollow) {
   const MemberState state = MasterState();
   HandshakeFacts facts = FactsOf(state);
   facts.acknowledged = 26;
@@ -68,7 +68,7 @@ TEST(Handshake, WhoMayHaveLostWhatItAcknowledgedMayFollow) {
 }
 
 // Such a node does not count until a configuration names it.
-TEST(Handshake, WhomTheConfigurationDoesNotNameMayFollow) {
+TEST(Handshake, ANodeOutsideTheConfigurationMayFollow) {
   const MemberState state = MasterState();
   Hello stranger = HelloOfB();
   stranger.name = "z";
@@ -84,7 +84,7 @@ TEST(Handshake, WhomTheConfigurationDoesNotNameMayFollow) {
   }
 }
 
-TEST(Handshake, AFullSyncGoesOnWithWhatIsStagedFromThisMaster) {
+TEST(Handshake, AFullSyncResumesFromDataStagedFromThisMaster) {
   struct Case {
     const char* what;
     bool resumed;
@@ -126,7 +126,7 @@ TEST(Handshake, AFullSyncGoesOnWithWhatIsStagedFromThisMaster) {
   }
 }
 
-TEST(Handshake, WhoCanContinueNeedsNothingOfWhatIsStaged) {
+TEST(Handshake, AReplicaThatCanContinueItsLogNeedsNoStagedData) {
   const MemberState state = MasterState();
   Hello hello = HelloOfB();
   hello.staged = StagedSync{.epoch = E(3), .last = 28};

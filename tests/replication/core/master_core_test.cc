@@ -16,7 +16,7 @@ ReplicaAck Held(uint64_t index, uint64_t epoch = 3) {
 // "a", the master of epoch 3, which begins at index 20.
 MasterCore MasterOf(int members) { return MasterCore(Group(members), IdOf("a"), E(3), 20, At(0)); }
 
-TEST(MasterCore, CommitsWhatCMembersHold) {
+TEST(MasterCore, CommitsRecordsThatACommitQuorumHolds) {
   for (int n = 1; n <= 7; ++n) {
     MasterCore master = MasterOf(n);
     const int needed = Group(n).commit_quorum();
@@ -81,7 +81,7 @@ TEST(MasterCore, OnlyAcknowledgementsThatCountAreCounted) {
   }
 }
 
-TEST(MasterCore, WhatWasHeldOrCommittedNeverFalls) {
+TEST(MasterCore, PersistedAndCommitIndexesNeverFall) {
   MasterCore master = MasterOf(3);
   master.OnLocalHeld(25);
   master.OnAck(IdOf("b"), Held(25), At(1));
@@ -91,7 +91,7 @@ TEST(MasterCore, WhatWasHeldOrCommittedNeverFalls) {
   EXPECT_EQ(master.replicas().at(IdOf("b")).held, 25u);
 }
 
-TEST(MasterCore, TellsHowManyReplicasHoldWhat) {
+TEST(MasterCore, ReportsHowManyReplicasHoldARecord) {
   MasterCore master = MasterOf(4);
   master.OnAck(IdOf("b"), Held(12), At(1));
   master.OnAck(IdOf("c"), Held(25), At(1));
@@ -124,7 +124,7 @@ TEST(MasterCore, TheQuickReplicasWereTheFirstToHoldTheNewestRecords) {
   EXPECT_EQ(quick(), Ids{}) << "too few are in reach: all are asked";
 }
 
-TEST(MasterCore, SyncedByAQuorumIsWhatCMembersHaveSynced) {
+TEST(MasterCore, TheQuorumSyncedIndexNeedsACommitQuorumOfSyncs) {
   MasterCore master = MasterOf(3);
   master.OnLocalHeld(25);
   ReplicaAck ack = Held(25);
@@ -150,7 +150,7 @@ TEST(MasterCore, TwoOthersHaveSyncedWithoutTheMaster) {
   EXPECT_EQ(master.commit_point().durable, 24u);
 }
 
-TEST(MasterCore, KnowsWhatOfItsEpochIsNotCommitted) {
+TEST(MasterCore, TracksTheUncommittedRecordsOfItsEpoch) {
   MasterCore master(Group(3), IdOf("a"), E(3), 20, At(0), /*bytes=*/500);
   master.OnAppended(20, 510, At(0));
   EXPECT_EQ(master.unreplicated(), (UnreplicatedFrom{.index = 20, .bytes = 500}))
@@ -187,7 +187,7 @@ TEST(MasterCore, AGoodReplicaIsLinkedPastItsSyncAndHeardOf) {
   EXPECT_EQ(master.GoodReplicas(At(10007), kLag), 0);
 }
 
-TEST(MasterCore, AReplicaThatReturnsFromSilenceAndGoesOnIsStillGood) {
+TEST(MasterCore, AReplicaThatReturnsFromSilenceAndContinuesIsStillGood) {
   constexpr absl::Duration kLag = absl::Seconds(10);
   MasterCore master = MasterOf(3);
   master.OnLinked(IdOf("b"), At(1), /*continues=*/true);
@@ -217,7 +217,7 @@ TEST(MasterCore, ANewMasterHasTimeToGetItsReplicasOnce) {
   EXPECT_TRUE(quick.LacksReplicas(1, kLag, At(7))) << "the time is used up";
 }
 
-TEST(MasterCore, IsIsolatedWhenFewerThanCGiveSignsOfLife) {
+TEST(MasterCore, IsIsolatedWhenLessThanACommitQuorumResponds) {
   constexpr absl::Duration kTimeout = absl::Milliseconds(500);
   MasterCore master = MasterOf(5);
   EXPECT_FALSE(master.IsIsolated(At(500), kTimeout)) << "it has just begun";
@@ -231,11 +231,11 @@ TEST(MasterCore, IsIsolatedWhenFewerThanCGiveSignsOfLife) {
   EXPECT_TRUE(master.IsIsolated(At(1101), kTimeout)) << "b is silent again";
 }
 
-TEST(MasterCore, OneAloneIsNeverIsolated) {
+TEST(MasterCore, ASoleMemberIsNeverIsolated) {
   EXPECT_FALSE(MasterOf(1).IsIsolated(At(1 << 30), absl::Milliseconds(1)));
 }
 
-TEST(MasterCore, KnowsWhoIsLinked) {
+TEST(MasterCore, TracksConnectedReplicas) {
   MasterCore master = MasterOf(3);
   master.OnLinked(IdOf("b"), At(1));
   EXPECT_TRUE(master.replicas().at(IdOf("b")).linked);
@@ -244,7 +244,7 @@ TEST(MasterCore, KnowsWhoIsLinked) {
   EXPECT_EQ(master.replicas().size(), 2u);
 }
 
-TEST(MasterCore, ANewcomerIsTrackedWhileItFollowsAndCountsForNothing) {
+TEST(MasterCore, AJoiningNodeIsTrackedWhileItFollowsAndCountsForNothing) {
   MasterCore master = MasterOf(3);
   const NodeId newcomer{99};
   master.OnLocalHeld(25);
@@ -269,7 +269,7 @@ Configuration Joint(int before, int after) {
   return joint;
 }
 
-TEST(MasterCore, DuringAChangeItTakesAQuorumOfBoth) {
+TEST(MasterCore, AMembershipChangeNeedsAQuorumOfBothConfigurations) {
   MasterCore master = MasterOf(1);
   master.OnLocalHeld(21);
   EXPECT_EQ(master.commit(), 21u);
@@ -288,7 +288,7 @@ TEST(MasterCore, DuringAChangeItTakesAQuorumOfBoth) {
   EXPECT_FALSE(shrinking.IsIsolated(At(10'000), absl::Seconds(1)));
 }
 
-TEST(MasterCore, WhatANewcomerHasAcknowledgedCountsWhenItIsNamed) {
+TEST(MasterCore, AcksOfAJoiningNodeCountOnceItIsAMember) {
   MasterCore master = MasterOf(1);
   master.OnLinked(IdOf("b"), At(1));
   master.OnAck(IdOf("b"), Held(30), At(1));
@@ -310,7 +310,7 @@ TEST(MasterCore, AMasterThatIsNoMemberDoesNotCountItself) {
   EXPECT_EQ(master.commit(), 23u);
 }
 
-TEST(MasterCore, ARoundThatIsUnderWayNeedsTheQuorumOfTheChange) {
+TEST(MasterCore, ARoundThatIsInProgressNeedsTheQuorumOfTheChange) {
   MasterCore master = MasterOf(3);
   const uint64_t round = master.reads().Ask(kOwnReads, 1, 20);
   master.SetConfiguration(Joint(3, 5), At(1));

@@ -68,7 +68,7 @@ class Changing : public testing::Test {
   std::function<void(Hello&)> place_ = [](Hello&) {};
 };
 
-TEST_F(Changing, ANewcomerIsNamedWhenItHasCaughtUp) {
+TEST_F(Changing, AJoiningNodeIsNamedWhenItHasCaughtUp) {
   Settle();
   Ask(Kind::kAddMember, "d");
   EXPECT_TRUE(appended_.empty()) << "nobody of that name follows";
@@ -96,7 +96,7 @@ TEST_F(Changing, ANewcomerIsNamedWhenItHasCaughtUp) {
   EXPECT_TRUE(answers_[0].ok()) << answers_[0];
 }
 
-TEST_F(Changing, NoneBeginsBeforeTheEpochRecordIsCommitted) {
+TEST_F(Changing, NoChangeBeginsBeforeTheEpochRecordIsCommitted) {
   Follow("b");
   Follow("c");
   Ask(Kind::kRemove, "c");
@@ -127,7 +127,7 @@ TEST_F(Changing, ATakeoverNeedsTheModeAndIsSyncedBeforeAStreamCanCarryIt) {
   EXPECT_EQ(a->configuration().recovery, E(9));
 }
 
-TEST_F(Changing, OneAtATime) {
+TEST_F(Changing, OnlyOneMembershipChangeRunsAtATime) {
   Settle();
   Ask(Kind::kRemove, "c");
   ASSERT_EQ(appended_.size(), 1u);
@@ -136,7 +136,7 @@ TEST_F(Changing, OneAtATime) {
   EXPECT_TRUE(absl::IsUnavailable(answers_[0])) << answers_[0];
 }
 
-TEST_F(Changing, AJointOneNeedsAQuorumOfBoth) {
+TEST_F(Changing, AJointChangeNeedsAQuorumOfBothConfigurations) {
   Settle();
   Ask(Kind::kRemove, "b");
   ASSERT_EQ(appended_.size(), 1u);
@@ -191,7 +191,7 @@ TEST_F(Changing, AMasterThatIsRemovedTellsItsReadsToBeginAgain) {
   EXPECT_EQ(answer->outcome, ReadOutcome::kChanged);
 }
 
-TEST_F(Changing, TheDeadlineSaysWhetherItHasBegun) {
+TEST_F(Changing, ATimeOutSaysWhetherTheChangeHasBegun) {
   Settle();
   Ask(Kind::kAddMember, "d");
   TickAt(1000);
@@ -206,7 +206,7 @@ TEST_F(Changing, TheDeadlineSaysWhetherItHasBegun) {
   EXPECT_EQ(appended_.size(), 2u) << "it goes on all the same";
 }
 
-TEST_F(Changing, NoneBeginsAfterItsDeadline) {
+TEST_F(Changing, NoChangeBeginsAfterItsDeadline) {
   Settle();
   a.now = At(1000);
   Ask(Kind::kRemove, "c");
@@ -215,7 +215,7 @@ TEST_F(Changing, NoneBeginsAfterItsDeadline) {
   EXPECT_TRUE(absl::IsUnavailable(answers_[0])) << answers_[0];
 }
 
-TEST_F(Changing, WhoAskedIsToldWhenTheRoleIsLost) {
+TEST_F(Changing, TheRequesterIsNotifiedWhenTheRoleIsLost) {
   Settle();
   Ask(Kind::kAddMember, "d");
   Step(FenceAsked{1, {E(3)}});
@@ -365,7 +365,7 @@ TEST_F(OnAutopilot, AMemberMovesOnlyWhenItsOldAddressIsSilent) {
   EXPECT_EQ(a->configuration().Find("c")->address, "elsewhere:1");
 }
 
-TEST_F(OnAutopilot, AChangeThatItWouldUndoIsRefused) {
+TEST_F(OnAutopilot, AChangeThatTheAutopilotWouldUndoIsRefused) {
   Ask(Kind::kRemove, "c");
   Ask(Kind::kAddReader, "c");
   ASSERT_EQ(answers_.size(), 2u);

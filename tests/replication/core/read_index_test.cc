@@ -57,7 +57,7 @@ TEST(ReadIndex, AMasterAloneNeedsNobody) {
   EXPECT_EQ(Taken(rounds), std::vector<uint64_t>{1});
 }
 
-TEST(ReadIndex, WhatWasAskedForBeforeBeginsNoRound) {
+TEST(ReadIndex, ARepeatedRequestBeginsNoRound) {
   ReadIndex rounds = Of(3);
   EXPECT_EQ(rounds.Ask(kReplica, 0, 100), 0u) << "no read at all";
   EXPECT_GT(rounds.Ask(kReplica, 3, 100), 0u);
@@ -72,7 +72,7 @@ TEST(ReadIndex, AnEchoOfARoundThatNeverBeganCountsNeitherNowNorLater) {
   EXPECT_TRUE(rounds.TakeConfirmed().empty());
 }
 
-TEST(ReadIndex, WhatAReplicaMayHaveWaitingIsBoundedAndNeverStarves) {
+TEST(ReadIndex, PendingReadsOfAReplicaAreBoundedAndNeverStarve) {
   ReadIndex rounds = Of(3);
   const uint64_t first = rounds.Ask(kReplica, 1, 100);
   uint64_t last = 0;

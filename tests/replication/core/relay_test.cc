@@ -46,7 +46,7 @@ class Relaying : public testing::Test {
   const Actions& actions = b.actions;
 };
 
-TEST_F(Relaying, GivesOnWhatItHasToWhoAsksForThat) {
+TEST_F(Relaying, RelaysItsLogToAReplicaThatRequestsRelaying) {
   const Feed* feed = Find<Feed>(Follow(kLinkOfR, 11));
   ASSERT_NE(feed, nullptr);
   const Welcome& welcome = std::get<Welcome>(feed->answer);
@@ -56,7 +56,7 @@ TEST_F(Relaying, GivesOnWhatItHasToWhoAsksForThat) {
   EXPECT_TRUE(b->relay().Has(kLinkOfR));
 }
 
-TEST_F(Relaying, RefusesWhoTakesItForTheMaster) {
+TEST_F(Relaying, RefusesAReplicaThatExpectsTheMaster) {
   EXPECT_TRUE(Refuses(Follow(kLinkOfR, 11, /*chained=*/false)));
 }
 
@@ -64,12 +64,12 @@ TEST_F(Relaying, RefusesWhoTakesItForTheMaster) {
 // (Regression test: a read replica had just become a member when it lost the
 // tail of its log, including the record of that. A replica that was behind then
 // counted it as formed, so an acknowledged write could be lost.)
-TEST_F(Relaying, RefusesWhoLostItsTail) {
+TEST_F(Relaying, RefusesAReplicaThatLostItsLogTail) {
   EXPECT_TRUE(Refuses(Follow(kLinkOfR, 11, true, /*formed=*/false)));
 }
 
 // The master may have the additional records, which a rewind would drop.
-TEST_F(Relaying, RefusesWhoHasMore) {
+TEST_F(Relaying, RefusesAReplicaWithALongerLog) {
   EXPECT_TRUE(Refuses(Follow(kLinkOfR, 13)));
   EXPECT_FALSE(b->relay().Has(kLinkOfR));
 }
@@ -91,7 +91,7 @@ TEST_F(Relaying, EndsWithAPromiseAndSoBeforeAPromotion) {
   EXPECT_GE(Count<CloseLink>(actions), 2);
 }
 
-TEST(Refusing, AReplicasWordRaisesNoPromise) {
+TEST(Refusing, ARefusalByAReplicaDoesNotRaiseThePromisedEpoch) {
   MemberState state = Formed("r", H({{1, 1}}), E(1));
   Configuration group = Group(3);
   group.readers.push_back({"r", "r:1", IdOf("r")});

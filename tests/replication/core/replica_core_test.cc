@@ -158,7 +158,7 @@ TEST_F(ChainedReplica, ThatLostItsTailFollowsTheMaster) {
 }
 
 // With another source the full sync would have to begin again.
-TEST_F(ChainedReplica, GoesOnWithAFullSyncWhereItBegan) {
+TEST_F(ChainedReplica, ContinuesWithAFullSyncWhereItBegan) {
   core.OnLinkClosed("refused", At(1), actions);
   ASSERT_EQ(DialsAt(100), "a:1");
   Welcomed(100, /*full=*/true);
@@ -168,7 +168,7 @@ TEST_F(ChainedReplica, GoesOnWithAFullSyncWhereItBegan) {
   EXPECT_TRUE(Find<Dial>(actions)->hello.staged.has_value());
 }
 
-TEST_F(ReplicaTest, DialsWithWhatItIs) {
+TEST_F(ReplicaTest, DialsWithItsEpochPositionAndHistory) {
   const Dial* dial = Find<Dial>(actions);
   ASSERT_NE(dial, nullptr);
   EXPECT_TRUE(dial->link & kOutboundLink);
@@ -180,12 +180,12 @@ TEST_F(ReplicaTest, DialsWithWhatItIs) {
   EXPECT_TRUE(dial->hello.formed);
 }
 
-TEST_F(ReplicaTest, ToldTheSameAgainItGoesOn) {
+TEST_F(ReplicaTest, ARepeatedReplicaOfKeepsTheLink) {
   Follow(master, 1);
   EXPECT_TRUE(actions.empty());
 }
 
-TEST_F(ReplicaTest, ToldOfAnotherItClosesTheLinkAndDials) {
+TEST_F(ReplicaTest, ReplicaOfAnotherMasterClosesTheLinkAndDials) {
   Follow({E(4), "c", "c:1", IdOf("c")}, 1);
   EXPECT_TRUE((Precedes<CloseLink, Dial>(actions)));
   EXPECT_NE(core.link(), link);
@@ -239,7 +239,7 @@ TEST_F(QuorumOfTwo, CommitsWhatItAndItsMasterHold) {
   EXPECT_EQ(CommitIn(Group(3), Held(0)), 20u);
 }
 
-TEST_F(QuorumOfTwo, WaitsToBeToldUnlessEveryConditionHolds) {
+TEST_F(QuorumOfTwo, WaitsForTheMastersCommitUnlessEveryConditionHolds) {
   EXPECT_EQ(CommitIn(Group(4)), 20u) << "C is 3";
   Configuration joint = Group(3);
   joint.before = Group(2).members;
@@ -314,7 +314,7 @@ TEST_F(DivergedReplica, IsNotExactBelowTheIndexOfItsHello) {
 // Regression test: the state was changed in the step of the last StageLog. If
 // that action failed, the member had the new history with the old log, and
 // reported a position that it did not have.
-TEST_F(DivergedReplica, AFailureOfTheLastPieceLeavesTheOldState) {
+TEST_F(DivergedReplica, AFailureOfTheLastChunkLeavesTheOldState) {
   const MemberState before = state;
   Receive(Full());
   Receive(EntriesEnd{33});
@@ -349,7 +349,7 @@ TEST_F(NewReplica, SaysWhatItHasReadOfAFullSyncWithoutATick) {
   EXPECT_EQ(Find<SendAck>(Receive(Log(36, 37))), nullptr);
 }
 
-TEST_F(DivergedReplica, GoesOnWithAFullSyncWhoseStreamBroke) {
+TEST_F(DivergedReplica, ResumesAFullSyncWhoseStreamBroke) {
   const engine::SnapshotCursor begin{.shard = 3, .position = 5};
   const engine::SnapshotCursor at{.shard = 7, .position = 9};
   Welcome welcome = Full();
@@ -388,7 +388,7 @@ TEST_F(DivergedReplica, GoesOnWithAFullSyncWhoseStreamBroke) {
   EXPECT_EQ(core.counters().resumed_full_syncs, 1u);
 }
 
-TEST_F(DivergedReplica, ToldTheSameAgainItGoesOnWithWhatIsStaged) {
+TEST_F(DivergedReplica, ARepeatedReplicaOfKeepsTheStagedData) {
   Receive(Full());
   core.OnLinkClosed("gone", At(2), actions);
   Follow(master, 3);  // the sentinel repeats this
@@ -409,7 +409,7 @@ TEST_F(DivergedReplica, AfterTheSnapshotOnlyTheLogIsMissing) {
   EXPECT_NE(Find<CommitStaging>(Tick(3)), nullptr);
 }
 
-TEST_F(DivergedReplica, WhatIsStagedIsDroppedWhenItIsOfNoUse) {
+TEST_F(DivergedReplica, UselessStagedDataAreDropped) {
   struct Case {
     const char* why;
     std::function<void()> happens;
@@ -449,7 +449,7 @@ TEST_F(DivergedReplica, WhatIsStagedIsDroppedWhenItIsOfNoUse) {
   }
 }
 
-TEST_F(DivergedReplica, BadDataIsNotGoneOnWith) {
+TEST_F(DivergedReplica, ASyncWithBadDataIsNotResumed) {
   Receive(Full());
   core.OnApplyFailed("not entries", At(2), Cleared());
   EXPECT_NE(Find<DropStaging>(actions), nullptr);
@@ -551,7 +551,7 @@ TEST_F(DivergedReplica, ARewindToAnotherPlaceThanItsOwnIsRefused) {
   }
 }
 
-TEST_F(DivergedReplica, WhatComesOutOfOrderEndsARewind) {
+TEST_F(DivergedReplica, AnOutOfOrderMessageEndsARewind) {
   struct Case {
     const char* why;
     enum { kBegun, kRequested, kAnswered } after;
@@ -646,7 +646,7 @@ TEST_F(ReplicaTest, AWelcomeThatDoesNotFitEndsTheLink) {
   }
 }
 
-TEST_F(ReplicaTest, WhatComesOutOfOrderEndsTheLink) {
+TEST_F(ReplicaTest, AnOutOfOrderMessageEndsTheLink) {
   struct Case {
     const char* why;
     enum { kDialled, kStreaming, kStaging, kSnapshotEnded } after;
@@ -780,7 +780,7 @@ TEST_F(ReplicaTest, AMasterThatNeverAnswersIsGivenUp) {
   EXPECT_NE(Find<CloseLink>(Tick(3001)), nullptr);
 }
 
-TEST_F(ReplicaTest, AcknowledgesProgressAndGivesSignsOfLife) {
+TEST_F(ReplicaTest, AcknowledgesProgressAndGivesHeartbeats) {
   Receive(Continue());
   core.OnProgress({.last = 28, .held = 27, .durable = 26}, At(10), Cleared());
   const SendAck* ack = Find<SendAck>(actions);
@@ -794,7 +794,7 @@ TEST_F(ReplicaTest, AcknowledgesProgressAndGivesSignsOfLife) {
   EXPECT_NE(Find<SendAck>(Tick(110)), nullptr);
 }
 
-TEST_F(ReplicaTest, SyncsWhatItHoldsOfWhatItsMasterAsksFor) {
+TEST_F(ReplicaTest, SyncsTheRequestedRecordsThatItHolds) {
   Receive(Continue());
   Records records = Log(26, 28);
   records.sync = 30;
@@ -811,7 +811,7 @@ TEST_F(ReplicaTest, SyncsWhatItHoldsOfWhatItsMasterAsksFor) {
   EXPECT_EQ(heartbeat->index, 29u);
 }
 
-TEST_F(ReplicaTest, IsAskedAnewByANewStream) {
+TEST_F(ReplicaTest, ANewStreamCanRepeatASyncRequest) {
   Receive(Continue());
   const Records ask{.epoch = E(3), .sync = 25};
   EXPECT_NE(Find<RequestSync>(Receive(ask)), nullptr);
@@ -828,7 +828,7 @@ TEST_F(ReplicaTest, WhileStagingNothingIsSynced) {
   EXPECT_EQ(Find<RequestSync>(Receive(records)), nullptr);
 }
 
-TEST_F(ReplicaTest, WhileStagingItGivesSignsOfLifeButAcknowledgesNothing) {
+TEST_F(ReplicaTest, WhileStagingItGivesHeartbeatsButAcknowledgesNothing) {
   Receive(Full());
   // The first sign of life comes before any slow action.
   ASSERT_TRUE((Precedes<SendAck, BeginStaging>(actions)));

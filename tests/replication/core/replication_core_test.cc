@@ -54,7 +54,7 @@ TEST(Promise, IsThePairOfNumberAndLeader) {
   EXPECT_NE(core.Promote(core.RequestFor(E(2, NodeId{5}))), "");
 }
 
-TEST(Promise, WhatIsBelowItIsRefusedAndChangesNothing) {
+TEST(Promise, ALowerEpochIsRefusedAndChangesNothing) {
   TestMember core("a");
   EXPECT_TRUE(core.Fence(E(5)));
   const MemberState before = core.on_disk;
@@ -210,7 +210,7 @@ TEST(Promotion, OfAMemberThatAloneHasTheRecordOfItsRemovalIsAccepted) {
 }
 
 // Regression test: it tied for the greatest position, and had the lowest identity.
-TEST(Promotion, OfANewcomerThatLacksTheRecordOfItsAdmissionIsAccepted) {
+TEST(Promotion, OfAJoiningNodeThatLacksTheRecordOfItsAdmissionIsAccepted) {
   Configuration old = Group(2), joint = Group(3);
   joint.before = old.members;
   joint.version = old.version + 1;
@@ -258,7 +258,7 @@ TEST(Promotion, AmongRecordsFromBeforeVersion04RecordsTheProtocolOf04) {
 
 // --- Bootstrap
 
-TEST(Bootstrap, TheChosenOneCreatesTheLineageAndRecordsTheMembers) {
+TEST(Bootstrap, TheFirstMasterCreatesTheLineageAndRecordsTheMembers) {
   TestMember core(Fresh("a"), 0);
   EXPECT_FALSE(core.view().formed);
   ASSERT_TRUE(core.Fence(E(1)));
@@ -338,7 +338,7 @@ TEST(SteppingDown, AMasterStopsAtAnythingOfAHigherEpoch) {
   }
 }
 
-TEST(SteppingDown, ABrokenDiskEndsItAndEveryPromise) {
+TEST(SteppingDown, ABrokenDiskEndsTheMasterRoleAndAllPromising) {
   TestMaster core;
   core.Step(StorageFailed{});
   EXPECT_NE(Find<CloseGate>(core.actions), nullptr);
@@ -391,7 +391,7 @@ TEST(Mastering, IsSettledWhenTheEpochRecordIsCommitted) {
   EXPECT_EQ(core->commit(), 11u);
 }
 
-TEST(Mastering, WhereEveryRecordIsSyncedWhatIsNotOnTheDiskIsNotHeld) {
+TEST(Mastering, WithFsyncAlwaysOnlySyncedRecordsCountAsHeld) {
   TestMember core("a", {.all_synced = true});
   ASSERT_TRUE(core.Fence(E(2)));
   ASSERT_EQ(core.Promote(core.RequestFor(E(2))), "");
@@ -485,7 +485,7 @@ TEST(Mastering, ASilentReplicaIsClosedAndAMasterAloneIsIsolated) {
 
 // The disk or the machine delayed this node, so it has not read the replica's
 // messages yet.
-TEST(Mastering, WhoCouldNotBeHeardIsNotGivenUp) {
+TEST(Mastering, AStalledMasterDoesNotTimeOutItsReplicas) {
   TestMaster core;
   core.Receive(1, HelloOf("b"));
   core.now = At(5000);
@@ -560,7 +560,7 @@ TEST(Following, AReplicaWithASlowHeartbeatAnswersAQuickOne) {
   }
 }
 
-TEST(Following, WhatALinkThatWasGivenUpStillBringsIsIgnored) {
+TEST(Following, MessagesFromAnAbandonedLinkAreIgnored) {
   TestReplica core;
   const LinkId link = core.upstream();
   ASSERT_TRUE(core.Fence(E(3)));
@@ -585,13 +585,13 @@ TEST(Following, ABrokenDiskEndsTheStream) {
 // Regression test: "a" has just become a member, but the master died before "a"
 // got the record of that. The leader decides who counts, by the newest
 // configuration; that of "a" may be older.
-TEST(View, AMemberIsFormedBeforeItKnowsThatItIsOne) {
+TEST(View, ANodeIsFormedBeforeItKnowsThatItIsAMember) {
   MemberState newcomer = Formed("a", H({{1, 1}}), E(1));
   newcomer.id = NodeId{99};
   EXPECT_TRUE(TestMember(newcomer, 10).view().formed);
 }
 
-TEST(View, TellsWhatASentinelDecidesOn) {
+TEST(View, ReportsTheStateThatASentinelNeeds) {
   const MemberView replica = TestReplica().view();
   EXPECT_EQ(replica.role, Role::kReplica);
   EXPECT_EQ(replica.master, "b");

@@ -85,7 +85,7 @@ TEST_F(WaitingMaster, ThatResignsPromisesButDoesNotCount) {
   EXPECT_TRUE(master.Fence(E(4))) << "the others may need it after all";
 }
 
-TEST_F(WaitingMaster, GoesOnWhenARecordArrives) {
+TEST_F(WaitingMaster, ContinuesWhenARecordArrives) {
   Pass(5, {"b", "c"});
   Acknowledge("b", 12);
   Pass(1, {"c"});
@@ -106,7 +106,7 @@ TEST_F(WaitingMaster, OnlyReportsIfTheStreamsLiveAndADiskHangs) {
   EXPECT_FALSE(Resigns());
 }
 
-TEST_F(WaitingMaster, ResignsIfNoPieceOfItsFullSyncsArrives) {
+TEST_F(WaitingMaster, ResignsIfNoChunkOfItsFullSyncsArrives) {
   needs_full_syncs = true;
   Pass(5, {"b", "c"});
   EXPECT_TRUE(Resigns());

@@ -8,7 +8,7 @@ namespace {
 
 constexpr MonoTime kNever = MonoTime::InfiniteFuture();
 
-TEST(Unreplicated, BeginsWhereTheGroupEnds) {
+TEST(Unreplicated, BeginsAtTheCommitIndex) {
   Unreplicated unreplicated(19, 1000);
   EXPECT_EQ(unreplicated.from(), (UnreplicatedFrom{19, 1000, kNever}));
   unreplicated.OnAppended(20, 1010, At(1));
@@ -22,14 +22,14 @@ TEST(Unreplicated, BeginsWhereTheGroupEnds) {
   EXPECT_EQ(unreplicated.from().since, At(900)) << "not since the last one";
 }
 
-TEST(Unreplicated, InTheMiddleOfAPieceRecordsAreExactTheRestIsNotTooLittle) {
+TEST(Unreplicated, APartialCommitKeepsTheRecordCountExactAndOverestimatesTheRest) {
   Unreplicated unreplicated(19, 1000);
   unreplicated.OnAppended(25, 1060, At(2));
   unreplicated.OnCommitted(22);
   EXPECT_EQ(unreplicated.from(), (UnreplicatedFrom{22, 1000, At(2)}));
 }
 
-TEST(Unreplicated, WhatIsToldTwiceChangesNothing) {
+TEST(Unreplicated, ARepeatedReportChangesNothing) {
   Unreplicated unreplicated(19, 1000);
   unreplicated.OnAppended(19, 1000, At(1));
   EXPECT_EQ(unreplicated.from().since, kNever);
@@ -40,7 +40,7 @@ TEST(Unreplicated, WhatIsToldTwiceChangesNothing) {
   EXPECT_EQ(unreplicated.pieces(), 1u);
 }
 
-TEST(Unreplicated, HoweverLongNothingIsCommittedThePiecesAreFew) {
+TEST(Unreplicated, TracksFewRangesHoweverLongNothingIsCommitted) {
   Unreplicated unreplicated(0, 0);
   const uint64_t last = 100'000;
   for (uint64_t i = 1; i <= last; ++i) {

@@ -97,7 +97,7 @@ class DroppedFilesTest : public testing::Test {
   std::vector<DroppedReport> reports_;
 };
 
-TEST_F(DroppedFilesTest, WhatIsDroppedIsToldWhenItIsSettled) {
+TEST_F(DroppedFilesTest, DroppedWritesAreReportedOnceSettled) {
   KeepAndSwitch(14);
   EXPECT_TRUE(reports_.empty()) << "it may come back";
   files_->Settle(group_);
@@ -138,7 +138,7 @@ TEST_F(DroppedFilesTest, EntriesAndMarksOfCachesAreNoDroppedWrites) {
   EXPECT_FALSE(is_write(engine::kCacheDatabase));
 }
 
-TEST_F(DroppedFilesTest, APassingFileErrorOnlyDelaysTheReport) {
+TEST_F(DroppedFilesTest, ATransientFileErrorOnlyDelaysTheReport) {
   KeepAndSwitch(14);
   fs::rename(dir_, dir_ + ".away");
   files_->Settle(group_);
@@ -185,7 +185,7 @@ TEST_F(DroppedFilesTest, AProcessThatDiesAfterItsSwitchTellsAtTheNextStart) {
   EXPECT_EQ(Names().size(), 1u) << "the file stays";
 }
 
-TEST_F(DroppedFilesTest, WhatAFailedDiskCannotRecordIsToldNowAndAfterTheStart) {
+TEST_F(DroppedFilesTest, WritesThatAFailedDiskCannotRecordAreReportedNowAndAfterRestart) {
   KeepAndSwitch(14);
   disk_->FailWrites(absl::InternalError("dead"));
   files_->Settle(group_);  // creates the file, but cannot save its name
@@ -204,7 +204,7 @@ TEST_F(DroppedFilesTest, WhatAFailedDiskCannotRecordIsToldNowAndAfterTheStart) {
 }
 
 // Another member had a part of the tail, and won the next election.
-TEST_F(DroppedFilesTest, WhatCameBackIsNotTold) {
+TEST_F(DroppedFilesTest, WritesThatCameBackAreNotReported) {
   KeepAndSwitch(14);
   files_->Settle(H({{1, 1}, {2, 15}, {4, 18}}));
   ASSERT_EQ(reports_.size(), 1u);
@@ -213,7 +213,7 @@ TEST_F(DroppedFilesTest, WhatCameBackIsNotTold) {
   EXPECT_EQ(Names(), std::vector<std::string>{absl::StrCat(ToString(E(2)), "-18-20.log")});
 }
 
-TEST_F(DroppedFilesTest, WhatCameBackWhollyLeavesNothing) {
+TEST_F(DroppedFilesTest, NothingRemainsIfAllWritesCameBack) {
   KeepAndSwitch(14);
   files_->Settle(H({{1, 1}, {2, 15}, {4, 21}}));
   EXPECT_TRUE(reports_.empty());
@@ -221,7 +221,7 @@ TEST_F(DroppedFilesTest, WhatCameBackWhollyLeavesNothing) {
   EXPECT_EQ(files_->counters().dropped_writes, 0u);
 }
 
-TEST_F(DroppedFilesTest, WhatCameBackAndWasDroppedAgainIsToldOnce) {
+TEST_F(DroppedFilesTest, WritesThatCameBackAndWereDroppedAgainAreReportedOnce) {
   KeepAndSwitch(14);
   ASSERT_TRUE(engine_->Apply(SetRecords(15, 17)).ok());  // these came back
   KeepAndSwitch(14);
@@ -231,7 +231,7 @@ TEST_F(DroppedFilesTest, WhatCameBackAndWasDroppedAgainIsToldOnce) {
   EXPECT_EQ(files_->counters().dropped_writes, 6u);
 }
 
-TEST_F(DroppedFilesTest, ATailOfMarkersIsNothingToTell) {
+TEST_F(DroppedFilesTest, ATailOfMarkersIsNotReported) {
   ASSERT_TRUE(
       engine_
           ->Apply(engine::Encoded({.type = engine::RecordType::kEpoch, .index = 21, .value = "2"}))
@@ -261,7 +261,7 @@ TEST_F(DroppedFilesTest, ADamagedFileIsFound) {
   EXPECT_TRUE(absl::IsNotFound(none.ReadHead().status()));
 }
 
-TEST_F(DroppedFilesTest, WhatTheLogNoLongerHoldsIsCounted) {
+TEST_F(DroppedFilesTest, WritesTrimmedFromTheLogAreCounted) {
   options_.log_memory_bytes = 0;
   options_.log_disk_bytes = 0;
   Restart();
@@ -283,7 +283,7 @@ TEST_F(DroppedFilesTest, WhatTheLogNoLongerHoldsIsCounted) {
   EXPECT_EQ(Read(reports_[0].source).size(), tail->records);
 }
 
-TEST_F(DroppedFilesTest, WithoutADirectoryItIsInMemory) {
+TEST_F(DroppedFilesTest, WithoutADirectoryDroppedWritesAreKeptInMemory) {
   dir_.clear();
   Restart();
   KeepAndSwitch(14);

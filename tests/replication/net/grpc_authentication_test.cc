@@ -185,7 +185,7 @@ struct Case {
   std::string log = {};  // log line of the dialled node
 };
 
-TEST_F(AuthenticationOverGrpc, WhoKnowsWhatTheOtherAsksForIsAuthenticated) {
+TEST_F(AuthenticationOverGrpc, APeerWithTheRequiredCredentialsIsAuthenticated) {
   Security both = Good("a");
   both.secrets = {"one"};
   Security both_there = Good("b");
@@ -210,7 +210,7 @@ TEST_F(AuthenticationOverGrpc, WhoKnowsWhatTheOtherAsksForIsAuthenticated) {
   }
 }
 
-TEST_F(AuthenticationOverGrpc, WhoIsRefusedIsToldByWhomAndWhy) {
+TEST_F(AuthenticationOverGrpc, ARefusalNamesTheRefusingNodeAndTheReason) {
   const std::string by_b = address_ + " refused this node: ";
   const std::string by_a = "this node refused " + address_ + ": ";
   const std::string closed = address_ + " closed the connection";
@@ -323,7 +323,7 @@ TEST_F(AuthenticationOverGrpc, ALinkThatIsAuthenticatedCarriesMessages) {
 }
 
 // A stranger at a member's address learns only that a node wants to authenticate.
-TEST_F(AuthenticationOverGrpc, NothingIsSentToOneWhoDoesNotKnowTheSecret) {
+TEST_F(AuthenticationOverGrpc, NothingIsSentToAPeerWithoutTheSecret) {
   // The stranger accepts everyone, and would so receive the Hello.
   std::atomic<int> called{0};
   test::BlockingSyncService stranger([&](test::MasterEnd&) { ++called; });
@@ -344,7 +344,7 @@ TEST_F(AuthenticationOverGrpc, NothingIsSentToOneWhoDoesNotKnowTheSecret) {
   EXPECT_EQ(called, 0);
 }
 
-TEST_F(AuthenticationOverGrpc, WhoAuthenticatedUnderOldCredentialsIsAskedAgain) {
+TEST_F(AuthenticationOverGrpc, APeerWithOldCredentialsMustAuthenticateAgain) {
   Member b(address_, Secret({"old"}));
   const Security old = Secret({"old"});
   const auto channel = Dial(old);

@@ -64,14 +64,14 @@ class UnaryChannelTest : public testing::Test {
   UnaryChannel channel_{loop_, callers_, 1 << 20};
 };
 
-TEST_F(UnaryChannelTest, ACallWhosePassIsVoidIsRepeatedAndAnsweredOnce) {
+TEST_F(UnaryChannelTest, ACallWithAnInvalidSessionTokenIsRetriedAndAnsweredOnce) {
   EXPECT_EQ(Begin("first").get().reply.value(), "first");
   servers_.Replace({.secrets = {"two", "one"}});
   EXPECT_EQ(Begin("second").get().reply.value(), "second");
   EXPECT_EQ(answered_, 2);
 }
 
-TEST_F(UnaryChannelTest, NothingIsSentWithoutAPass) {
+TEST_F(UnaryChannelTest, NothingIsSentWithoutASessionToken) {
   servers_.Replace({.secrets = {"two"}});
   const UnaryResult result = Begin("first").get();
   EXPECT_TRUE(absl::IsUnauthenticated(result.reply.status()));
@@ -93,7 +93,7 @@ TEST_F(UnaryChannelTest, AnUnknownMethodIsRefusedAndNotLeftToItsDeadline) {
   }
 }
 
-TEST_F(UnaryChannelTest, CloseCancelsWhatIsUnderWayAndTakesNoMore) {
+TEST_F(UnaryChannelTest, CloseCancelsCallsInFlightAndRefusesNewCalls) {
   std::future<UnaryResult> call = Begin("keep");
   const UnaryMethod::Respond respond = kept_.get_future().get();
   channel_.Close();

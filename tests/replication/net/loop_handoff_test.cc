@@ -8,7 +8,7 @@
 namespace vigil::replication {
 namespace {
 
-TEST(LoopHandoff, IsTakenFromAHolderWhoIsStillBusyWithTheSamePiece) {
+TEST(LoopHandoff, TheLoopIsTakenFromAThreadStuckInOneHandler) {
   LoopHandoff handoff;
   uint64_t seen = 0;
   const uint64_t work = handoff.Begin();
@@ -34,7 +34,7 @@ TEST(LoopHandoff, StaysWithAHolderWhoHasNothingToDo) {
   for (int i = 0; i < 3; ++i) EXPECT_FALSE(handoff.TakeIfStuck(seen));
 }
 
-TEST(LoopHandoff, WhoHasLostItDoesNotGetItBackFromTheNextHolder) {
+TEST(LoopHandoff, ADisplacedThreadDoesNotRegainTheLoopFromItsSuccessor) {
   LoopHandoff handoff;
   uint64_t seen = 0;
   const uint64_t lost = handoff.Begin();

@@ -34,7 +34,7 @@ std::string Text(const Configuration& configuration) {
   return text;
 }
 
-TEST(ChangeRequest, Table) {
+TEST(ChangeRequest, EachRequestInTheTableHasItsExpectedOutcome) {
   struct Case {
     ChangeRequest request;
     std::string target;  // or a status code
@@ -78,7 +78,7 @@ TEST(ChangeRequest, Table) {
 }
 
 // A node that was removed still runs, and another has joined under its name.
-TEST(ChangeRequest, OfTwoNewcomersOfOneNameNoneIsChosen) {
+TEST(ChangeRequest, OfTwoJoiningNodesOfOneNameNoneIsChosen) {
   const auto change =
       Decide({Kind::kAddMember, "d", ""}, Group(3), {Node("d", 40), {"d", "other:1", NodeId{41}}});
   EXPECT_TRUE(absl::IsUnavailable(change.status()));

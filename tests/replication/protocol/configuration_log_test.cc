@@ -20,7 +20,7 @@ ConfigurationLog Recorded(std::vector<uint64_t> indexes) {
   return log;
 }
 
-TEST(ConfigurationLog, TheOneInForceIsTheLastThatTheLogHas) {
+TEST(ConfigurationLog, TheCurrentConfigurationIsTheLastInTheLog) {
   const ConfigurationLog log = Recorded({2, 57, 63});
   struct Case {
     uint64_t last, version;
@@ -33,7 +33,7 @@ TEST(ConfigurationLog, TheOneInForceIsTheLastThatTheLogHas) {
   EXPECT_EQ(ConfigurationLog().At(7), Configuration());
 }
 
-TEST(ConfigurationLog, WhatIsAppendedTakesThePlaceOfWhatNeverCame) {
+TEST(ConfigurationLog, AnAppendReplacesConfigurationsThatNeverReachedTheLog) {
   ConfigurationLog log = Recorded({2, 57});
   log.Append(40, Version(9));
   EXPECT_EQ(log.newest().version, 9u);
@@ -43,7 +43,7 @@ TEST(ConfigurationLog, WhatIsAppendedTakesThePlaceOfWhatNeverCame) {
   EXPECT_EQ(log.newest().version, 1u);
 }
 
-TEST(ConfigurationLog, AboveTheCommonIndexTheOthersCounts) {
+TEST(ConfigurationLog, AboveTheCommonIndexThePeersConfigurationsApply) {
   ConfigurationLog mine = Recorded({2, 57, 63});
   ConfigurationLog theirs(Version(0));
   theirs.Append(2, Version(1));
@@ -54,7 +54,7 @@ TEST(ConfigurationLog, AboveTheCommonIndexTheOthersCounts) {
   EXPECT_EQ(mine.At(70).version, 8u);
 }
 
-TEST(ConfigurationLog, WhatTheOptionsSaidEndsWithTheFirstRecord) {
+TEST(ConfigurationLog, TheFirstRecordReplacesTheConfigurationFromTheOptions) {
   ConfigurationLog mine(Version(0));
   mine.Continue(Recorded({2, 57}), 60);
   EXPECT_EQ(mine.At(60).version, 2u);
@@ -71,7 +71,7 @@ TEST(ConfigurationLog, KeepsAFewAndAllThatACrashCanBringBack) {
   EXPECT_EQ(log.At(99).version, 99u);
 }
 
-TEST(ConfigurationsIn, FindsThemAmongTheRecords) {
+TEST(ConfigurationsIn, FindsConfigurationsAmongTheRecords) {
   std::string records;
   engine::EncodeRecord({engine::RecordType::kSet, 5, {}, "k", "v"}, records);
   const std::string bytes = EncodeConfiguration(Version(4));

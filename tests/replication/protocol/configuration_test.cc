@@ -82,13 +82,13 @@ TEST(Configuration, NoFenceMissesACommitInTheMiddleOfAChange) {
   }
 }
 
-TEST(Configuration, NobodyIsNoQuorum) {
+TEST(Configuration, AnEmptySetIsNoQuorum) {
   EXPECT_FALSE(Commits(Configuration(), "abc"));
   EXPECT_FALSE(Fences(Configuration(), "abc"));
   EXPECT_FALSE(Configuration().IsAll([](const Member&) { return true; }));
 }
 
-TEST(Configuration, OfTwoWithOneNameTheOneThatGoesOnIsFound) {
+TEST(Configuration, FindPrefersTheNewMemberIfTwoShareAName) {
   Configuration joint = Group(3);
   joint.before = joint.members;
   joint.members[2].id = NodeId{99};

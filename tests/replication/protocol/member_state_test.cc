@@ -45,7 +45,7 @@ TEST(MemberState, DamagedBytesAreDataLoss) {
 }
 
 // Regression test: the decoder read the first word of a line that had none.
-TEST(MemberState, ALineOfBlanksIsNoLine) {
+TEST(MemberState, ABlankLineIsIgnored) {
   const MemberState state = Formed("b", H({{1, 1}}), E(1));
   std::string bytes = EncodeMemberState(state);
   bytes.insert(bytes.find("promise"), "   \n");

@@ -86,7 +86,7 @@ class GrpcLink : public testing::Test {
 };
 
 // Otherwise the master would take the replica for dead.
-TEST_F(GrpcLink, SendsSignsOfLifeWhileItsReaderIsBusy) {
+TEST_F(GrpcLink, SendsHeartbeatsWhileItsReaderIsBusy) {
   BusyReplica replica;
   auto link = Dial(replica);
   auto sent = std::async(std::launch::async, [&] {

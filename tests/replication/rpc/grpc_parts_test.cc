@@ -76,7 +76,7 @@ TEST(GrpcParts, ALargeMessageArrivesAsItWas) {
   }
 }
 
-TEST(GrpcParts, JoinedTheyAreAPlainMessageWithItsFieldsInAnyOrder) {
+TEST(GrpcParts, JoinedPartsFormAPlainMessageWithFieldsInAnyOrder) {
   const Records records = RecordsOf(std::string(2'000'000, 'r'));
   const std::string encoded = ProtoOf(records).SerializeAsString();
   std::string joined;
@@ -111,7 +111,7 @@ TEST(GrpcParts, TheWriterStopsWhenTheStreamIsDead) {
   EXPECT_EQ(written, 3);
 }
 
-TEST(GrpcParts, WhatMakesNoMessageIsRefused) {
+TEST(GrpcParts, PartsThatFormNoValidMessageAreRefused) {
   const std::vector<v1::FromMaster> parts = Written(EntriesOf(5'000'000));
   {
     PartCollector collector(kBytesMax);

@@ -164,7 +164,7 @@ class FeederTest : public ::testing::Test {
                  marks_};
 };
 
-TEST_F(FeederTest, WhatNobodyWaitsForSharesTheMessageOfTheNextPace) {
+TEST_F(FeederTest, RecordsWithoutAWaiterAreBatchedIntoTheNextPacedMessage) {
   const int before = replica_->with_records();
   uint64_t last = 0;
   for (int i = 0; i < 500; ++i) last = Set();
@@ -174,7 +174,7 @@ TEST_F(FeederTest, WhatNobodyWaitsForSharesTheMessageOfTheNextPace) {
   EXPECT_EQ(replica_->with_records(), before + 1);
 }
 
-TEST_F(FeederTest, OneWhoWaitsAfterTheOtherFindsTheWayFree) {
+TEST_F(FeederTest, ASequentialWriterSendsOnItsOwnThread) {
   for (int i = 0; i < 1000; ++i) {
     const uint64_t index = Set();
     feeder_.FlushNow();
@@ -215,7 +215,7 @@ TEST_F(FeederTest, AnAttachmentDoesNotWaitForALargeRecord) {
   replica_->Await(index);
 }
 
-TEST_F(FeederTest, WhileSomethingIsOnItsWayMoreGathers) {
+TEST_F(FeederTest, RecordsAreBatchedWhileAMessageIsInFlight) {
   const int before = replica_->with_records();
   const uint64_t first = Set();
   feeder_.FlushNow();
@@ -250,7 +250,7 @@ TEST_F(FeederTest, ManyWritersAndAcknowledgementsAtOnceLoseNothing) {
   for (std::thread& writer : writers) writer.join();
 }
 
-TEST_F(FeederTest, AMarkIsToldWithoutARecord) {
+TEST_F(FeederTest, AReadRoundIsSentWithoutARecord) {
   for (uint64_t round = 1; round <= 100; ++round) {
     marks_.round = round;
     feeder_.FlushNow();
@@ -279,7 +279,7 @@ TEST_F(FeederTest, AHeartbeatComesAfterSilenceOrWhenTheReplicaRepeatsItself) {
   EXPECT_EQ(replica_->seen(), before + 2);
 }
 
-TEST_F(FeederTest, WhatIsTooLargeIsLeftToItsOwnThread) {
+TEST_F(FeederTest, OversizedRecordsAreLeftToTheFeedersThread) {
   const uint64_t index = Set(1 << 20);
   feeder_.FlushNow();
   replica_->Await(index);
@@ -539,7 +539,7 @@ TEST_F(NonVoters, GetTheLogEveryTenMilliseconds) {
   EXPECT_EQ(reader_->last(), 10u);
 }
 
-TEST_F(NonVoters, OneThatHasWaitedForAnAnswerLearnsOfTheCommitWithTheNextPace) {
+TEST_F(NonVoters, ANonVoterThatAwaitedAnAnswerGetsTheCommitInTheNextPacedMessage) {
   marks_.commit = Set();
   links_.Execute(TellRead{reader_link_, 1, marks_.commit});
   marks_.commit = Set();

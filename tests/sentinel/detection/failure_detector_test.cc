@@ -20,7 +20,7 @@ struct DetectorRow {
   std::string why;
 };
 
-TEST(FailureDetector, Table) {
+TEST(FailureDetector, EachCaseInTheTableHasItsExpectedState) {
   const std::vector<DetectorRow> rows = {
       {"", true, 499, false, "a new peer gets a full down_after"},
       {"", true, 500, true, "a peer that was never heard"},

@@ -40,7 +40,7 @@ TEST_F(MasterHealthTest, DownAtOnceWhenTheLastMasterIsSubjectivelyDown) {
   EXPECT_FALSE(health_.odown()) << "alone";
 }
 
-TEST_F(MasterHealthTest, AMasterThatSpeaksAsReplicaIsGoneWhenAllHaveSpoken) {
+TEST_F(MasterHealthTest, AMasterThatReportsAsReplicaIsDownOnceAllPeersHaveAnswered) {
   BeginWithMasterB();
   Learn(Formed("b", {kOne, 5}), 100);
   EXPECT_FALSE(DownAt(100)) << "perhaps c is master by now";
@@ -117,7 +117,7 @@ TEST_F(MasterHealthTest, ObjectivelyDownTable) {
   }
 }
 
-TEST_F(MasterHealthTest, TheOpinionOfOneWithoutIdentityDoesNotCount) {
+TEST_F(MasterHealthTest, TheOpinionOfANodeWithoutAnIdentityDoesNotCount) {
   BeginWithMasterB();
   Learn(Wiped("c"), 50);
   topology_.Find("b")->sdown = true;

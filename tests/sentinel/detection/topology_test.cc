@@ -71,7 +71,7 @@ TEST(Topology, AVoterOfAStrictGroupHoldsNoUncleanElectionForItsTakeovers) {
 }
 
 // It promised epoch 2 in a failover that failed, and was then removed.
-TEST_F(TopologyTest, ANewcomerThatPromisedMoreIsWaitedForWhileItAsks) {
+TEST_F(TopologyTest, AJoiningNodeThatPromisedMoreIsWaitedForWhileItAsks) {
   Learn(Formed("a", {kOne, 5}));
   Learn(Master("b", kOne));
   topology_.HearNewcomer(kTwo, At(1));
@@ -86,7 +86,7 @@ TEST_F(TopologyTest, ANewcomerThatPromisedMoreIsWaitedForWhileItAsks) {
   EXPECT_EQ(Standing(), "c") << "the newcomer can follow this one";
 }
 
-TEST_F(TopologyTest, OnlyANewcomerThatTheMasterIsTooOldForWaits) {
+TEST_F(TopologyTest, OnlyAJoiningNodeThatTheMasterIsTooOldForWaits) {
   Learn(Master("b", kOne));
   Learn(Fenced(Formed("a", {kOne, 5}), kTwo));
   EXPECT_EQ(topology_.AwaitedEpoch(), Epoch{}) << "a member";
@@ -103,7 +103,7 @@ TEST_F(TopologyTest, OnlyANewcomerThatTheMasterIsTooOldForWaits) {
   EXPECT_EQ(topology_.AwaitedEpoch(), Epoch{});
 }
 
-TEST_F(TopologyTest, AWipedMemberThatTheMasterIsTooOldForWaitsLikeANewcomer) {
+TEST_F(TopologyTest, AWipedMemberThatTheMasterIsTooOldForWaitsLikeAJoiningNode) {
   Learn(Fenced(Formed("a", {kOne, 5}), kTwo));
   replication::MemberView master = Master("b", kOne, 9);
   master.configuration.members[0].id = NodeId{99};
@@ -128,7 +128,7 @@ TEST_F(TopologyTest, AMasterThatIsDownOrBrokenDoesNotStand) {
   EXPECT_EQ(Standing(), "none");
 }
 
-TEST_F(TopologyTest, ANameAloneIsNobodyOnceTheGroupIsRecorded) {
+TEST_F(TopologyTest, ANameWithoutItsIdentityDoesNotCountOnceTheGroupIsRecorded) {
   const auto wiped = Fenced(Wiped("c"), kThree);
   EXPECT_FALSE(Learn(wiped).identity_lost) << "nothing is recorded yet";
   EXPECT_TRUE(topology_.Counts(*topology_.Find("c")));
@@ -191,7 +191,7 @@ replication::MemberView Knowing(replication::MemberView view,
   return view;
 }
 
-TEST_F(TopologyTest, MonitorsWhomTheConfigurationNames) {
+TEST_F(TopologyTest, MonitorsTheNodesInTheConfiguration) {
   replication::Configuration changed = Recorded({"a", "b", "d"});
   changed.version = 3;
   changed.readers = {{"r", "r:1", IdOf("r")}};

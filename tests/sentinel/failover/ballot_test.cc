@@ -19,7 +19,7 @@ struct BallotRow {
   const char* why;
 };
 
-TEST(Ballot, Table) {
+TEST(Ballot, EachSetOfVotesInTheTableHasItsExpectedOutcome) {
   const std::vector<BallotRow> rows = {
       {{"a"}, 1, "a", "", true, false, "a group of one"},
       {{"a", "b"}, 1, "a", "", false, false, "half is no majority"},
@@ -44,7 +44,7 @@ TEST(Ballot, Table) {
   }
 }
 
-TEST(Ballot, DuringAChangeItTakesAMajorityOfBoth) {
+TEST(Ballot, AMembershipChangeNeedsAMajorityOfBothConfigurations) {
   replication::Configuration joint = Recorded({"a", "d", "e"});
   joint.before = Recorded({"a", "b", "c"}).members;
   Ballot ballot(joint, 2);

@@ -173,7 +173,7 @@ TEST_F(CandidateTest, AnAnswerOfAnEarlierRoundDoesNotCount) {
   EXPECT_EQ(election_.TakeWin(), std::nullopt);
 }
 
-TEST_F(CandidateTest, WaitsWhileAnotherHasItsVote) {
+TEST_F(CandidateTest, WaitsAfterVotingForAnotherCandidate) {
   election_.Vote({1, From("c", VoteRequest{.pre = false, .number = 2})}, kOdown, At(0));
   outbox_.Take();
   Advance(1);
@@ -209,7 +209,7 @@ TEST_F(CandidateTest, NobodyIsCandidateInTilt) {
   EXPECT_EQ(election_.deadline(), MonoTime::InfiniteFuture());
 }
 
-TEST_F(CandidateTest, RetiredIsNoCandidate) {
+TEST_F(CandidateTest, ARetiredSentinelIsNoCandidate) {
   election_.Retire("disk full");
   EXPECT_THAT(Advance(0), IsEmpty());
   EXPECT_EQ(election_.deadline(), MonoTime::InfiniteFuture());

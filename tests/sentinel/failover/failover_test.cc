@@ -129,7 +129,7 @@ TEST_F(FailoverTest, PromotesTheGreatestPositionOnce) {
   EXPECT_THAT(Only<Ask>(Advance(3)), IsEmpty());
 }
 
-TEST_F(FailoverTest, TellsTheOthersAndEnds) {
+TEST_F(FailoverTest, ReconfiguresTheOtherMembersAndEnds) {
   BeginPromotion();
   Promoted();
   const auto asks = Only<Ask>(Advance(3));
@@ -167,7 +167,7 @@ TEST_F(FailoverTest, ANodeOfARestoredGroupIsNotToldToFollow) {
   EXPECT_EQ(asks[0].to, "b");
 }
 
-TEST_F(FailoverTest, OneThatNeverAnswersReplicaOfEndsItByTimeOut) {
+TEST_F(FailoverTest, EndsByTimeOutIfAMemberNeverAnswersReplicaOf) {
   BeginPromotion();
   Promoted();
   Advance(3);

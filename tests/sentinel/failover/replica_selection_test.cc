@@ -35,7 +35,7 @@ struct Row {
   std::string why;     // part of the reason
 };
 
-TEST(ReplicaSelection, Table) {
+TEST(ReplicaSelection, ChoosesTheExpectedReplicaForEachCase) {
   constexpr auto kQuorum = PromotionRule::kFenceQuorum;
   constexpr auto kAll = PromotionRule::kAllMembers;
   const std::vector<Row> rows = {
@@ -111,7 +111,7 @@ struct PlanRow {
   const char* note;
 };
 
-TEST(FencePlan, Table) {
+TEST(FencePlan, MakesTheExpectedPlanForEachCase) {
   const auto a = Formed("a", {kOne, 5});
   const auto b = Formed("b", {kOne, 5});
   const auto c = Formed("c", {kOne, 5});
@@ -155,7 +155,7 @@ TEST(FencePlan, AGroupWhoseBeginningWasInterruptedBeginsAgainWithAll) {
   EXPECT_EQ(ConfigurationToRecord(group, both), Recorded({"a", "b"}));
 }
 
-TEST(FencePlan, DuringAChangeItTakesAFenceQuorumOfBoth) {
+TEST(FencePlan, AMembershipChangeNeedsAFenceQuorumOfBothConfigurations) {
   replication::Configuration joint = Recorded({"a", "b", "c", "d"});
   joint.before = Recorded({"a", "b", "c"}).members;
   const auto view = [](const std::string& name) { return Formed(name, {kOne, 5}); };

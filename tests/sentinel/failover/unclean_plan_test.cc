@@ -128,7 +128,7 @@ TEST(UncleanPlan, IsVoidIfTheMembersChangedBeforeTheFence) {
   EXPECT_FALSE(plan->Allows(views[0], views));
 }
 
-TEST(Expels, WhoWasLeftOutOrWentOnWithTheOldGroup) {
+TEST(Expels, MembersThatARecoveryLeftOutOrThatStayedWithTheOldGroup) {
   Configuration recovered = Recorded({"a", "b"});
   recovered.recovery = kTwo;
   EXPECT_TRUE(Expels(recovered, Formed("c", {kOne, 5})));

@@ -80,7 +80,7 @@ TEST(Election, PreVoteTable) {
   }
 }
 
-TEST(Election, AVoteIsGivenEvenByOneThatSeesTheMaster) {
+TEST(Election, ASentinelThatSeesTheMasterStillVotes) {
   // The majority of pre-votes has already decided that. A raised number cannot
   // be taken back, so refusing here would only waste it.
   Voter voter(kMe, {});

@@ -8,7 +8,7 @@ namespace {
 constexpr PersistentState kState{
     .owner = {0xa1}, .epoch = 9, .vote = {.number = 7, .candidate = {0xb2}}};
 
-TEST(PersistentState, ComesBackAsItWas) {
+TEST(PersistentState, RoundTrips) {
   const auto back = DecodePersistentState(Encode(kState));
   ASSERT_TRUE(back.ok()) << back.status();
   EXPECT_EQ(*back, kState);

@@ -204,7 +204,7 @@ TEST_F(GrpcSentinelTest, AServerThatComesBackIsFoundAgain) {
 
 // Regression test: the new process never asked for a pass, so it was never asked
 // for its proof.
-TEST_F(GrpcSentinelTest, WhoTakesOverTheAddressOfAMemberMustProveItself) {
+TEST_F(GrpcSentinelTest, ANewProcessAtAMembersAddressMustAuthenticate) {
   transport_ = MakeGrpcTransport(loop_, members_);
   StartServer(members_);
   ASSERT_TRUE(Ask(Ping{}).answer.ok());
@@ -219,7 +219,7 @@ TEST_F(GrpcSentinelTest, WhoTakesOverTheAddressOfAMemberMustProveItself) {
   EXPECT_EQ(result.failure, Failure::kUnwelcome) << result.answer.status();
 }
 
-TEST_F(GrpcSentinelTest, TheTransportWaitsForWhatIsUnderWay) {
+TEST_F(GrpcSentinelTest, TheTransportWaitsForCallsInFlight) {
   StartServer();
   auto result = BeginAsk(replication::FenceRequest{});
   ASSERT_TRUE(answerer_.WaitForKept());
@@ -228,7 +228,7 @@ TEST_F(GrpcSentinelTest, TheTransportWaitsForWhatIsUnderWay) {
       << "cancelled, and nothing runs after";
 }
 
-TEST_F(GrpcSentinelTest, AServerThatStopsAnswersWhatIsOpen) {
+TEST_F(GrpcSentinelTest, AStoppingServerAnswersPendingRequests) {
   StartServer();
   auto result = BeginAsk(replication::FenceRequest{});
   ASSERT_TRUE(answerer_.WaitForKept());

@@ -30,7 +30,7 @@ std::string Bytes(const Answer& answer) {
   return proto.SerializeAsString();
 }
 
-TEST(Wire, EveryQuestionComesBackAsItWas) {
+TEST(Wire, EveryQuestionRoundTrips) {
   const std::vector<Question::Body> bodies = {
       Ping{7, {true, kTwo, "b"}},
       Ping{.introduction = Formed("a", {kTwo, 9})},
@@ -72,7 +72,7 @@ TEST(Wire, AWitnessVoteKeepsEveryField) {
   EXPECT_EQ(ousted, sent.ousted);
 }
 
-TEST(Wire, EveryAnswerComesBackAsItWas) {
+TEST(Wire, EveryAnswerRoundTrips) {
   replication::MemberView view = Formed("b", {kTwo, 9});
   view.role = replication::Role::kMaster;
   const std::vector<Answer> answers = {Pong{view, 7, {true, kTwo, "b"}},
@@ -125,7 +125,7 @@ TEST(Wire, GarbageInAnAnswerIsNamed) {
   EXPECT_TRUE(absl::IsInvalidArgument(FromProto(proto).status()));
 }
 
-TEST(Wire, WhatAPeerReportsIsCutToSizeAndMadePrintable) {
+TEST(Wire, APeersReportIsTruncatedAndMadePrintable) {
   Pong pong{Formed("b", {kTwo, 9})};
   for (int i = 0; i < 1000; ++i) pong.profile.labels[std::to_string(i)] = "\x1b[2J";
   pong.failover = {.report = {.epoch = 2, .steps = {1000, std::string(5000, 'x')}}};

@@ -36,7 +36,7 @@ MemberView OtherMaster(const std::vector<std::string>& names, Lineage lineage = 
   return view;
 }
 
-TEST(Witnesses, OneThatDemandsTooManyDoesNotBlockTheOthers) {
+TEST(Witnesses, AWitnessWithTooHighAQuorumDoesNotBlockTheOthers) {
   WitnessVotes heard;
   heard.Hear({1}, {.quorum = 5, .supported = {7}}, At(0));
   EXPECT_FALSE(heard.Support({7}));
@@ -79,7 +79,7 @@ TEST(Witnesses, ARestartedServerKnowsWhetherItsGroupReliesOnThem) {
   }
 }
 
-TEST(Witnesses, OneThatRestartsUnderANewIdentityCountsOnce) {
+TEST(Witnesses, AWitnessThatRestartsUnderANewIdentityCountsOnce) {
   WitnessVotes heard;
   const WitnessVote says{.quorum = 2, .supported = {7}};
   heard.Hear({1}, says, At(0));
@@ -122,7 +122,7 @@ struct InitialMaster : testing::Test {
   Outbox outbox_{options_};
 };
 
-TEST_F(InitialMaster, APeerThatRefusesItMayHaveMore) {
+TEST_F(InitialMaster, APeerThatRefusesAccessMayHaveMoreData) {
   Becomes(Formed("a", {kOne, 5}));
   EXPECT_TRUE(PromotesItself());
   topology_.Find("b")->refusal = "wrong secret";
@@ -193,7 +193,7 @@ class WitnessOfThree : public testing::Test {
       {.group = "g", .name = "w", .id = {1}, .join = {AddressOf("a")}, .quorum = 1}, now_};
 };
 
-TEST_F(WitnessOfThree, AStrangerAtAReusedAddressIsLeftAlone) {
+TEST_F(WitnessOfThree, AForeignNodeAtAReusedAddressIsLeftAlone) {
   EXPECT_EQ(MasterAmong({OtherMaster({"d"}), b_, c_}, 7), "b");
   EXPECT_THAT(claims_, IsEmpty());
 }
@@ -228,7 +228,7 @@ TEST_F(WitnessOfThree, MembersThatReturnLateAreToldOfAWipedMaster) {
   EXPECT_THAT(claims_, ElementsAre(Pair("b", AddressOf("a")), Pair("c", AddressOf("a"))));
 }
 
-TEST_F(WitnessOfThree, ButNotOfAGroupOfStrangers) {
+TEST_F(WitnessOfThree, MembersThatReturnLateAreNotNotifiedOfAForeignGroup) {
   const MemberView stranger = OtherMaster({"d", "e", "f"});
   EXPECT_EQ(MasterAmong({stranger}, 7), "d");
   MasterAmong({stranger, b_, c_});

@@ -74,7 +74,7 @@ TEST(FreshValues, ExcusesOnlyALostInvalidationAndASetThatWasStillInFlight) {
   EXPECT_FALSE(allows(writer, level, 2));
 }
 
-TEST(HeldBy, ANewcomerCountsOnceTheMasterNamesIt) {
+TEST(HeldBy, AJoiningNodeCountsOnceTheMasterNamesIt) {
   const replication::Member a{"a", "a", {1}}, b{"b", "b", {2}};
   const replication::Member c{"c", "c", {3}}, d{"d", "d", {4}};
   HeldBy checker;

@@ -158,7 +158,7 @@ TEST_P(Deployment, HealsFromWipesAndRestarts) {
   EXPECT_TRUE(BecomesOneGroupWith("old"));
 }
 
-TEST_P(Deployment, AnOperatorMendsStrayOrders) {
+TEST_P(Deployment, AnOperatorRepairsStrayReplicaOfRequests) {
   DrawFiles();
   Deploy(/*watched=*/Toss());
   for (int i = 0; i < 12; ++i) {
@@ -182,7 +182,7 @@ TEST_P(Deployment, AnOperatorMendsStrayOrders) {
   EXPECT_TRUE(!sentinels_.empty() || Master() == &chosen);
 }
 
-TEST_P(Deployment, AStrangerAtAMembersAddressKeepsItsData) {
+TEST_P(Deployment, AForeignServerAtAMembersAddressKeepsItsData) {
   Deploy();
   Server& moved = Any();
   moved.Kill();
@@ -194,14 +194,14 @@ TEST_P(Deployment, AStrangerAtAMembersAddressKeepsItsData) {
   EXPECT_TRUE(BecomesOneGroupWith("old"));
 }
 
-TEST_P(Deployment, SentinelsTakeBackAReplicaThatFollowsAStrangerButOnlyThat) {
+TEST_P(Deployment, SentinelsReclaimAReplicaButNotTheForeignServerThatItFollows) {
   Deploy();
   ASSERT_EQ(c().ReplicaOf("d"), absl::OkStatus());
   Run(40);
   EXPECT_TRUE(BecomesOneGroupWith("old"));
 }
 
-TEST_P(Deployment, AReplicaThatIsMovedToAStrangerJoinsNoTwoGroups) {
+TEST_P(Deployment, AReplicaMovedToAForeignServerDoesNotMergeTwoGroups) {
   Deploy(/*watched=*/false);
   if (Toss()) a().Kill();
   ASSERT_EQ(c().ReplicaOf("d"), absl::OkStatus());
@@ -251,7 +251,7 @@ TEST_P(Deployment, ACopyForStagingLeavesProductionAlone) {
   EXPECT_TRUE(c().Set("own") && !c().Has("new") && a().Has("old"));
 }
 
-TEST_P(Deployment, AReplicaOfAReplicaVotesOnlyWhenThatIsMaster) {
+TEST_P(Deployment, AReplicaOfAReplicaVotesOnlyWhenItsSourceIsMaster) {
   DeployWithoutStranger();
   stranger().file = {"c"};
   stranger().Start();
@@ -267,7 +267,7 @@ TEST_P(Deployment, AReplicaOfAReplicaVotesOnlyWhenThatIsMaster) {
   EXPECT_TRUE(stranger().facts().votes);
 }
 
-TEST_P(Deployment, AReplicaOfAReplicaGoesAlongWhenThatDetaches) {
+TEST_P(Deployment, AReplicaOfAReplicaFollowsItsSourceWhenTheSourceDetaches) {
   DeployWithoutStranger(/*watched=*/false);
   stranger().file = {"c"};
   stranger().Start();
@@ -337,7 +337,7 @@ TEST_P(Deployment, AFailoverByHandSurvivesACrashAtEachStep) {
   }
 }
 
-TEST_P(Deployment, AStrangerAtAStaleAddressOfTheSentinelsGetsNoServer) {
+TEST_P(Deployment, AForeignServerAtAStaleAddressOfTheSentinelsGetsNoReplica) {
   stranger().Start();
   Run(1);
   ASSERT_TRUE(stranger().Set("strange"));

@@ -230,9 +230,9 @@ void Enumerate(uint64_t stride) {
 }
 
 // The stride has no factor in common with any count of choices.
-TEST(Restarts, SomeEndWithOneMasterOrAnExplanation) { Enumerate(307); }
+TEST(Restarts, SampledCombinationsEndWithOneMasterOrAnExplanation) { Enumerate(307); }
 
-TEST(Restarts, AllEndWithOneMasterOrAnExplanation) { Enumerate(1); }
+TEST(Restarts, AllCombinationsEndWithOneMasterOrAnExplanation) { Enumerate(1); }
 
 }  // namespace
 }  // namespace vigil::simulation

@@ -294,7 +294,7 @@ class CacheInvalidation : public CacheInVirtualTime, public testing::WithParamIn
   const CacheEntryOptions tagged_{.tags = {"t"}};
 };
 
-TEST_P(CacheInvalidation, OneOfAnotherNodeOutdatesAPendingFill) {
+TEST_P(CacheInvalidation, AnInvalidationFromAnotherNodeOutdatesAPendingFill) {
   Get("k", tagged_);
   InvalidateOnAnotherNode(key());
   node_.AnswerAll();
@@ -323,7 +323,7 @@ TEST_P(CacheInvalidation, ALaterCallerDoesNotGetTheValueOfAnEarlierLoad) {
   }
 }
 
-TEST_P(CacheInvalidation, AnUndeliveredOneHidesTheStoredEntryUntilItIsDelivered) {
+TEST_P(CacheInvalidation, AnUndeliveredInvalidationHidesTheStoredEntryUntilDelivery) {
   options_.stale_while_revalidate = absl::Hours(1);
   Get("k", tagged_);
   node_.AnswerAll();
@@ -342,7 +342,7 @@ TEST_P(CacheInvalidation, AnUndeliveredOneHidesTheStoredEntryUntilItIsDelivered)
   EXPECT_EQ(Get(), "load 3");
 }
 
-TEST_P(CacheInvalidation, OneThatIsDeliveredRightAfterAnObservationStillCounts) {
+TEST_P(CacheInvalidation, AnInvalidationDeliveredRightAfterAnObservationStillCounts) {
   Get("k", tagged_);
   node_.AnswerAll();
   InvalidateInVain(key());

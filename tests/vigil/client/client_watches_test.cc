@@ -57,7 +57,7 @@ class ClientWatchesTest : public ::testing::Test, admin::AdminTransport {
   std::deque<Poll> polls_ ABSL_GUARDED_BY(mu_);
 };
 
-TEST_F(ClientWatchesTest, TheNextMasterIsAskedForWhatFollows) {
+TEST_F(ClientWatchesTest, AWatchResumesOnTheNextMaster) {
   CollectedChanges received;
   const auto watch = watches_.Add({}, {1, 9, 5}, std::ref(received));
   NextPoll().Answer(admin::ChangesReply{{{.gap = ChangeGap{6, 7}, .position = {1, 9, 7}}}});

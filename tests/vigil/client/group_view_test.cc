@@ -120,7 +120,7 @@ TEST_F(GroupViewTest, ANodeOfAnotherGroupIsIgnored) {
   EXPECT_THAT(std::string(topology.Find("c")->reachable.message()), HasSubstr("'other'"));
 }
 
-TEST_F(GroupViewTest, OnlyNodesThatAnswerCountAsSeeingOneDown) {
+TEST_F(GroupViewTest, OnlyNodesThatAnswerCountAsSeeingAPeerDown) {
   for (const char* name : {"b", "c"}) {
     admin::NodeReport report = ReportOf(name, "a", 1);
     report.sdown = {"a"};

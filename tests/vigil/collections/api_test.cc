@@ -43,7 +43,7 @@ static_assert(!std::is_convertible_v<decltype(Freshness::kLocal), int64_t>);
 
 using Api = PrivateStoreTest;
 
-TEST_F(Api, WhatOnceDidHarmDoesNotCompile) {
+TEST_F(Api, ErrorProneCallsDoNotCompile) {
   EXPECT_FALSE(HasANumberAsKey<Store>);
   EXPECT_FALSE(HasANumberAsDatabase<Store>);
   EXPECT_FALSE(CopiesToANumber<KeyHandle<>>);

@@ -10,7 +10,7 @@ namespace {
 using testing::ElementsAre;
 using Hashes = PrivateStoreTest;
 
-TEST_F(Hashes, ASmallOneKeepsItsOrder) {
+TEST_F(Hashes, ASmallHashKeepsItsOrder) {
   const auto hash = node_->Hash("h");
   EXPECT_EQ(hash.SetMany({{"z", "0.1"}, {"gone", ""}, {"a", ""}})->value, 3u);
   EXPECT_EQ(hash.IncrementFloat("z", 0.2)->value, 0.3);

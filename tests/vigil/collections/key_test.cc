@@ -53,7 +53,7 @@ TEST_F(Keys, SortReadsTheKeysOfItsPatterns) {
   EXPECT_EQ(node_->Key("users").SortInto("users", by_age)->value, 4u);
 }
 
-TEST_F(Keys, WhatIsTooLargeForOneWriteChangesNothing) {
+TEST_F(Keys, AnOperationTooLargeForOneWriteChangesNothing) {
   const auto node = Node::Open({.max_key_bytes = 100, .max_value_bytes = 1000}).value();
   for (int i = 0; i < 40; ++i) ASSERT_TRUE(node->List("a").PushBack(std::string(1000, 'x')).ok());
   EXPECT_EQ(ReasonOf(node->Key("a").MoveTo("b").status()), Reason::kTooLarge);

@@ -35,14 +35,14 @@ void LetWaitsBegin(Node& node) {
   EXPECT_EQ(WaitingPop(node, {.wait = absl::Milliseconds(2)}).answer.get(), "NOT_FOUND");
 }
 
-TEST_F(Waiting, ItsEndIsNotFoundForOneValueAndEmptyForSeveral) {
+TEST_F(Waiting, ATimeOutReturnsNotFoundForOneValueAndEmptyForSeveral) {
   const auto jobs = node_->List("jobs");
   const PopOptions briefly{.wait = absl::Milliseconds(1)};
   EXPECT_TRUE(absl::IsNotFound(jobs.PopFront(briefly).status()));
   EXPECT_TRUE(jobs.PopMany(ListEnd::kFront, 1, briefly).value().value.empty());
 }
 
-TEST_F(Waiting, TheOldestWhoHasNotCancelledIsServed) {
+TEST_F(Waiting, TheOldestUncancelledWaiterIsServed) {
   WaitingPop first(*node_), second(*node_), third(*node_);
   LetWaitsBegin(*node_);
   first.call.Cancel();
@@ -68,14 +68,14 @@ TEST_F(Waiting, AnEntryOfAStreamReachesAReaderAndEachGroup) {
   for (auto& read : reads) EXPECT_EQ(read.get().at(0).Find("job"), "x");
 }
 
-TEST_F(Waiting, AnotherTypeEndsIt) {
+TEST_F(Waiting, AKeyOfAnotherTypeEndsTheWait) {
   WaitingPop pop(*node_);
   LetWaitsBegin(*node_);
   ASSERT_TRUE(node_->Set("jobs", "").ok());
   EXPECT_EQ(pop.answer.get(), "INVALID_ARGUMENT");
 }
 
-TEST_F(Waiting, SoDoesTheEndOfTheNode) {
+TEST_F(Waiting, ClosingTheNodeEndsTheWait) {
   auto node = Node::Open({}).value();
   WaitingPop pop(*node);
   LetWaitsBegin(*node);

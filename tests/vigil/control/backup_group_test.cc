@@ -61,7 +61,7 @@ TEST_F(HangingBackup, EndsAtItsDeadlineWhileTheLogIsNotWritten) {
   group_[0].disk->Hang(false);
 }
 
-TEST_F(HangingBackup, OneAfterTheOtherNeverMeet) {
+TEST_F(HangingBackup, ConsecutiveBackupsNeverConflict) {
   group_[0].disk->Hang(false);
   for (int i = 0; i < 1000; ++i) EXPECT_FALSE(absl::IsUnavailable(BackUp({})));
 }

@@ -173,7 +173,7 @@ TEST_F(ForwardCoreTest, AfterAFailoverAPopDeliversWhatTheNewMasterHasTaken) {
   EXPECT_EQ((*ended_)->outcome, "another");
 }
 
-TEST_F(ForwardCoreTest, OfAWriteInDoubtNoErrorSaysThatNothingWasApplied) {
+TEST_F(ForwardCoreTest, NoErrorOfAWriteInDoubtClaimsThatNothingWasApplied) {
   const absl::StatusOr<ForwardReply> answers[] = {
       NotSentError({}, "refused"), Refused({}, Kind::kNotMaster),
       Refused(absl::UnavailableError("too few; nothing was applied")),
@@ -220,7 +220,7 @@ TEST_F(ForwardCoreTest, ANodeThatIsFarBehindDoesNotHoldTheAnswerForLong) {
   EXPECT_TRUE(Ended().ok());
 }
 
-TEST_F(ForwardCoreTest, WithoutAMasterItWaitsAndSaysThatNothingWasApplied) {
+TEST_F(ForwardCoreTest, WithoutAMasterAWriteWaitsAndReportsThatNothingWasApplied) {
   Restart(std::nullopt);
   Begin();
   EXPECT_TRUE(Sends().empty());
@@ -232,7 +232,7 @@ TEST_F(ForwardCoreTest, WithoutAMasterItWaitsAndSaysThatNothingWasApplied) {
   EXPECT_FALSE(TheSend().in_doubt);
 }
 
-TEST_F(ForwardCoreTest, WhenNoAnswerComesItIsTheSameWriteAgainInDoubt) {
+TEST_F(ForwardCoreTest, AnUnansweredWriteIsResentAsInDoubt) {
   Begin();
   const auto first = TheSend();
   Answer(first, kBroken);
@@ -304,7 +304,7 @@ TEST_F(ForwardCoreTest, ALargeWriteIsAloneInItsBatch) {
   }
 }
 
-TEST_F(ForwardCoreTest, WhatGathersForAFrozenMasterIsNeverSentAndNotInDoubt) {
+TEST_F(ForwardCoreTest, WritesQueuedForAFrozenMasterAreNeverSentAndNotInDoubt) {
   ASSERT_TRUE(core_.Begin(MonoTime::InfiniteFuture(), true, 1, now_).ok());
   TheSend();
   Begin();
@@ -393,7 +393,7 @@ TEST_F(ForwardCoreTest, AnUncommittedPopDeliversItsElementWhenItIsCancelled) {
   EXPECT_EQ((*ended_)->receipt.reached, Ack::kMemory);
 }
 
-TEST_F(ForwardCoreTest, TheEndOfALostWriteLetsTheLaterOnesGoOn) {
+TEST_F(ForwardCoreTest, TheEndOfALostWriteLetsTheLaterOnesContinue) {
   for (const bool cancelled : {false, true}) {
     SCOPED_TRACE(cancelled);
     Restart(kA);
@@ -414,7 +414,7 @@ TEST_F(ForwardCoreTest, TheEndOfALostWriteLetsTheLaterOnesGoOn) {
   }
 }
 
-TEST_F(ForwardCoreTest, WhatNeverWentOutBehindALostWriteWasNotApplied) {
+TEST_F(ForwardCoreTest, AnUnsentWriteBehindALostWriteIsReportedAsNotApplied) {
   ASSERT_TRUE(core_.Begin(MonoTime::InfiniteFuture(), true, 1, now_).ok());
   Answer(TheSend(), kBroken);
   const MonoTime soon = now_ + options_.retry_min / 10;
@@ -550,7 +550,7 @@ TEST_F(ForwardCoreTest, TheNextWriteOfASlotHasTheNextSequence) {
   EXPECT_EQ(second.sequence, first.sequence + 1);
 }
 
-TEST_F(ForwardCoreTest, WhatHasNoSlotWaitsInOrderAndIsBounded) {
+TEST_F(ForwardCoreTest, WritesWithoutASlotWaitInABoundedQueue) {
   Restart(std::nullopt);
   for (int i = 0; i < 4; ++i) Begin();
   core_.OnRoute(kA, now_);
@@ -569,12 +569,12 @@ TEST_F(ForwardCoreTest, WhatHasNoSlotWaitsInOrderAndIsBounded) {
       << "too much";
 }
 
-TEST_F(ForwardCoreTest, OneAloneMayBeLargerThanTheBound) {
+TEST_F(ForwardCoreTest, ASingleWriteMayExceedTheBound) {
   Begin(true, 5000);
   EXPECT_EQ(Sends().size(), 1u);
 }
 
-TEST_F(ForwardCoreTest, NobodyAsksForAWriteAgainWhenItsEntryMayHaveExpired) {
+TEST_F(ForwardCoreTest, AWriteIsNotRetriedOnceItsDedupEntryMayHaveExpired) {
   ASSERT_TRUE(core_.Begin(MonoTime::InfiniteFuture(), true, 1, now_).ok());
   auto send = TheSend();
   now_ = now_ + kRetryFor + absl::Seconds(1);
@@ -583,7 +583,7 @@ TEST_F(ForwardCoreTest, NobodyAsksForAWriteAgainWhenItsEntryMayHaveExpired) {
   EXPECT_TRUE(absl::IsDeadlineExceeded(Ended())) << Ended();
 }
 
-TEST_F(ForwardCoreTest, NorIsAnotherMasterAskedThen) {
+TEST_F(ForwardCoreTest, AWriteIsNotSentToANewMasterOnceItsDedupEntryMayHaveExpired) {
   ASSERT_TRUE(core_.Begin(MonoTime::InfiniteFuture(), true, 1, now_).ok());
   Sends();
   now_ = now_ + kRetryFor + absl::Seconds(1);

@@ -197,7 +197,7 @@ TEST_F(Forwarding, ALostWriteIsAppliedBeforeTheNextOne) {
   EXPECT_EQ(On(0, "k"), "newer");
 }
 
-TEST_F(Forwarding, WhatWasNotAppliedInDoubtIsNotAppliedByACopyThatComesLate) {
+TEST_F(Forwarding, AWriteInDoubtThatWasNotAppliedIsNotAppliedByALateDuplicate) {
   net_.LoseRequests(1);
   const auto refused = nodes_[1]->Set("k", "v", {.when = When::kIfPresent, .timeout = kPatience});
   ASSERT_TRUE(refused.ok()) << refused.status();
@@ -208,7 +208,7 @@ TEST_F(Forwarding, WhatWasNotAppliedInDoubtIsNotAppliedByACopyThatComesLate) {
   EXPECT_EQ(On(0, "k"), "there");
 }
 
-TEST_F(Forwarding, AnErrorInDoubtStaysThatErrorToo) {
+TEST_F(Forwarding, AWriteInDoubtThatFailedKeepsItsErrorOnRetry) {
   group_[0].Set("n", "no number");
   net_.LoseRequests(1);
   EXPECT_TRUE(
@@ -244,7 +244,7 @@ TEST_F(Forwarding, ACopyForAnEpochThatIsOverDoesNothing) {
   EXPECT_EQ(On(master, "n"), "1");
 }
 
-TEST_F(Forwarding, AfterAFailoverTheNewMasterKnowsWhatItHasOfTheOld) {
+TEST_F(Forwarding, AfterAFailoverTheNewMasterDeduplicatesReplicatedWrites) {
   // The master dies while its answer is in flight; both replicas have the
   // write.
   net_.HoldAnswers(true);
@@ -378,7 +378,7 @@ TEST_F(Forwarding, AChangeStreamAndTheKeysOfTheApplicationDoNotKnowOfSessions) {
   for (size_t i = 0; i < 2; ++i) EXPECT_EQ(group_[i].engine->status().keys, 1u);
 }
 
-TEST_F(Forwarding, CopiesThatComeTogetherAreOneWrite) {
+TEST_F(Forwarding, ConcurrentDuplicatesAreAppliedOnce) {
   constexpr uint64_t kWrites = 100;
   constexpr int kCopies = 4;
   for (uint64_t i = 1; i <= kWrites; ++i) {
@@ -401,7 +401,7 @@ TEST_F(Forwarding, CopiesThatComeTogetherAreOneWrite) {
 
 // If the present master applied a write again, the old master's copy is not a
 // lost write, however much the sender has written since.
-TEST_F(Forwarding, WhatWasDoneAgainStaysKnown) {
+TEST_F(Forwarding, AReappliedWriteIsStillRecognizedAfterLaterWrites) {
   for (const uint64_t sequence : {1, 2, 3, 4})
     Serve(0, AnIncrement(sequence, /*in_doubt=*/sequence == 2));
   const auto done_again = [&](uint64_t sequence) {
@@ -428,7 +428,7 @@ TEST_F(Forwarding, AWriteThatItsSenderHasGivenUpDoesNothingBehindTheNextOne) {
 }
 
 // A receipt would mean that the caller has the lock.
-TEST_F(Forwarding, WhatChangedNothingHasNoReceiptWhenItsOutcomeIsUnknown) {
+TEST_F(Forwarding, ANoOpWriteHasNoReceiptWhenItsOutcomeIsUnknown) {
   group_[0].Set("lock", "another's");
   group_.Separate();
   const auto result = nodes_[1]->Set(
@@ -439,7 +439,7 @@ TEST_F(Forwarding, WhatChangedNothingHasNoReceiptWhenItsOutcomeIsUnknown) {
   group_.Join();
 }
 
-TEST_F(Forwarding, OfALargePreviousValueOnlyThatItWasIsRemembered) {
+TEST_F(Forwarding, OnlyTheExistenceOfALargePreviousValueIsRemembered) {
   group_[0].Set("k", std::string(kOutcomeBytesMax + 1, 'x'));
   const auto result = nodes_[1]->Set("k", "1", {.return_previous = true, .timeout = kPatience});
   ASSERT_TRUE(result.ok()) << result.status();

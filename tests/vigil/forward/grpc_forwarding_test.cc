@@ -144,7 +144,7 @@ TEST_F(GrpcForwarding, AWriteWithAnUnknownArgumentIsRefused) {
   EXPECT_TRUE(absl::IsUnimplemented(refused->status));
 }
 
-TEST_F(GrpcForwarding, AWriteAboveTheMastersLimitIsRefusedAndTheStreamGoesOn) {
+TEST_F(GrpcForwarding, AWriteAboveTheMastersLimitIsRefusedAndTheStreamContinues) {
   Connect();
   Send({2, {ASet(2, 2 * kCommandBytesMax)}});
   EXPECT_EQ(ReasonOf(sender_.Next()->status), Reason::kTooLarge);

@@ -167,7 +167,7 @@ TEST_F(Calls, AnyErrorOfTheBodyIsReturnedAsItIsAndAppliesNothing) {
   EXPECT_FALSE(group_[0].engine->Get("k"));
 }
 
-TEST_F(Calls, WhatCannotRunAppliesNothing) {
+TEST_F(Calls, ACallThatCannotRunAppliesNothing) {
   Register("odd", [](Transaction& t, auto, std::string_view how) -> Text {
     t.Set("k", "v").IgnoreError();
     if (how == "throw") throw std::runtime_error("oh");

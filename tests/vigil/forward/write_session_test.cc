@@ -20,7 +20,7 @@ TEST(WriteSession, EachSlotOfEachSessionHasAKeyOfItsOwn) {
   EXPECT_FALSE(engine::ConcernsDatabases(key));
 }
 
-TEST(WriteSession, AnEntryComesBackAsItWas) {
+TEST(WriteSession, AnEntryRoundTrips) {
   for (const SessionEntry& entry :
        {SessionEntry{.sequence = 1, .outcome = "what"},
         SessionEntry{.sequence = 2, .changed = false, .outcome = "nothing"},
@@ -37,7 +37,7 @@ TEST(WriteSession, AnEntryComesBackAsItWas) {
   }
 }
 
-TEST(WriteSession, OfAnOutcomeThatIsTooLargeOnlyThatItWasIsKept) {
+TEST(WriteSession, AnOversizedOutcomeIsRecordedWithoutItsContent) {
   const std::string bytes =
       EncodeSessionEntry({.sequence = 5, .outcome = std::string(kOutcomeBytesMax + 1, 'x')});
   EXPECT_LT(bytes.size(), 20u);
@@ -47,7 +47,7 @@ TEST(WriteSession, OfAnOutcomeThatIsTooLargeOnlyThatItWasIsKept) {
   EXPECT_EQ(read->sequence, 5u);
 }
 
-TEST(WriteSession, WhatIsNoEntryIsRefused) {
+TEST(WriteSession, AMalformedEntryIsRefused) {
   for (const std::string& bytes :
        std::vector<std::string>{"", "x", std::string("\2\1\1\0", 4), std::string("\1\20\1\0", 4),
                                 std::string("\1\1\xff", 3), std::string("\1\1\1\x13", 4),

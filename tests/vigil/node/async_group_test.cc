@@ -227,7 +227,7 @@ TEST(Async, AFailedDiskIsReported) {
   EXPECT_TRUE(ReceiptOf(result).has_value());
 }
 
-TEST(Async, WhereWritesGoOnWithoutTheDiskOnlyThoseThatWaitForItAreRefused) {
+TEST(Async, WhereWritesContinueWithoutTheDiskOnlyThoseThatWaitForItAreRefused) {
   GroupOptions options;
   options.members = 1;
   options.engine.on_storage_failure = OnStorageFailure::kContinueInMemory;

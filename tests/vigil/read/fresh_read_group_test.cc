@@ -151,7 +151,7 @@ TEST_F(FreshReads, ALocalReadKnowsItsAgeThoughNobodyHasAskedTheMaster) {
   }
 }
 
-TEST_F(FreshReads, WhatANodeGetsDuringAReadDoesNotMakeTheReadFresher) {
+TEST_F(FreshReads, RecordsThatArriveDuringAReadDoNotMakeItFresher) {
   ASSERT_TRUE(b_.Get(Freshness::Linearizable()).ok());
   absl::Duration took;
   const auto point = b_.reader.Read(
@@ -169,7 +169,7 @@ TEST_F(FreshReads, WhatANodeGetsDuringAReadDoesNotMakeTheReadFresher) {
   EXPECT_GE(point->age, took);
 }
 
-TEST_F(FreshReads, WhoKnowsThatItsDataAreFreshEnoughDoesNotAsk) {
+TEST_F(FreshReads, ANodeWithFreshEnoughDataDoesNotAskTheMaster) {
   Set(a_.node, "v");
   ASSERT_TRUE(group_.AreLevel(a_.node, b_.node));
   EXPECT_EQ(b_.Get(Freshness::MaxStaleness(absl::Hours(1))).value(), "v");
@@ -276,7 +276,7 @@ TEST_F(FreshReads, AReadThatArrivesDuringTheSwitchOfARewindWaitsForIt) {
   EXPECT_EQ(values, std::vector<std::string>{"new"});
 }
 
-TEST_F(FreshReads, WithoutAThreadThatWaits) {
+TEST_F(FreshReads, WorkAsynchronouslyAtEachFreshness) {
   Set(a_.node, "v");
   ASSERT_TRUE(group_.AreLevel(a_.node, b_.node));
   for (const Freshness& freshness :
@@ -291,7 +291,7 @@ TEST_F(FreshReads, WithoutAThreadThatWaits) {
   }
 }
 
-TEST_F(FreshReads, WhoIsCancelledIsAnsweredOnce) {
+TEST_F(FreshReads, ACancelledReadIsAnsweredOnce) {
   std::atomic<bool> read{false};
   Promised<ReadPoint> result;
   const uint64_t number = b_.reader.Begin(
@@ -302,7 +302,7 @@ TEST_F(FreshReads, WhoIsCancelledIsAnsweredOnce) {
   EXPECT_FALSE(read);
 }
 
-TEST_F(FreshReads, WhoWaitsIsAnsweredWhenTheNodeCloses) {
+TEST_F(FreshReads, AWaitingReadIsAnsweredWhenTheNodeCloses) {
   Promised<ReadPoint> result;
   b_.reader.Begin(
       Freshness::AtLeast(kNever), [] {}, kLong, result.done());

@@ -231,7 +231,7 @@ void AddProcedures(Options& options) {
 
 Ack QuorumAndReplicas(int count) { return internal::AckOf(Ack::kQuorum, count); }
 
-TEST(DefaultAck, EveryWriteWaitsForThatOfAClient) {
+TEST(DefaultAck, EveryWriteOnAClientWaitsForItsDefaultAck) {
   const std::pair<Ack, Ack> kDefaultAndOfRecipes[] = {{Ack::kMemory, Ack::kQuorum},
                                                       {Ack::kDisk, Ack::kQuorumDurable},
                                                       {Ack::Replicas(1), QuorumAndReplicas(1)},
@@ -247,7 +247,7 @@ TEST(DefaultAck, EveryWriteWaitsForThatOfAClient) {
   }
 }
 
-TEST(DefaultAck, EveryWriteWaitsForThatOfAMasterOrAReplica) {
+TEST(DefaultAck, EveryWriteOnAMasterOrReplicaWaitsForItsDefaultAck) {
   testing::Group group(3, {.configure = [](Options& options) {
                          AddProcedures(options);
                          options.default_ack = Ack::Replicas(1);
@@ -258,7 +258,7 @@ TEST(DefaultAck, EveryWriteWaitsForThatOfAMasterOrAReplica) {
   }
 }
 
-TEST(DefaultAck, AnAckThatIsNamedReplacesItAndTheMinimumOfARecipe) {
+TEST(DefaultAck, AnExplicitAckOverridesTheDefaultAndTheMinimumOfARecipe) {
   testing::Group group(1);
   Client& client = group.Connect({.default_ack = Ack::kQuorumDurable});
   const Ack ack = Ack::kMemory;

@@ -55,7 +55,7 @@ class Contending {
   Contender contender;
 };
 
-TEST(Contender, NeedsOneHeartbeatToStandForItsTtl) {
+TEST(Contender, NeedsTheHoldersHeartbeatToStayUnchangedForItsTtl) {
   Contending waiter(absl::Seconds(100));
   EXPECT_EQ(waiter.Sees(0, 7).until, At(2));
   waiter.Sees(10, 9);
@@ -73,7 +73,7 @@ TEST(Contender, OutlastsItsDeadlineOnlyForAHolderThatSeemsDead) {
   EXPECT_EQ(alive.Sees(2, 9, kTtl).kind, CallStep::kEnd);
 }
 
-TEST(Contender, GivesBackALockThatCameTooLateAndAsksAsAnother) {
+TEST(Contender, ReleasesALockGrantedTooLateAndRetriesUnderANewId) {
   Contending waiter(absl::Seconds(100));
   const uint64_t caller = waiter.Asks(0).first;
   const CallStep step = waiter.Sees(8, 7, {}, /*taken=*/true);

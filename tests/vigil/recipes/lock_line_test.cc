@@ -127,7 +127,7 @@ void ExpectAlike(const char* what, WaitingLine::Cost few, WaitingLine::Cost many
   EXPECT_LE(many.dry_runs, few.dry_runs);
 }
 
-TEST(LockLine, ATurnCostsWith500WaitersWhatItDoesWith25) {
+TEST(LockLine, ATurnCostsTheSameWith500WaitersAsWith25) {
   const auto cost = [](int waiters) {
     constexpr int kTurns = 100;
     WaitingLine line(waiters);
@@ -140,7 +140,7 @@ TEST(LockLine, ATurnCostsWith500WaitersWhatItDoesWith25) {
   ExpectAlike("a turn", cost(25), cost(500));
 }
 
-TEST(LockLine, AHeartbeatNeitherLogsTheLineNorWakesIt) {
+TEST(LockLine, AHeartbeatNeitherLogsNorWakesTheWaitQueue) {
   const auto cost = [](int waiters) {
     WaitingLine line(waiters);
     const auto each = line.CostOf(waiters, [&] { line.Pass(Lease::Period(LockOptions().ttl)); });

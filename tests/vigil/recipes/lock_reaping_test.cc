@@ -89,7 +89,7 @@ TEST_F(LockReaping, TheWallClockDoesNotCount) {
   EXPECT_EQ(Pass(1), 0u);
 }
 
-TEST_F(LockReaping, OnlyAMasterDoesItAndCountsAnewAfterAFailover) {
+TEST_F(LockReaping, OnlyAMasterReapsAndItsTimersRestartAfterAFailover) {
   Acquire("x");
   Pass(9);
   master_->CloseGate();

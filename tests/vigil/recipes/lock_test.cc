@@ -121,7 +121,7 @@ TEST(LocksDeathTest, EndBeforeExitDestroysAStaticNode) {
   EXPECT_EXIT(program(), ::testing::ExitedWithCode(0), "");
 }
 
-TEST_F(Locks, AndTheirWaitersEndWithTheNode) {
+TEST_F(Locks, LocksAndTheirWaitersEndWithTheNode) {
   const LockGuard guard = lock_.Acquire().value();
   std::jthread waiter([&] { EXPECT_TRUE(absl::IsCancelled(lock_.Acquire(kForever).status())); });
   EXPECT_EQ(node_->Close(), absl::OkStatus());
@@ -261,7 +261,7 @@ TEST(LocksInAGroup, AFencedWriteWaitsForTheQuorumAndForTheReplicasThatAreTheDefa
   group.Heal();
 }
 
-TEST(LocksInAGroup, NoWallClockFreesOneButAWaiterThatDiedIsSkipped) {
+TEST(LocksInAGroup, NoWallClockFreesALockButADeadWaiterIsSkipped) {
   testing::Group group(3, {.configure = NoFailover});
   const Lock lock(group[group.master()], "x", kLong);
   LockGuard first = lock.Acquire().value();
@@ -292,7 +292,7 @@ TEST(LocksInAGroup, TheNextLeadsAsSoonAsTheJobOfAClosedNodeHasReturned) {
 }
 
 // The time-outs are an hour, so only the tokens can end these calls.
-TEST(RecipesInAGroup, AStopTokenEndsThemWithoutAMaster) {
+TEST(RecipesInAGroup, AStopTokenEndsCallsWithoutAMaster) {
   testing::Group group(3, {.configure = NoFailover});
   const std::vector<Store*> stores = EachWay(group);
   std::latch leading(std::ssize(stores));

@@ -178,7 +178,7 @@ TEST_F(Queues, AHandlerMayOutlastTheStore) {
   EXPECT_TRUE(absl::IsCancelled(queue_.Work(handler)));
 }
 
-TEST_F(Queues, WorkRetriesWhatFailsAndGivesItsJobBackAtTheEnd) {
+TEST_F(Queues, WorkRetriesWhatFailsAndReleasesItsJobAtTheEnd) {
   QueueOptions options = kPatient;
   options.backoff = kSoon;
   ASSERT_TRUE(queue_.Push("done").ok());
@@ -337,7 +337,7 @@ TEST(QueuesInAGroup, ATransactionThatPushesARunningIdIsFollowedByAJob) {
   }
 }
 
-TEST(QueuesInAGroup, IdleWorkersWriteNothingAndThoseWhoAreCutOffSaySo) {
+TEST(QueuesInAGroup, IdleWorkersWriteNothingAndIsolatedWorkersReportAnError) {
   testing::Group group(3, {.configure = NoFailover});
   const std::vector<Store*> stores = EachWay(group);
   const uint64_t before = group[group.master()].status().last_index;

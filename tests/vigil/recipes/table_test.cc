@@ -92,7 +92,7 @@ TEST_F(Tables, RefuseWhatTheyCouldNotReadBack) {
   EXPECT_TRUE(names.Get("a", Freshness::AtLeast(receipt)).ok());
 }
 
-TEST_F(Tables, ForEachNamesACollectionAndGoesOn) {
+TEST_F(Tables, ForEachNamesACollectionAndContinues) {
   ASSERT_TRUE(node_->Hash("t:a", {.database = 1}).Set("f", "v").ok());
   ASSERT_TRUE(table_.Set("b", {}).ok());
   std::string keys;

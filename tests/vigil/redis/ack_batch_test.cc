@@ -62,7 +62,7 @@ TEST_F(AckBatchTest, WritesOfOneTurnAndOneAckAreAnsweredTogether) {
   EXPECT_EQ(RunTask(), "b+d+");
 }
 
-TEST_F(AckBatchTest, WhatAnAnswerAddsGetsATurnOfItsOwn) {
+TEST_F(AckBatchTest, AWaitAddedByACallbackIsAnsweredInTheNextTurn) {
   batch_->Add({written_, Ack::kMemory}, [this](const absl::Status&) {
     Add('a', {written_, Ack::kMemory});
   });
@@ -89,7 +89,7 @@ TEST_F(AckBatchTest, AWriteSaysNothingAboutAnotherEpoch) {
   EXPECT_EQ(RunTask(), first == "a-" ? "b+" : "a-");
 }
 
-TEST_F(AckBatchTest, AWaitThatOutlivesItPostsNothing) {
+TEST_F(AckBatchTest, AWaitThatOutlivesTheBatchPostsNothing) {
   Add('a', {unwritten_, Ack::kQuorum});
   EXPECT_EQ(RunTask(), "");
   batch_.reset();

@@ -42,7 +42,7 @@ TEST_F(RedisBlocking, APushWakesOnlyTheOldestAndThenTheNext) {
   EXPECT_THAT(client_("info commandstats"), HasSubstr("blpop:calls=500,"));
 }
 
-TEST_F(RedisBlocking, ThePipelineGoesOnAfterTheTimeOut) {
+TEST_F(RedisBlocking, ThePipelineContinuesAfterTheTimeOut) {
   TestClient& waiter = Blocked("brpoplpush k d 1000\r\nping");
   waiter.Advance(absl::Seconds(600));
   client_("set k string");
@@ -51,7 +51,7 @@ TEST_F(RedisBlocking, ThePipelineGoesOnAfterTheTimeOut) {
   EXPECT_EQ(waiter.Arrived(), "*-1\r\n+PONG\r\n");
 }
 
-TEST_F(RedisBlocking, WhoLeavesTakesNothingAndPassesTheTurnOn) {
+TEST_F(RedisBlocking, AClientThatDisconnectsPopsNothingAndPassesItsTurnOn) {
   for (int i = 0; i < 4; ++i) Blocked("blpop k 0");
   for (const char* line : {"multi", "rpush k v", "client pause 1000000 write", "exec"})
     client_(line);
@@ -81,7 +81,7 @@ TEST_F(RedisBlocking, WaitersAreServedBeforeTheWritersNextCommand) {
   }
 }
 
-TEST_F(RedisBlocking, AllWhomAWriteReachesAreServedBeforeAnyCommand) {
+TEST_F(RedisBlocking, AllClientsWokenByAWriteAreServedBeforeAnyCommand) {
   for (const char* line : {"blpop k 0", "blmove k d left left 0", "blpop d 0"}) Blocked(line);
   ASSERT_TRUE(node_->List("k").PushMany(ListEnd::kBack, {"v", "w"}).ok());
   EXPECT_EQ(client_("exists k d"), ":0\r\n");
@@ -99,7 +99,7 @@ TEST_F(RedisBlocking, NothingIsPoppedForAClientThatWasJustKilledOrUnblocked) {
   }
 }
 
-TEST_F(RedisBlocking, WhatWasPoppedForAClientOutlastsItsUnblockingAndADrain) {
+TEST_F(RedisBlocking, AnElementPoppedForAClientSurvivesItsUnblockingAndADrain) {
   TestClient &first = Blocked("blpop k 0"), &second = Blocked("blpop k 0");
   client_("rpush k v v");
   first.session().Unblock(true);

@@ -81,7 +81,7 @@ TEST(RedisConf, OnlyTheDirectivesThatWereSetChangeTheNode) {
   EXPECT_EQ(changes.max_memory, std::nullopt);
 }
 
-TEST(RedisConf, WhatHasNoEffectIsListedByItsReason) {
+TEST(RedisConf, DirectivesWithoutEffectAreListedByReason) {
   const auto config =
       Config::Read(Lines("save 1 2\nhz 5\nrdbchecksum no\nport 1\ncluster-enabled no"), false);
   EXPECT_THAT(config->WithoutEffect(),

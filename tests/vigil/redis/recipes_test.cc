@@ -339,7 +339,7 @@ TEST_F(RedisRecipes, ALimiterSharesItsCountersWithTheApplication) {
   EXPECT_NE(refused["retry-after"], "0");
 }
 
-TEST_F(RedisRecipes, WhatCannotBeObeyedIsRefused) {
+TEST_F(RedisRecipes, UnsupportedRequestsAreRefused) {
   for (const char* line : {"queue.push q d delay",
                            "queue.push q d delay -1",
                            "queue.push q d id ''",
@@ -393,7 +393,7 @@ TEST_F(RedisRecipes, ARightThatIsLostBeforeExecLeavesNoOrderWithoutItsJob) {
   EXPECT_EQ(client_("exists order"), kNo);
 }
 
-TEST_F(RedisQueue, AJobWhoseReplyWasNotWrittenIsGivenBack) {
+TEST_F(RedisQueue, AJobWhoseReplyWasNotWrittenIsReleased) {
   const Queue queue(*node_, "q");
   {
     TestClient leaving(client_.session().service());
@@ -451,7 +451,7 @@ TEST_F(RedisRecipesInAGroup, AnInvalidationInExecIsForwarded) {
   }
 }
 
-TEST_F(RedisRecipesInAGroup, AReplicaTakesThemOnlyIfItForwards) {
+TEST_F(RedisRecipesInAGroup, AReplicaAcceptsRecipeCommandsOnlyIfItForwards) {
   NodePort plain(test::Replica(group_), {});
   for (const char* line :
        {"queue.push q d", "queue.pop q", "queue.cancel q a", "lock.acquire l", "rate.take r k 1 1"})

@@ -73,7 +73,7 @@ TEST(RequestParser, RefusesWhatRedisRefusesInItsWords) {
     EXPECT_EQ(Parsed(input), "ERR Protocol error: " + error);
 }
 
-TEST(RequestParser, AStrangerMaySendLittle) {
+TEST(RequestParser, AnUnauthenticatedClientMaySendLittle) {
   EXPECT_EQ(Parsed("*10\r\n$16384\r\n", {.authenticated = false}), "");
   EXPECT_EQ(Parsed("*11\r\n", {.authenticated = false}),
             "ERR Protocol error: unauthenticated multibulk length");

@@ -49,7 +49,7 @@ TEST(Rewrite, UsersAreKeptAddedAndRemoved) {
       testing::StartsWith("user a on >p\nuser c off"));
 }
 
-TEST(Rewrite, WhatTheNextStartWouldRefuseOrUndoIsRefused) {
+TEST(Rewrite, ChangesThatTheNextStartWouldRefuseOrUndoAreRefused) {
   EXPECT_EQ(AfterConfig(Source("include x", "user a"), "user a on"), "refused");
   EXPECT_EQ(AfterConfig(Source("include x", "user a"), ""), "refused");
   EXPECT_EQ(AfterConfig(Source("", "", "requirepass a"), "requirepass b"), "refused");

@@ -147,7 +147,7 @@ TEST_F(RedisSession, AClientOverALimitIsCut) {
   EXPECT_EQ(client_("ping"), "+PONG\r\n");
 }
 
-TEST_F(RedisSession, ASoftLimitCutsOnlyWhoStaysOverIt) {
+TEST_F(RedisSession, ASoftLimitDisconnectsOnlyClientsThatStayOverIt) {
   client_("config set client-output-buffer-limit 'pubsub 0 100 3600'");
   TestClient reads(service_), sleeps(service_);
   reads("subscribe c");
@@ -162,7 +162,7 @@ TEST_F(RedisSession, ASoftLimitCutsOnlyWhoStaysOverIt) {
   }
 }
 
-TEST_F(RedisSession, WhoDoesNotAuthenticateInTimeIsClosed) {
+TEST_F(RedisSession, AClientThatDoesNotAuthenticateInTimeIsClosed) {
   client_("config set requirepass secret");
   TestClient silent(service_), chatty(service_), real(service_);
   EXPECT_EQ(real("auth secret"), "+OK\r\n");
@@ -179,7 +179,7 @@ TEST_F(RedisSession, WhoDoesNotAuthenticateInTimeIsClosed) {
   }
 }
 
-TEST_F(RedisSession, AFullPortEvictsAStrangerOfTheHostThatHasTheMost) {
+TEST_F(RedisSession, AFullPortEvictsAnUnauthenticatedClientOfTheHostThatHasTheMost) {
   client_("config set requirepass secret maxclients 4");
   TestClient slow(service_, {"192.0.2.1:1"}), first(service_, {"192.0.2.2:1"}),
       second(service_, {"192.0.2.2:2"}), real(service_, {"192.0.2.3:1"});

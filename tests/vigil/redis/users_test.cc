@@ -29,7 +29,7 @@ TEST_F(RedisUsers, AClientOfADeletedUserDoesNotBecomeItsNamesake) {
   EXPECT_EQ(bob_("ping"), "closed");
 }
 
-TEST_F(RedisUsers, WhoDeletesItselfGetsTheReplyAndNothingMore) {
+TEST_F(RedisUsers, AClientThatDeletesItsOwnUserGetsTheReplyAndNothingMore) {
   EXPECT_EQ(bob_("acl deluser bob\r\nping"), ":1\r\n");
   EXPECT_EQ(bob_.Next(), "closed");
 }
@@ -83,7 +83,7 @@ TEST_F(RedisUsers, ARenamedCommandKeepsItsRights) {
   EXPECT_THAT(bob_("hush resetstat"), StartsWith("-NOPERM"));
 }
 
-TEST_F(RedisUsers, OnlyWhoMayRedirectTheServerAsksForTheSecretOfWitnesses) {
+TEST_F(RedisUsers, OnlyUsersWhoMayRedirectTheServerCanRequestTheWitnessSecret) {
   client_("acl setuser bob -slaveof -replicaof");
   EXPECT_THAT(bob_("replconf witness"), StartsWith("-NOPERM"));
   client_("acl setuser bob -@all +slaveof");

@@ -23,7 +23,7 @@ using ::testing::ElementsAre;
 
 static_assert(std::string_view(kPublicSecret) == replication::kOpenSecret);
 
-TEST(GroupAccess, OnlyThePasswordsOfAdministratorsAndServersOpenIt) {
+TEST(GroupAccess, OnlyThePasswordsOfAdministratorsAndServersGrantAccess) {
   const std::string tls = "tls-replication yes\ntls-auth-clients no\n";
   const struct {
     std::string file;

@@ -59,7 +59,7 @@ class MasterViewTest : public ::testing::Test {
   MasterView view_{{.name = "m", .servers = {{"a", 1}}, .quorum = 2}};
 };
 
-TEST_F(MasterViewTest, AFailoverIsToldInRedisWords) {
+TEST_F(MasterViewTest, AFailoverIsAnnouncedWithRedisEventNames) {
   Form();
   Hear("", 1, "abc", "a");
   view_.OnServerEvent({"+odown", "master a ..."});
@@ -193,7 +193,7 @@ class MasterViewOfRedis : public MasterViewTest {
   absl::Time now_;
 };
 
-TEST_F(MasterViewOfRedis, ItIsReportedWithItsReplicasButNotReplaced) {
+TEST_F(MasterViewOfRedis, ARedisMasterIsReportedWithItsReplicasButNotReplaced) {
   EXPECT_THAT(view_.Summary(), HasSubstr("status=ok,address=a:1,slaves=1"));
   EXPECT_THAT(view_.config().servers, ElementsAre(a_, Endpoint{"b", 1}));
   EXPECT_THAT(view_.WhyNoSuccessor(), HasSubstr("is a Redis"));
@@ -214,7 +214,7 @@ TEST_F(MasterViewOfRedis, APromotionCountsWhenASentinelOfRedisAnnouncesIt) {
   EXPECT_THAT(view_.Seeds(), ElementsAre("b:1"));
 }
 
-TEST_F(MasterViewOfRedis, WithoutAnAnnouncementItCountsOnceRedisHasGone) {
+TEST_F(MasterViewOfRedis, AnUnannouncedPromotionCountsOnceTheRedisMasterIsGone) {
   const MasterView before = view_;
   for (const char* a : {"", "run_id:1\r\nrole:slave", "run_id:2\r\nrole:master\r\naddress:a:1"}) {
     view_ = before;

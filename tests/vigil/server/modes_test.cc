@@ -73,7 +73,7 @@ class Modes : public ::testing::Test {
   int rewrites_ = 0;  // the modes must take turns
 };
 
-TEST_F(Modes, AServerTakesOrdersClaimsAndPasswordsAtOnce) {
+TEST_F(Modes, AServerHandlesReplicaOfClaimsAndPasswordsConcurrently) {
   // No other test uses this address, so the port stays free.
   const std::string host = "127.36.0.1";
   RedisServerOptions any;

@@ -157,7 +157,7 @@ TEST(Placement, TheSecondReplicaOfARedisDoesNotJoinTheFirst) {
             "founds");
 }
 
-TEST(Placement, ALesserMasterStopsBeforeItFollows) {
+TEST(Placement, ALowerRankedMasterStopsBeforeItFollows) {
   ServerB b;
   b.placement.OnClaimed("a:1", b.now);
   EXPECT_EQ(b.Run(Server("b", 2, {kNoWrites}), {Server("a", 1)}), kStay);
@@ -165,7 +165,7 @@ TEST(Placement, ALesserMasterStopsBeforeItFollows) {
   EXPECT_TRUE(b.own.pending);
 }
 
-TEST(Placement, TheLineInTheFile) {
+TEST(Placement, ReplicaOfInTheConfigFileIsObeyedDependingOnTheTargetsState) {
   const auto with = [](const ServerFacts& target) {
     return ServerB({.replicaof = "c:1"})
         .Run(Server("b", 1, {kOrphan, Members("ac")}), {target}, 600);
@@ -238,7 +238,7 @@ TEST(Bootstrap, AStrictServerFoundsOnlyWithAllInitialMembers) {
   EXPECT_EQ(Bootstrap(settings, {Server("d", 1, {kOrphan})}), "joins d:1");
 }
 
-TEST(PlacementState, Names) {
+TEST(PlacementState, NodeNamesAreDerivedFromTheAddressAndBoundedInLength) {
   EXPECT_EQ(NodeNameOf("pod", {"::1", 1}), "pod-__1-1");
   EXPECT_EQ(NodeNameOf("pod", {"a.internal", 1}), "a.internal-1");
   const std::string machine(63, 'm');

@@ -12,7 +12,7 @@ using enum Resolution;
 
 constexpr Relation kKnown{.known = true}, kClaimed{.claimed = true}, kBoth{true, true};
 
-TEST(SplitBrain, WhatTheServerADoes) {
+TEST(SplitBrain, EachPairOfMastersGetsItsExpectedResolution) {
   const Trait backup = From(Origin::kBackup);
   const struct {
     const char* when;

@@ -185,7 +185,7 @@ TEST(Remedies, NoDataAreGivenUpForAFormerMasterThatHasReturnedEmpty) {
   EXPECT_THAT(Remedies(survey), ::testing::Each(::testing::Not(HasSubstr("stop b"))));
 }
 
-TEST(Remedies, ANodeThatIsUnavailableNeedsOneButANodeThatIsDownDoesNot) {
+TEST(Remedies, AnUnavailableNodeNeedsARemedyButADownNodeDoesNot) {
   Survey survey = GroupOfTwo();
   survey.nodes["b"]->unavailable_reason = "it hangs";
   EXPECT_THAT(Remedies(survey), ElementsAre(HasSubstr("restart its process")));

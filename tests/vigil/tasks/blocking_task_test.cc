@@ -43,7 +43,7 @@ TEST(BlockingTask, ReturnsTheResultOfTheWork) {
   }
 }
 
-TEST(BlockingTask, WhoWaitsLeavesAtTheDeadlineAndTheResultIsUndone) {
+TEST(BlockingTask, TheCallerReturnsAtTheDeadlineAndTheResultIsUndone) {
   Disk disk;
   const auto task = disk.Begin(Limit::In(absl::Milliseconds(1)), absl::OkStatus());
   EXPECT_TRUE(absl::IsDeadlineExceeded(task->Await()));
@@ -54,7 +54,7 @@ TEST(BlockingTask, WhoWaitsLeavesAtTheDeadlineAndTheResultIsUndone) {
   EXPECT_EQ(disk.undone, 1);
 }
 
-TEST(BlockingTask, WhatFailedIsNotUndone) {
+TEST(BlockingTask, FailedWorkIsNotUndone) {
   Disk disk;
   const auto task = disk.Begin(Limit::In(absl::ZeroDuration()), absl::InternalError("broken"));
   EXPECT_TRUE(absl::IsDeadlineExceeded(task->Await()));

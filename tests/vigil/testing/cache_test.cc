@@ -212,7 +212,7 @@ TEST_P(CacheOnAnyStore, AValueThatNoLongerParsesIsAMiss) {
   EXPECT_EQ(numbers.status().misses, 1u);
 }
 
-TEST_P(CacheOnAnyStore, WhatIsOutOfRangeIsRefused) {
+TEST_P(CacheOnAnyStore, OutOfRangeArgumentsAreRefused) {
   for (const Pages& invalid :
        {Pages(store(), ""), Pages(store(), "a\nb"),
         Pages(store(), "c", {.ttl = absl::ZeroDuration()}), Pages(store(), "c", {.jitter = 2})}) {
@@ -280,7 +280,7 @@ TEST(CacheInAGroup, AMasterThatIsCutOffReportsAnInvalidationAndDeliversItAfterHe
   }));
 }
 
-TEST(CacheInAGroup, TheLastNodeAndAClientGoOnAsLocalCaches) {
+TEST(CacheInAGroup, TheLastNodeAndAClientContinueAsLocalCaches) {
   Group group(3);
   Node& last = Replica(group, 0);
   const Pages on_node(last, "pages", {.timeout = absl::Hours(1)});

@@ -130,7 +130,7 @@ TEST(TestGroup, WithDirectoriesTheDataOutlastAllNodes) {
   EXPECT_EQ(ValueOf(group[group.WaitForMaster()]), "v");
 }
 
-TEST(TestGroup, WhatCannotGoOnThrowsAndSaysWhy) {
+TEST(TestGroup, AnImpossibleOperationThrowsAndSaysWhy) {
   const auto says = [](const char* text) {
     return ThrowsMessage<std::runtime_error>(HasSubstr(text));
   };

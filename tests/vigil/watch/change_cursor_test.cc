@@ -25,7 +25,7 @@ std::optional<ChangeGap> Settle(const Position& position) {
   return cursor.Settle(Facts(), kLast);
 }
 
-TEST(ChangeCursor, GoesOnFromAPositionOnTheLog) {
+TEST(ChangeCursor, ContinuesFromAPositionOnTheLog) {
   for (const Position& position :
        {Position{kOldEpoch, 1}, Position{kOldEpoch, 99}, Position{kNewEpoch, 100},
         Position{kThree, 120}, Position{kThree, kLast}, Position{}}) {
@@ -58,7 +58,7 @@ TEST(ChangeCursor, GetsAGapWhenItsRecordsAreNotOnTheLog) {
   }
 }
 
-TEST(ChangeCursor, LooksAgainOnlyWhenTheLogWasReplaced) {
+TEST(ChangeCursor, RechecksOnlyWhenTheLogWasReplaced) {
   ChangeCursor cursor({kNewEpoch, 110});
   EXPECT_EQ(cursor.Settle(Facts(), kLast), std::nullopt);
   const History other({{kOldEpoch, 1}, {kOtherTwo, 105}});

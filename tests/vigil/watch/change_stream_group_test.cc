@@ -97,7 +97,7 @@ TEST(ChangeStreamGroup, APositionOfOneNodeIsGoodOnAnother) {
   EXPECT_TRUE(absl::EndsWith(lines[0], " set k2=v")) << lines[0];
 }
 
-TEST(ChangeStreamGroup, WhatAFailoverTakesBackIsReportedAsAGap) {
+TEST(ChangeStreamGroup, ChangesLostInAFailoverAreReportedAsAGap) {
   EngineGroup group;
   NodeStream a(group[0]);
   group.Bootstrap();
@@ -147,7 +147,7 @@ TEST(ChangeStreamGroup, OnANodeThatIsBehindOldChangesAreAGap) {
   EXPECT_EQ(local.Lines(2).at(0), absl::StrCat(old, " set k=old"));
 }
 
-TEST(ChangeStreamGroup, OnAReplicaWhatIsOnItsWayIsOld) {
+TEST(ChangeStreamGroup, ANewWatchOnAReplicaSkipsEarlierWritesStillInFlight) {
   EngineGroup group(replication::Patient());
   NodeStream b(group[1], absl::Minutes(1));
   group.Bootstrap();
@@ -160,7 +160,7 @@ TEST(ChangeStreamGroup, OnAReplicaWhatIsOnItsWayIsOld) {
   }
 }
 
-TEST(ChangeStreamGroup, WhoWatchesBeforeAnElectionMissesNothingOfItsEpoch) {
+TEST(ChangeStreamGroup, AWatchBegunBeforeAnElectionMissesNothingOfTheNewEpoch) {
   EngineGroup group(replication::Patient());
   NodeStream c(group[2], absl::ZeroDuration());
   group.Bootstrap();
@@ -176,7 +176,7 @@ TEST(ChangeStreamGroup, WhoWatchesBeforeAnElectionMissesNothingOfItsEpoch) {
   EXPECT_EQ(received.Lines(1), Lines{absl::StrCat(first, " set k=first")});
 }
 
-TEST(ChangeStreamGroup, WhoWasAwayTooLongGetsTheGapAfterTheFullSync) {
+TEST(ChangeStreamGroup, ANodeThatWasAwayTooLongReportsTheGapAfterTheFullSync) {
   EngineGroup group(replication::LittleLog());
   group.Bootstrap();
   group.Close(group[2]);

@@ -116,7 +116,7 @@ TEST_F(ChangeStreamTest, ACommitAheadOfThisLogDeliversNoMoreThanThereIs) {
   EXPECT_EQ(received.Lines(2).back(), "2 set b=2");
 }
 
-TEST_F(ChangeStreamTest, DeliversEachWhatItAskedFor) {
+TEST_F(ChangeStreamTest, EachSubscriberGetsTheChangesThatItAskedFor) {
   CollectedChanges users;
   CollectedChanges deletes;
   CollectedChanges names;
@@ -132,7 +132,7 @@ TEST_F(ChangeStreamTest, DeliversEachWhatItAskedFor) {
   EXPECT_EQ(names.Lines(3), (Lines{"1 set item=", "2 set user:1=", "3 gone item"}));
 }
 
-TEST_F(ChangeStreamTest, GoesOnFromAPositionAfterwards) {
+TEST_F(ChangeStreamTest, ContinuesFromAPositionAfterwards) {
   CollectedChanges first;
   {
     const Subscription watch = Watch({.uncommitted = true}, first);
@@ -185,7 +185,7 @@ TEST_F(ChangeStreamTest, ASlowSubscriberFallsBehindInTheLogAndMissesNothing) {
   EXPECT_GE(received.calls(), 3000 * 1000 / static_cast<int>(ChangeReader::kGroupBytes));
 }
 
-TEST_F(ChangeStreamTest, WhoFallsOutOfTheLogGetsTheGapAndGoesOn) {
+TEST_F(ChangeStreamTest, ASubscriberBehindTheTrimmedLogGetsAGapAndContinues) {
   options_.log_memory_bytes = 1 << 20;
   stream_.reset();
   OpenInMemory();
@@ -203,7 +203,7 @@ TEST_F(ChangeStreamTest, WhoFallsOutOfTheLogGetsTheGapAndGoesOn) {
   EXPECT_EQ(lines.back(), "500 set k=");
 }
 
-TEST_F(ChangeStreamTest, WhatIsNoLongerInMemoryComesFromTheDisk) {
+TEST_F(ChangeStreamTest, ChangesNoLongerInMemoryAreReadFromDisk) {
   stream_.reset();
   options_.log_memory_bytes = 1 << 20;
   OpenOnDisk();
@@ -335,7 +335,7 @@ TEST_F(ChangeStreamTest, ASwapWhileTheSubscriberWasAwayIsAGap) {
   EXPECT_EQ(all.Lines(4), (Lines{"1 set a=1", "2 set b=2", "3 gone ", "4 set c=3"}));
 }
 
-TEST_F(ChangeStreamTest, SilenceMovesThePosition) {
+TEST_F(ChangeStreamTest, ThePositionAdvancesWithoutMatchingChanges) {
   CollectedChanges received;
   const Subscription watch = Watch({.prefix = "nothing", .uncommitted = true}, received);
   for (uint64_t i = 0; i < ChangeReader::kSilentRecordsMax + 10'000; ++i) {
@@ -415,7 +415,7 @@ TEST_F(ChangeStreamTest, EndsWhileACallbackRuns) {
 
 // Writers, subscriptions that begin and end, and commits at the same time, for
 // ThreadSanitizer.
-TEST_F(ChangeStreamTest, ManyAtOnce) {
+TEST_F(ChangeStreamTest, WritesCommitsAndSubscriptionsMayRunConcurrently) {
   constexpr int kWrites = 2000;
   CollectedChanges committed;
   CollectedChanges all;

@@ -168,7 +168,7 @@ TEST_F(StandardErrorLogTest, SurvivesAPipeWithoutAReader) {
   EXPECT_EQ(Write(log, 1, {}), 0);
 }
 
-TEST_F(StandardErrorLogTest, LeavesAFileAloneThatGotTheNumberOfAClosedOne) {
+TEST_F(StandardErrorLogTest, DoesNotWriteToAFileThatReusesTheClosedDescriptor) {
   fcntl(pipe_[1], F_SETFD, FD_CLOEXEC);
   StandardErrorLog log("", pipe_[1]);
   EXPECT_EQ(Write(log, 1, {}), 0);

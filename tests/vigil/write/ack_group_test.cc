@@ -202,7 +202,7 @@ TEST(AckLevels, AQuorumWithoutTheMastersDiskIsAQuorum) {
   group[0].disk->Hang(false);
 }
 
-TEST(AckLevels, WhatDisksThatHangDoNotSyncIsUnknownUntilTheyDo) {
+TEST(AckLevels, TheOutcomeIsUnknownUntilHangingDisksHaveSynced) {
   EngineGroup group(PatientWithoutSyncs());
   group.Bootstrap();
   NodeWriters a(group[0]);
@@ -220,7 +220,7 @@ TEST(AckLevels, WhatDisksThatHangDoNotSyncIsUnknownUntilTheyDo) {
 
 // The value that decided the condition may still be dropped, or be older than
 // another master's, until a quorum confirms it.
-TEST(AckLevels, WhatChangesNothingWaitsForTheQuorumToo) {
+TEST(AckLevels, ANoOpWriteWaitsForTheQuorumToo) {
   EngineGroup group(PatientWithoutSyncs());
   group.Bootstrap();
   NodeWriters a(group[0]);
@@ -252,7 +252,7 @@ TEST(AckLevels, WhatChangesNothingWaitsForTheQuorumToo) {
   EXPECT_EQ(group[0].engine->last_index(), last);
 }
 
-TEST(AckLevels, OfTooFewReplicasTheReceiptSaysHowManyThereWere) {
+TEST(AckLevels, WithTooFewReplicasTheReceiptReportsTheirNumber) {
   EngineGroup group(PatientWithoutSyncs());
   group.Bootstrap();
   NodeWriters a(group[0]);
@@ -358,7 +358,7 @@ TEST(RefusedWrites, AMasterThatStepsDownDoesNotBlameTheNumberOfReplicas) {
 
 // --- min_replicas_to_write
 
-TEST(MinReplicas, AMasterWithoutThemRefusesWritesUntilTheyAreBack) {
+TEST(MinReplicas, AMasterWithTooFewReplicasRefusesWritesUntilTheyReturn) {
   GroupOptions options = PatientWithoutSyncs();
   options.replication.min_replicas_to_write = 1;
   options.replication.min_replicas_max_lag = absl::Seconds(10);

@@ -106,7 +106,7 @@ TEST(Ack, IsReachedByItsOwnWatermarkOnly) {
   }
 }
 
-TEST(Ack, WhatWasReachedBeforeATimeOutIsInTheReceipt) {
+TEST(Ack, TheLevelReachedBeforeATimeOutIsInTheReceipt) {
   PendingAck ack = To(Ack::kQuorum, 5, kFirstEpoch, /*sync_all=*/true);
   EXPECT_FALSE(Evaluate(ack, At(5, 0)).has_value());
   const absl::Status late = TimedOut(ack);
@@ -186,7 +186,7 @@ TEST_F(AckQueueTest, ATimeOutReportsWhatWasReached) {
   EXPECT_EQ(result, (Receipt{{1, 9, 5}, Ack::Replicas(2)}));
 }
 
-TEST_F(AckQueueTest, WhoNeedsTheDiskAndTheQuorumWaitsForOneAfterTheOther) {
+TEST_F(AckQueueTest, AWaiterForDiskAndQuorumWaitsForEachInTurn) {
   Add("a", To(Ack::kQuorum, 5, kFirstEpoch, true));
   EXPECT_EQ(Advance(At(4, 9)), "");
   EXPECT_EQ(Advance(At(5, 4)), "");
@@ -206,7 +206,7 @@ TEST_F(AckQueueTest, ADeadlineEndsTheWaitUnlessItsAckIsThere) {
   EXPECT_EQ(queue_.next_deadline(), MonoTime::InfiniteFuture());
 }
 
-TEST_F(AckQueueTest, AnotherEpochEndsAllOfTheOldOne) {
+TEST_F(AckQueueTest, ANewEpochEndsAllWaitsOfTheOldEpoch) {
   Add("a", To(Ack::kQuorum, 500));
   Add("b", To(Ack::kDisk, 600));
   EXPECT_EQ(Advance(At(0, 0)), "");
@@ -220,7 +220,7 @@ TEST_F(AckQueueTest, AnotherEpochEndsAllOfTheOldOne) {
   EXPECT_EQ(Advance(At(0, 601, kSecond)), "c ");
 }
 
-TEST_F(AckQueueTest, AFailedStorageEndsAll) {
+TEST_F(AckQueueTest, AStorageFailureEndsAllWaits) {
   Add("a", To(Ack::kQuorum, 500));
   Add("b", To(Ack::kDisk, 600));
   EXPECT_EQ(Advance(At(0, 0)), "");

@@ -106,13 +106,13 @@ TEST_F(AckWaiterTest, AnInlineAnswerIsThereWhenTheCommitHasBeenReported) {
   EXPECT_EQ(waiter_.outstanding(), 0u);
 }
 
-TEST_F(AckWaiterTest, AnyOtherCallerSendsAtOnce) {
+TEST_F(AckWaiterTest, OncePerGroupRunsImmediatelyOutsideAGroupOfCallbacks) {
   bool sent = false;
   waiter_.OncePerGroup([&] { sent = true; });
   EXPECT_TRUE(sent);
 }
 
-TEST_F(AckWaiterTest, WhatIsReachedAlreadyIsAnsweredAtOnce) {
+TEST_F(AckWaiterTest, AnAckThatIsAlreadyReachedIsAnsweredAtOnce) {
   durable_ = committed_ = 9;
   Await(Ack::kMemory, 9, 1);
   Await(Ack::kDisk, 9, 2);
@@ -203,7 +203,7 @@ TEST_F(AckWaiterTest, StopAnswersAllOnTheCallbackThreadAndAcceptsNothingMore) {
 
 // A write that is in progress while the node is destroyed already has its
 // permit. So its callback is called, and the destructor waits for that.
-TEST_F(AckWaiterTest, WhatBeganBeforeTheEndIsAnsweredHoweverLateItComes) {
+TEST_F(AckWaiterTest, AnOperationBegunBeforeStopIsAnsweredHoweverLateItArrives) {
   ASSERT_TRUE(waiter_.AcquirePermit().ok());
   ASSERT_TRUE(waiter_.AcquirePermit().ok());
   ASSERT_TRUE(waiter_.AcquirePermit().ok());
@@ -231,7 +231,7 @@ TEST_F(AckWaiterTest, WhatBeganBeforeTheEndIsAnsweredHoweverLateItComes) {
 
 // Three threads add waiters while both watermarks move: every waiter is
 // answered.
-TEST_F(AckWaiterTest, NoneIsForgotten) {
+TEST_F(AckWaiterTest, EveryWaiterIsAnsweredUnderConcurrency) {
   constexpr int kEach = 2000;
   std::vector<std::thread> threads;
   std::atomic<uint64_t> last{0};

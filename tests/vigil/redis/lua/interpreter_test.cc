@@ -297,7 +297,7 @@ TEST_F(InterpreterTest, BytecodeIsNotLoaded) {
   EXPECT_THAT(Run("\x1bLuaQ"), HasSubstr("unexpected symbol"));
 }
 
-TEST_F(InterpreterTest, NothingLeadsToTheSystem) {
+TEST_F(InterpreterTest, ScriptsCannotReachTheOperatingSystem) {
   ExpectEnded({"io.open('/etc/passwd')", "dofile('/etc/passwd')", "loadfile('/etc/passwd')",
                "require('os')", "print(1)", "package.loadlib('libc.so.6', 'abort')",
                "debug.sethook()", "getfenv(0)", "newproxy(true)", "loadstring('return io')()",
