@@ -31,7 +31,7 @@ void PendingRequests::Refuse(const PendingRequest& request) {
   const bool stopped = inbox_.closed();
   if (request.read) request.read({stopped ? ReadOutcome::kNoMaster : ReadOutcome::kBusy});
   const absl::Status why = stopped ? absl::CancelledError("the node is being destroyed")
-                                   : absl::UnavailableError("too many questions wait");
+                                   : absl::UnavailableError("too many requests are queued");
   if (request.change) request.change(why);
   if (request.check) request.check(why);
 }

@@ -78,7 +78,7 @@ absl::Status Applier::Apply(std::string_view records) {
   // hide that its data differ from the master's.
   return log_.FailWith(
       absl::DataLossError(absl::StrCat("a patch in the records ", first, " to ", last,
-                                       " is for another value than this node has. Empty its "
+                                       " does not match this node's data. Empty the node's "
                                        "data_dir, and let it copy the data of its group")));
 }
 

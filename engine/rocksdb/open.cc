@@ -183,9 +183,9 @@ Opened OpenWith(const std::string& dir, const RocksDbOptions& options, WALRecove
 // makes a node give up its directory.
 absl::Status CannotOpen(const std::string& dir, const rocksdb::Status& s) {
   if (IsShortage(s)) {
-    return absl::ResourceExhaustedError(
-        absl::StrCat("data_dir '", dir, "' cannot be opened now: ", s.ToString(),
-                     "; its data are intact: free some, and try again"));
+    return absl::ResourceExhaustedError(absl::StrCat(
+        "data_dir '", dir, "' cannot be opened now: ", s.ToString(),
+        "; its data are intact: free disk space, descriptors or memory, and try again"));
   }
   if (s.IsCorruption() || s.IsPathNotFound()) return DirectoryDamaged(dir, s.ToString());
   return absl::Status(

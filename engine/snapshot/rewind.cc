@@ -110,13 +110,13 @@ absl::Status Rewind::Fold(const RecordView& patch, Effect& into) {
 
 absl::StatusOr<size_t> Rewind::AddEntries(std::string_view records) {
   if (last_index() != common_ && !records.empty())
-    return absl::DataLossError("an entry that comes after the log");
+    return absl::DataLossError("a rewind received an entry after the first log record");
   const auto decoded = DecodeRecords(records);
   if (!decoded.ok()) return decoded.status();
   for (const auto& [record, bytes] : *decoded) {
     const auto asked = effects_.find(Key(record.database, std::string(record.key)));
     if (record.type != RecordType::kSet || asked == effects_.end() || !asked->second.of_tail) {
-      return absl::DataLossError("an entry that nobody asked for");
+      return absl::DataLossError("a rewind received an entry that it did not request");
     }
   }
   for (const auto& [record, bytes] : *decoded) {

@@ -34,7 +34,7 @@ absl::StatusOr<size_t> SnapshotLoader::Add(std::string_view blob) {
   entries.reserve(decoded->size());
   for (const auto& [entry, bytes] : *decoded) {
     if (entry.type != RecordType::kSet)
-      return absl::DataLossError("the snapshot has a record that is no entry");
+      return absl::DataLossError("the snapshot has a record that is not a key's entry");
     if (entry.index > version_max_) {
       return absl::DataLossError(absl::StrCat("the snapshot knows of record ", entry.index,
                                               ", but ended at ", version_max_));

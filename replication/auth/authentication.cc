@@ -81,7 +81,7 @@ absl::Status CheckToken(const std::vector<ClientCredential>& clients, std::strin
   for (const ClientCredential& client : clients) {
     if (SameBytes(token, client.secret)) return CheckAccess(client.access, needed);
   }
-  return NotAuthenticated("the token is no client's secret");
+  return NotAuthenticated("the token does not match any client's secret");
 }
 
 absl::Status WrongSecret(std::string why) {
@@ -152,12 +152,12 @@ absl::StatusOr<Authentication::Granted> Authentication::Prove(
     const std::vector<ClientCredential>& clients, std::string_view endpoint) const {
   const std::string_view challenge = proof.challenge;
   if (challenge.size() != kNumberBytes + kNonceBytes + kMacBytes) {
-    return NotAuthenticated("what it answers is no challenge of this node");
+    return NotAuthenticated("the challenge was not issued by this node");
   }
   const std::string_view plain = challenge.substr(0, kNumberBytes + kNonceBytes);
   if (!SameBytes(challenge.substr(plain.size()), Seal("challenge", peer, proof.nonce, plain)) ||
       IsOver(plain, kChallengeValid, now)) {
-    return NotAuthenticated("what it answers is no challenge of this connection");
+    return NotAuthenticated("the challenge has expired or belongs to another connection");
   }
   Granted granted;
   if (secrets.empty()) {
@@ -198,10 +198,10 @@ absl::Status Authentication::Check(std::string_view pass, std::string_view peer,
   constexpr size_t kPlainBytes = 2 * kNumberBytes + kNonceBytes + 1;
   if (pass.size() != kPlainBytes + kMacBytes ||
       !SameBytes(pass.substr(kPlainBytes), Seal("pass", peer, {}, pass.substr(0, kPlainBytes)))) {
-    return NotAuthenticated("the pass belongs to another connection");
+    return NotAuthenticated("the session token belongs to another connection");
   }
   if (ReadNumber(pass.substr(kNumberBytes)) != version || IsOver(pass, kPassValid, now)) {
-    return NotAuthenticated("the pass has expired");
+    return NotAuthenticated("the session token has expired");
   }
   return CheckAccess(static_cast<Access>(pass[kPlainBytes - 1]), needed);
 }

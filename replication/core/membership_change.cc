@@ -159,7 +159,7 @@ std::string MembershipChange::WaitsFor(const ConfigurationChange& change, uint64
            it->second.held >= index;
   };
   if (change.newcomer && !holds(change.newcomer, catch_up_to)) {
-    return absl::StrCat("the newcomer has not caught up: it holds the log up to ",
+    return absl::StrCat("the joining node has not caught up: it holds the log up to ",
                         master_.HeldBy(change.newcomer), " of ", last);
   }
   const bool in_reach = change.target.IsCommitQuorum(

@@ -238,7 +238,7 @@ bool ReplicaCore::Fits(const Welcome& welcome, uint64_t last) const {
 
 void ReplicaCore::OnWelcome(const Welcome& welcome, const LogProgressed& progress, MonoTime now,
                             Actions& actions) {
-  if (!Fits(welcome, progress.last)) return Abort("a welcome that does not fit", now, actions);
+  if (!Fits(welcome, progress.last)) return Abort("an invalid handshake reply", now, actions);
   refusal_ = UnfinishedUpgrade(welcome.configurations.newest().protocol);
   if (!refusal_.empty()) return Abort(refusal_, now, actions);
   refusal_ =
@@ -295,7 +295,7 @@ void ReplicaCore::SendDigest(DigestReport report, Actions& actions) const {
 
 void ReplicaCore::OnTailRead(std::vector<std::string> keys, MonoTime now, Actions& actions) {
   if (!resync_ || !resync_->is_rewind() || keys.empty())
-    return Abort("a tail that nobody asked for", now, actions);
+    return Abort("unexpected keys for a rewind", now, actions);
   resync_->RequestKeys(std::move(keys), actions);
 }
 

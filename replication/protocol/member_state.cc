@@ -131,7 +131,7 @@ absl::StatusOr<MemberState> DecodeMemberState(std::string_view bytes) {
   constexpr std::string_view kTail = "\nconfiguration";
   const size_t tail = bytes.find(kTail);
   if (!bytes.starts_with(kFormat) || tail == std::string_view::npos) {
-    return absl::DataLossError("member state: not one, or of another format");
+    return absl::DataLossError("member state: corrupt, or of another format");
   }
   MemberState state;
   std::vector<History::Entry> history;

@@ -103,7 +103,7 @@ absl::StatusOr<std::optional<v1::FromMaster>> PartCollector::Add(v1::FromMaster&
   const bool parsed = whole.ParseFromString(std::exchange(others_, {}));
   if (!parsed || whole.has_part() || records_left_ != 0 ||
       (!records_.empty() && RecordsIn(whole) == nullptr))
-    return absl::InvalidArgumentError("parts that make no message");
+    return absl::InvalidArgumentError("a malformed multi-part message");
   if (!records_.empty()) *RecordsIn(whole) = std::exchange(records_, {});
   return whole;
 }

@@ -101,7 +101,7 @@ TEST_F(EnginePatch, AReplicaThatLacksTheBaseStops) {
                     .value = EncodePatch(base, {0, std::to_string(index)})});
   };
   EXPECT_TRUE(engine_->Apply(patch(2, 1)).ok());
-  EXPECT_THAT(engine_->Apply(patch(3, 1)).ToString(), ::testing::HasSubstr("for another value"));
+  EXPECT_THAT(engine_->Apply(patch(3, 1)).ToString(), ::testing::HasSubstr("does not match"));
   EXPECT_EQ(Get("k")[0], '2');
   EXPECT_FALSE(engine_->health().ok());
 }

@@ -56,7 +56,8 @@ absl::StatusOr<OwnerConnection::Answer> OwnerConnection::Ask(const std::vector<s
   // Report a failed send as kUnavailable, which allows a retry. The other process never runs a
   // partly sent command.
   if (!Send(redis::EncodeRequest(words), wait))
-    return absl::UnavailableError("the owner does not read");
+    return absl::UnavailableError(
+        "the request could not be sent to the process that runs the node");
   redis::ResponseParser parser(2 * kValueBytesMax);
   char block[16 << 10];
   while (Await(POLLIN, wait)) {

@@ -24,7 +24,7 @@ absl::Status ConvertToRdb(const std::string& aof, const std::string& rdb, Option
   Options alone;
   if (!absl::SimpleAtoi(group["databases"], &alone.databases) ||
       !absl::SimpleAtoi(group["max_value_bytes"], &alone.max_value_bytes))
-    return absl::InternalError("the node does not tell its limits");
+    return absl::InternalError("the node did not report its databases and max_value_bytes");
   const auto store = Node::Open(alone);
   if (!store.ok()) return store.status();
   ProgressLine progress;

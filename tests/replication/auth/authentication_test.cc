@@ -128,7 +128,7 @@ TEST_F(AuthenticationTest, ARefusedPeerGetsTheReason) {
        {"one"},
        {"one"},
        [](Proof& p) { p.challenge = "x"; },
-       "no challenge of this node"},
+       "not issued by this node"},
       {"a challenge of its own",
        {"one"},
        {"one"},
@@ -136,7 +136,7 @@ TEST_F(AuthenticationTest, ARefusedPeerGetsTheReason) {
          p.challenge.back() = static_cast<char>(p.challenge.back() ^ 1);
          p.proof = ProofOfDialler({"one"}, p);
        },
-       "no challenge of this connection"},
+       "belongs to another connection"},
       {"a challenge of another nonce",
        {"one"},
        {"one"},
@@ -144,7 +144,7 @@ TEST_F(AuthenticationTest, ARefusedPeerGetsTheReason) {
          p.nonce.back() = 'm';
          p.proof = ProofOfDialler({"one"}, p);
        },
-       "no challenge of this connection"},
+       "belongs to another connection"},
   };
   for (const auto& c : cases) {
     Proof proof = ProofWith(c.dials);

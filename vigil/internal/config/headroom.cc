@@ -66,7 +66,7 @@ bool CanMap(size_t bytes, int protection) {
 template <typename... Words>
 absl::Status Lacks(const Words&... words) {
   return absl::ResourceExhaustedError(
-      absl::StrCat("nothing was begun, because it needs ", words...));
+      absl::StrCat("nothing was started, because the process needs ", words...));
 }
 
 // Records that this process uses gRPC, or returns an error if its parent did so before fork().

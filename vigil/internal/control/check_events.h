@@ -27,7 +27,7 @@ class CheckEvents {
     }
     if (std::exchange(repairs_, repairs) != repairs) {
       announce(LogSeverity::kWarning, names::kRepaired,
-               "this node has given up its damaged data for those of its group");
+               "this node has replaced its damaged data with a copy from its group");
     }
   }
 

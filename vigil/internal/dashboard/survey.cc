@@ -286,7 +286,7 @@ std::vector<std::string> Survey::Remarks() const {
   if (!DifferingCopies(check).empty()) lines.push_back(ToString(check) + "; see `vigil-cli check`");
   for (const std::string& name : Rivals())
     lines.push_back(absl::StrCat("TWO MASTERS: ", name, " takes writes beside ", topology.master,
-                                 ", and those of one of them will be lost"));
+                                 ", and one master's writes will be lost"));
   if (std::string warning = SentinelWarning(); !warning.empty())
     lines.push_back(std::move(warning));
   for (const auto& [name, status] : nodes) {
@@ -313,7 +313,7 @@ std::vector<std::string> Survey::Remarks() const {
       remark("the cache '", cache.name, "' has undelivered invalidations (",
              cache.undelivered_invalidations, "), so other nodes may serve old values");
     }
-    if (status->repairs != 0) remark("had damaged data, and took those of its group");
+    if (status->repairs != 0) remark("had damaged data, and copied its group's data");
     if (status->missing_records != 0)
       remark("the last failover lost at least ", status->missing_records, " records");
     if (!status->possible_loss.empty() && losses.insert(status->possible_loss).second)

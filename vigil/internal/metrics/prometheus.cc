@@ -100,8 +100,8 @@ void ExposeData(const NodeStatus& s, Exposition& out) {
             {{"database", absl::StrCat(each.database)}});
   }
   for (const KeyspaceStatus& each : s.keyspaces) {
-    out.Add(Gauge("database_expiring_keys", "Those of them with an expiry."), each.expires,
-            {{"database", absl::StrCat(each.database)}});
+    out.Add(Gauge("database_expiring_keys", "Keys of a database that have an expiry."),
+            each.expires, {{"database", absl::StrCat(each.database)}});
   }
   if (!s.persistent) return;
   const Metric disk = Gauge("disk_bytes", "Estimated use of the data_dir.");
@@ -220,7 +220,7 @@ void ExposeSentinel(const NodeStatus& s, Exposition& out) {
             {{"peer", peer.name}});
   }
   for (const PeerStatus& peer : s.peers) {
-    out.Add(Gauge("peer_refused", "Whether one of the two refuses the other."),
+    out.Add(Gauge("peer_refused", "Whether this node or the peer refuses the other."),
             !peer.refusal.empty(), {{"peer", peer.name}});
   }
   if (s.last_failover.has_value()) {

@@ -112,7 +112,8 @@ void VisitFields(MaybeConst<BackPressureStatus> auto& s, auto&& row) {
   row("delayed_writes", s.delayed_writes, Info{kStats, "delayed_writes"},
       Counter("delayed_writes_total", "Writes that back-pressure has held up."));
   row("delayed", s.delayed, Info{kStats, "delayed_writes_usec", kMicroseconds},
-      Counter("write_delay_seconds_total", "The time that they have waited."));
+      Counter("write_delay_seconds_total",
+              "Time that writes have waited because of back-pressure."));
   row("refused", s.refused);
 }
 
@@ -120,13 +121,13 @@ void VisitFields(MaybeConst<UnreplicatedStatus> auto& s, auto&& row) {
   row("operations", s.operations, Info{kReplication, "unreplicated_operations"},
       Gauge("unreplicated_records", "Records that a failover could lose."));
   row("bytes", s.bytes, Info{kReplication, "unreplicated_bytes"},
-      Gauge("unreplicated_bytes", "Their size."));
+      Gauge("unreplicated_bytes", "Bytes of the records that a failover could lose."));
   row("age", s.age, Info{kReplication, "unreplicated_age_ms", kMilliseconds},
-      Gauge("unreplicated_age_seconds", "The age of the oldest of them."));
+      Gauge("unreplicated_age_seconds", "Age of the oldest record that a failover could lose."));
 }
 
 void VisitFields(MaybeConst<ForwardingStatus> auto& s, auto&& row) {
-  const Metric errors = Counter("forwarded_write_errors_total", "Those of them that failed.");
+  const Metric errors = Counter("forwarded_write_errors_total", "Forwarded writes that failed.");
   row("sent", s.sent, Info{kForwarding, "forwarded_writes"},
       Counter("forwarded_writes_total", "Writes that this node has sent to the master."));
   row("retried", s.retried, Info{kForwarding, "forwarded_writes_retried"});
@@ -223,9 +224,9 @@ void VisitGroup(auto& s, auto&& row) {
   row("linked", s.linked, replica,
       Gauge("replication_linked", "Whether this replica's stream is up."));
   row("syncing", s.syncing, replica,
-      Gauge("replication_syncing", "Whether it is in a full sync or a rewind."));
+      Gauge("replication_syncing", "Whether this replica is in a full sync or a rewind."));
   row("lag", s.lag, replica,
-      Gauge("replication_lag_records", "Records that it knows to be missing."));
+      Gauge("replication_lag_records", "Records by which this replica lags the master."));
   row("odown", s.odown, in_group,
       Gauge("sentinel_odown", "Whether a quorum sees the master down."));
   row("tilt", s.tilt, in_group,

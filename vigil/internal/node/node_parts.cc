@@ -278,7 +278,7 @@ absl::Status NodeParts::StopOnce() {
     LogMessage(callbacks.logger, LogSeverity::kWarning,
                absl::StrCat("not closed cleanly: ", clean.ToString(),
                             engine->owes_failure_mark()
-                                ? ". The disk did not take a note of its failure. Unless fsync is "
+                                ? ". The failure could not be recorded on disk. Unless fsync is "
                                   "kAlways, reboot the machine before you open this node again"
                                 : ""));
   }

@@ -92,7 +92,7 @@ class ExclusiveTask {
       if (stopped_) return absl::CancelledError("the node is being destroyed");
       if (last_ != nullptr && last_->running()) {
         return absl::UnavailableError("another " + what_ +
-                                      " is under way; retry when it has ended");
+                                      " is in progress; retry when it has ended");
       }
       task = last_ =
           BlockingTask::Begin(thread_, "the " + what_, limit, std::move(work), std::move(undo));

@@ -21,7 +21,7 @@ absl::Status Unreached(absl::Status why, const PendingAck& ack) {
 // may have been applied.
 absl::Status Unconfirmed(const char* why) {
   return absl::UnavailableError(absl::StrCat(
-      "nothing was applied, because of what the write found, but that was not confirmed: ", why));
+      "nothing was applied because of the current data, but that result was not confirmed: ", why));
 }
 
 }  // namespace

@@ -84,7 +84,7 @@ class Outbox:
 
     def _run(self, reason):
         # Log on this thread, because the starting thread may hold a mutex and a log handler may use a cache.
-        _log.warning("the caches have trouble with the node, and keep their invalidations meanwhile: %s", reason)
+        _log.warning("a cache request to the node has failed; invalidations are queued for a retry: %s", reason)
         while True:
             try:
                 with contextlib.closing(self._port.take(1)) as connection:

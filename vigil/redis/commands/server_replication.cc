@@ -205,7 +205,7 @@ void ReplicaOf(State& state, Call& call) {
     return call.reply.Error("ERR Invalid master port");
   }
   if (!state.host.replicaof) {
-    return call.reply.Error("ERR this node's application decides about its group; see vigil-cli");
+    return call.reply.Error("ERR this node's application manages its replication; see vigil-cli");
   }
   call.session().Offload(call.reply, [&state, master]() -> WriteReply {
     return [done = state.host.replicaof(master)](Reply& reply) {

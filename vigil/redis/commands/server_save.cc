@@ -192,7 +192,7 @@ void Shutdown(State& state, Call& call) {
   const ShutdownFlags flags(call.arguments.subspan(1));
   if (flags.unknown || (flags.save && flags.no_save)) return call.reply.Error(kSyntaxError);
   if (!state.host.shutdown) {
-    return call.reply.Error("ERR this port belongs to an application, which ends by itself");
+    return call.reply.Error("ERR this port belongs to an application, which SHUTDOWN cannot stop");
   }
   Service& service = call.service();
   const bool saves = state.host.write_rdb && !flags.no_save &&

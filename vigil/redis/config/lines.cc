@@ -101,7 +101,7 @@ absl::StatusOr<CommandLine> ParseCommandLine(const std::vector<std::string>& arg
       // Split the argument into words, because "--port 6380" may come as one argument.
       const auto more = SplitLines({.text = argument.substr(2)});
       if (!more.ok() || more->size() != 1)
-        return absl::InvalidArgumentError("'" + argument + "' is no directive");
+        return absl::InvalidArgumentError("'" + argument + "' is not a valid directive");
       lines.push_back(more->front());
       lines.back().where = "the command line";
     } else if (!lines.empty()) {
@@ -118,7 +118,7 @@ absl::StatusOr<CommandLine> ParseCommandLine(const std::vector<std::string>& arg
     if (line.name != "sentinel" || line.values.size() > 1) {
       command.lines.push_back(std::move(line));
     } else if (!line.values.empty()) {
-      if (!command.file.empty()) return line.Error("a second file");
+      if (!command.file.empty()) return line.Error("only one configuration file may be given");
       command.file = line.values[0];
     }
   }

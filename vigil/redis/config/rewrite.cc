@@ -226,7 +226,7 @@ absl::StatusOr<std::string> RewriteGlobals(const SentinelConfig& present,
   if (!next.ok()) return next.status();
   for (const std::string& option : options) {
     if (next->Globals().at(option) != values.at(option))
-      return absl::InvalidArgumentError("the command line says otherwise");
+      return absl::InvalidArgumentError("the command line overrides this setting");
   }
   return source.file.text;
 }
@@ -247,7 +247,7 @@ absl::StatusOr<std::string> CheckMonitorSaved(const SentinelConfig& present,
     return all;
   };
   if (settings(*next) == settings(present)) return source.file.text;
-  return absl::InvalidArgumentError("an included file or the command line says otherwise");
+  return absl::InvalidArgumentError("an included file or the command line overrides this setting");
 }
 
 absl::StatusOr<std::string> RewriteRole(const std::optional<Endpoint>& master,

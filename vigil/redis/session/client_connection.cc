@@ -17,7 +17,8 @@ constexpr size_t kUnauthenticatedOutputBytesMax = 64 << 10;
 
 constexpr std::string_view kProtectedModeError =
     "DENIED Redis is running in protected mode: it has no password, and so accepts only clients on "
-    "its own machine. Set a password (requirepass), or, if no stranger can reach this port, turn "
+    "its own machine. Set a password (requirepass), or, if only trusted hosts reach this port, "
+    "turn "
     "protected-mode off.";
 
 // Returns the error with which a new connection is refused, or an empty string if it is accepted.

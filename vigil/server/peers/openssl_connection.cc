@@ -35,7 +35,7 @@ absl::StatusOr<ServerInfo> ServerConnection::Info() {
   // Treat a server that is still loading as unavailable. Its temporary port reports no role.
   if (info.Number("loading") != 0 && info.Text("role").empty())
     return Error(absl::StatusCode::kUnavailable, "it is loading its data");
-  return Error(absl::StatusCode::kFailedPrecondition, "this is no server of Vigil with a group");
+  return Error(absl::StatusCode::kFailedPrecondition, "this is not a Vigil server with a group");
 }
 
 }  // namespace vigil::redis

@@ -111,7 +111,7 @@ BootstrapPlan PlanBootstrap(const PlacementSettings& settings, const PlacementSt
     if (has_list || !own.MayFound()) {
       return {kWait,
               "this server has a backup in its dir, and follows " + group +
-                  " only when that has had a write. To pass the backup over, send this server "
+                  " only once that server has writes. To ignore the backup, send this server "
                   "REPLICAOF with that address. To restore it, " +
                   (settings.strict ? "stop the other servers, and start them without their folders"
                                    : "send this server REPLICAOF NO ONE, and the others REPLICAOF "

@@ -192,7 +192,8 @@ NodeRoute Placement::route() const {
 std::string Placement::Refusal(const ServerFacts& own) const {
   if (const std::string& winner = state_.superseded_by; !winner.empty()) {
     return "the server " + winner +
-           " has other data, which go on in place of this server's. If this lasts, copy the keys "
+           " has other data, which take precedence over this server's. If this lasts, copy the "
+           "keys "
            "that you need, and send each server of this group REPLICAOF with that address. To keep "
            "this server's data instead, stop the other group, and send this group's master "
            "REPLICAOF NO ONE";
