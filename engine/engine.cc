@@ -271,7 +271,7 @@ absl::Status Engine::BeginStaging(uint64_t begin_index, uint64_t keys_estimate,
   return parts_->resyncer.BeginFullSync(begin_index, keys_estimate, hash_seed);
 }
 
-absl::Status Engine::SetDamagedAside() { return parts_->resyncer.SetDamagedAside(); }
+absl::Status Engine::QuarantineDamagedData() { return parts_->resyncer.QuarantineDamagedData(); }
 
 absl::StatusOr<std::vector<std::string>> Engine::BeginRewind(uint64_t common, size_t bytes_max) {
   return parts_->resyncer.BeginRewind(common, bytes_max);
@@ -297,7 +297,7 @@ const std::atomic<ExternalReplicaPhase>& Engine::external_replica_phase() const 
 
 // --- Digests
 
-void Engine::AskDigest(DigestRequest request) {
+void Engine::RequestDigest(DigestRequest request) {
   parts_->housekeeper.digester().Ask(std::move(request));
 }
 
@@ -305,14 +305,14 @@ std::optional<TakenDigest> Engine::TakeDigest() {
   return parts_->housekeeper.digester().TakeDigest();
 }
 
-void Engine::AppendVerdict(std::string_view verdict) {
-  const std::string key = static_cast<char>(NoteKind::kVerdict) + std::string(verdict);
+void Engine::AppendCheckResult(std::string_view check_result) {
+  const std::string key = static_cast<char>(NoteKind::kCheckResult) + std::string(check_result);
   parts_->log.Append({.type = RecordType::kBatch, .key = key});
   parts_->log.Announce();
 }
 
-std::optional<std::string> Engine::TakeVerdict() {
-  return parts_->housekeeper.digester().TakeVerdict();
+std::optional<std::string> Engine::TakeCheckResult() {
+  return parts_->housekeeper.digester().TakeCheckResult();
 }
 
 Digest::Bucket Engine::DigestNow() const { return parts_->housekeeper.digester().DigestNow(); }

@@ -200,7 +200,7 @@ class Engine {
   absl::Status Apply(std::string_view records);
   absl::Status BeginStaging(uint64_t begin_index, uint64_t keys_estimate = 0,
                             uint64_t hash_seed = 0);
-  absl::Status SetDamagedAside();
+  absl::Status QuarantineDamagedData();
   absl::StatusOr<std::vector<std::string>> BeginRewind(uint64_t common, size_t bytes_max);
   absl::Status StageEntries(std::string records, uint64_t floor = 0);
   absl::Status StageLog(std::string_view records);
@@ -215,12 +215,12 @@ class Engine {
   const std::atomic<ExternalReplicaPhase>& external_replica_phase() const;
 
   // --- Digests (housekeeping/digester.h).
-  void AskDigest(DigestRequest request);
+  void RequestDigest(DigestRequest request);
   std::optional<TakenDigest> TakeDigest();
   // Appends the result of a digest comparison to the log, from which the replicas receive it. Does
   // nothing if the gate is closed.
-  void AppendVerdict(std::string_view verdict);
-  std::optional<std::string> TakeVerdict();
+  void AppendCheckResult(std::string_view check_result);
+  std::optional<std::string> TakeCheckResult();
   Digest::Bucket DigestNow() const;
   // Starts a requested digest, or completes a started one, on the caller's thread. Meant for an
   // engine without background threads.

@@ -104,9 +104,9 @@ class ActionExecutor {
     outcomes_.push_back(ConfigurationAppended{index});
   }
 
-  void Execute(TakeDigest& action) { engine_.AskDigest(std::move(action.request)); }
+  void Execute(TakeDigest& action) { engine_.RequestDigest(std::move(action.request)); }
 
-  void Execute(AppendVerdict& action) { engine_.AppendVerdict(action.verdict); }
+  void Execute(AppendCheckResult& action) { engine_.AppendCheckResult(action.check_result); }
 
   void Execute(RequestSync& action) { engine_.RequestSync(action.index); }
 
@@ -135,7 +135,7 @@ class ActionExecutor {
     const absl::Status begun =
         engine_.BeginStaging(action.begin_index, action.keys_estimate, action.hash_seed);
     if (!Check(begun, action.link) || !action.repairs) return;
-    if (const absl::Status kept = engine_.SetDamagedAside(); !kept.ok()) {
+    if (const absl::Status kept = engine_.QuarantineDamagedData(); !kept.ok()) {
       LogMessage(ports_.logger, LogSeverity::kWarning,
                  absl::StrCat("the damaged data are not kept: ", kept.message()));
     }

@@ -78,7 +78,8 @@ void CoreDriver::Tick() {
   ticked_at_ = now;
   WatchDisk(now, stalled);
   if (auto taken = engine_.TakeDigest()) Step(DigestTaken{*std::move(taken)});
-  if (auto verdict = engine_.TakeVerdict()) Step(VerdictApplied{*std::move(verdict)});
+  if (auto check_result = engine_.TakeCheckResult())
+    Step(CheckResultApplied{*std::move(check_result)});
   Step(Ticked{.stalled = stalled});
   ProbeFreshness(now);
   if (ports_.crashed()) return;

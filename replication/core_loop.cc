@@ -36,7 +36,7 @@ void CoreLoop::Start(std::function<void()> on_tick, std::function<bool()> is_wat
     driver_.dropped().Recover();
   }
   thread_ = Thread("vigil-repl", [this, on_tick] {
-    while (!HadMemory([&] { Run(on_tick); })) std::this_thread::sleep_for(kRetryWithoutMemory);
+    while (!CatchBadAlloc([&] { Run(on_tick); })) std::this_thread::sleep_for(kRetryWithoutMemory);
   });
 }
 
@@ -49,7 +49,7 @@ void CoreLoop::Stop() {
 }
 
 void CoreLoop::Run(const std::function<void()>& on_tick) {
-  Glimpse core = RunTurn(/*ticks=*/false, /*until=*/{});
+  CoreSummary core = RunTurn(/*ticks=*/false, /*until=*/{});
   MonoTime tick_at = clock_.Mono();
   while (!stopped_) {
     const MonoTime now = clock_.Mono();
@@ -72,7 +72,7 @@ void CoreLoop::Run(const std::function<void()>& on_tick) {
   }
 }
 
-CoreLoop::Glimpse CoreLoop::RunTurn(bool ticks, MonoTime until) {
+CoreLoop::CoreSummary CoreLoop::RunTurn(bool ticks, MonoTime until) {
   const MutexLock turn(turn_);
   while (!stopped_ && clock_.Mono() < until && ProcessNext()) {
   }
@@ -87,7 +87,7 @@ CoreLoop::Glimpse CoreLoop::RunTurn(bool ticks, MonoTime until) {
 
 // Sends new records and heartbeats to the replicas. Returns the time of the next call, which must
 // come earlier if engine_.progress() is notified.
-MonoTime CoreLoop::FollowLog(const Glimpse& core) {
+MonoTime CoreLoop::FollowLog(const CoreSummary& core) {
   if (clock_.Mono() < pace_at_) return pace_at_;
   if (!links_.feeds() && !(core.is_master && is_watched_())) return MonoTime::InfiniteFuture();
   // Request a wake-up before the final check, so that no later append is missed.

@@ -58,7 +58,7 @@ class CoreLoop {
 
  private:
   // A copy of the core's state that the loop's thread needs while it does not hold the turn.
-  struct Glimpse {
+  struct CoreSummary {
     absl::Duration tick;
     absl::Duration heartbeat;
     bool is_master = false;
@@ -66,8 +66,8 @@ class CoreLoop {
   };
 
   void Run(const std::function<void()>& on_tick);
-  Glimpse RunTurn(bool ticks, MonoTime until);
-  MonoTime FollowLog(const Glimpse& core);
+  CoreSummary RunTurn(bool ticks, MonoTime until);
+  MonoTime FollowLog(const CoreSummary& core);
   bool ProcessNext() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
 
   engine::Engine& engine_;

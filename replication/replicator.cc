@@ -29,7 +29,7 @@ constexpr absl::Duration kThreadPatience = absl::Seconds(5);
 
 // The minimum interval between checks for hanging transactions, each of which reads one cache line
 // per shard. It must be less than half the shortest link_timeout.
-constexpr absl::Duration kLockLookInterval = absl::Milliseconds(10);
+constexpr absl::Duration kLockCheckInterval = absl::Milliseconds(10);
 
 }  // namespace
 
@@ -106,8 +106,8 @@ bool Replicator::TransactionHangs(const MemberView& view) const {
   {
     MutexLock lock(locks_mu_);
     const MonoTime now = clock_.Mono();
-    if (now - locks_.looked_at() >= kLockLookInterval) {
-      found = locks_.Look(now, bodies.List(), absl::Milliseconds(patience_.locks_ms.load()));
+    if (now - locks_.checked_at() >= kLockCheckInterval) {
+      found = locks_.FindHanging(now, bodies.List(), absl::Milliseconds(patience_.locks_ms.load()));
     }
     // Revoke the transactions' right to commit before anybody can see the hang and replace this
     // master.
@@ -176,7 +176,7 @@ LogEnd Replicator::log_end() const {
 // because no quorum write is acknowledged while the thread hangs.
 bool Replicator::isolated() const {
   if (snapshot().isolated()) return true;
-  return loop_.watchdog().Silence(clock_.Mono()) >
+  return loop_.watchdog().HeartbeatAge(clock_.Mono()) >
              absl::Milliseconds(patience_.isolation_ms.load()) &&
          commit_point().replicas > 0;
 }
@@ -184,7 +184,8 @@ bool Replicator::isolated() const {
 // Reports no good replicas if the replicator's thread has hung for min_replicas_max_lag, because no
 // replica has been heard from during that time.
 void Replicator::DiscountIfHanging(WriteTerms& terms) const {
-  if (loop_.watchdog().Silence(clock_.Mono()) <= absl::Milliseconds(patience_.replicas_ms.load()))
+  if (loop_.watchdog().HeartbeatAge(clock_.Mono()) <=
+      absl::Milliseconds(patience_.replicas_ms.load()))
     return;
   terms.good_replicas = 0;
   terms.lacks_replicas = true;

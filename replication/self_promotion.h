@@ -26,14 +26,14 @@ class SelfPromotion {
     // Stop if the member is master, unhealthy, or still syncing or loading. Forget any promotion in
     // progress, because a member whose disk fails may never reply.
     if (view.role == Role::kMaster || !view.healthy || !view.exact) {
-      under_way_ = {};
+      pending_epoch_ = {};
       return;
     }
-    if (under_way_) return;
+    if (pending_epoch_) return;
     // Always use a new epoch, because records of the promised epoch may have been written and then
     // lost.
-    under_way_ = {view.promise.number + 1, view.id};
-    member_.Fence({under_way_}, [&member = member_](const FenceReply& reply) {
+    pending_epoch_ = {view.promise.number + 1, view.id};
+    member_.Fence({pending_epoch_}, [&member = member_](const FenceReply& reply) {
       if (reply.promised) member.Promote(PromotionOf(reply.view), [](const PromoteReply&) {});
     });
   }
@@ -49,7 +49,7 @@ class SelfPromotion {
   }
 
   MemberPort& member_;
-  Epoch under_way_;
+  Epoch pending_epoch_;
 };
 
 }  // namespace vigil::replication

@@ -8,15 +8,15 @@ namespace vigil::replication {
 bool Watchdog::Missing(MonoTime now, absl::Duration patience) {
   MutexLock lock(mu_);
   const int64_t beat_ns = beat_ns_;
-  if (beat_ns != seen_ns_ || now.ns < beat_ns || now - looked_at_ > patience / 2) since_ = now;
+  if (beat_ns != seen_ns_ || now.ns < beat_ns || now - checked_at_ > patience / 2) since_ = now;
   seen_ns_ = beat_ns;
-  looked_at_ = now;
+  checked_at_ = now;
   return now - since_ > patience;
 }
 
 bool DiskWatchdog::Hangs(MonoTime now, uint64_t held, bool awaited, absl::Duration patience) {
   if (std::exchange(held_, held) != held || !awaited) moved_at_ = now;
-  const absl::Duration passed = now - std::exchange(looked_at_, now);
+  const absl::Duration passed = now - std::exchange(checked_at_, now);
   overdue_ += now - moved_at_ > kOverdueAfter ? passed : -passed;
   // Cap the accumulated delay a little above `patience`. The margin keeps the result true between
   // the end of one slow write and the time when the next write becomes overdue.
@@ -24,10 +24,11 @@ bool DiskWatchdog::Hangs(MonoTime now, uint64_t held, bool awaited, absl::Durati
   return overdue_ > patience;
 }
 
-std::vector<uint64_t> LockWatchdog::Look(MonoTime now, const std::vector<LockHolder>& holders,
-                                         absl::Duration patience) {
-  const absl::Duration passed = std::min(now - looked_at_, patience / 2);
-  looked_at_ = now;
+std::vector<uint64_t> LockWatchdog::FindHanging(MonoTime now,
+                                                const std::vector<LockHolder>& holders,
+                                                absl::Duration patience) {
+  const absl::Duration passed = std::min(now - checked_at_, patience / 2);
+  checked_at_ = now;
   const std::map<uint64_t, Seen> before = std::exchange(seen_, {});
   std::vector<uint64_t> found;
   for (const LockHolder& holder : holders) {

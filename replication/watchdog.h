@@ -26,7 +26,7 @@ class Watchdog {
 
   // Returns the time since the last heartbeat. The result is also large after the whole process was
   // paused.
-  absl::Duration Silence(MonoTime now) const { return now - MonoTime{beat_ns_}; }
+  absl::Duration HeartbeatAge(MonoTime now) const { return now - MonoTime{beat_ns_}; }
 
   // Returns true if there has been no heartbeat for `patience`. Other threads must call this at
   // intervals well below `patience`. A longer interval is taken to mean that the whole process was
@@ -37,7 +37,7 @@ class Watchdog {
   std::atomic<int64_t> beat_ns_{0};  // The time of the last heartbeat.
   Mutex mu_;
   int64_t seen_ns_ ABSL_GUARDED_BY(mu_) = 0;
-  MonoTime looked_at_ ABSL_GUARDED_BY(mu_);
+  MonoTime checked_at_ ABSL_GUARDED_BY(mu_);
   MonoTime since_ ABSL_GUARDED_BY(mu_);  // When the current timeout started.
 };
 
@@ -61,7 +61,7 @@ class DiskWatchdog {
  private:
   uint64_t held_ = 0;
   MonoTime moved_at_;
-  MonoTime looked_at_;
+  MonoTime checked_at_;
   absl::Duration overdue_;  // the content of the bucket
 };
 
@@ -80,12 +80,12 @@ class LockWatchdog {
   // Returns the IDs of the holders that are newly found to hang. Call this at intervals of at most
   // half of `patience`. A longer interval counts as only half of `patience`, because the whole
   // process, including the holders, must have been paused.
-  std::vector<uint64_t> Look(MonoTime now, const std::vector<LockHolder>& holders,
-                             absl::Duration patience);
+  std::vector<uint64_t> FindHanging(MonoTime now, const std::vector<LockHolder>& holders,
+                                    absl::Duration patience);
 
   // True if a hanging transaction was still running at the last check.
   bool hangs() const;
-  MonoTime looked_at() const { return looked_at_; }
+  MonoTime checked_at() const { return checked_at_; }
 
  private:
   struct Seen {
@@ -94,7 +94,7 @@ class LockWatchdog {
   };
 
   std::map<uint64_t, Seen> seen_;  // Keyed by LockHolder::id.
-  MonoTime looked_at_;
+  MonoTime checked_at_;
 };
 
 }  // namespace vigil::replication

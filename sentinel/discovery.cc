@@ -165,7 +165,7 @@ void Discovery::OnAnswer(const std::string& probe, const replication::MemberView
 void Discovery::OnFailure(const AskFailed& failed) {
   failure_ = failed.why;
   if (!KnowsNobody()) return;
-  const bool refuses = failed.failure == Failure::kUnwelcome;
+  const bool refuses = failed.failure == Failure::kRejected;
   const std::string text =
       refuses ? failed.why
               : failed.to.substr(1) + ", which this node was told to join, does not answer";

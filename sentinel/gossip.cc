@@ -24,7 +24,7 @@ void Gossip::SendPings(const Opinion& opinion, const std::optional<HandoverReque
                          ((handover || awaited) && topology_.IsNamed(peer));
     const bool owes_answer =
         !peer.sdown && peer.ping.sent > 0 && peer.detector.quiet_since() <= peer.ping.sent_at;
-    if (!watched && !owes_answer && !peer.sdown) peer.detector.Excuse(now);
+    if (!watched && !owes_answer && !peer.sdown) peer.detector.ExtendDeadline(now);
     const bool failed = owes_answer && peer.ping.settled >= peer.ping.sent;
     const bool repeats = (watched || failed) && now >= peer.ping.sent_at + options_.ping_period();
     if (now < peer.ping.due && !repeats) continue;
@@ -45,7 +45,7 @@ void Gossip::SendPings(const Opinion& opinion, const std::optional<HandoverReque
   }
   discovery_.SendProbes({.epoch = election_.voter().epoch(),
                          .opinion = opinion,
-                         .introduction = topology_.IntroductionForStrangers(),
+                         .introduction = topology_.IntroductionForProbes(),
                          .address = address},
                         now);
 }
@@ -68,7 +68,7 @@ void Gossip::GiveTurn(bool to_reader) {
 }
 
 void Gossip::GiveTurns(MonoTime now) {
-  if (now >= member_turn_ + (fed_ ? options_.turn_period() : options_.ping_period())) {
+  if (now >= member_turn_ + (streaming_ ? options_.turn_period() : options_.ping_period())) {
     member_turn_ = now;
     GiveTurn(/*to_reader=*/false);
   }
@@ -96,7 +96,7 @@ void Gossip::OnPing(const Question& question, MonoTime now) {
     topology_.Adopt(*ping.introduction);
   topology_.AdoptFounders(ping.founders);
   if (ping.awaited && !IsMember(topology_.configuration(), question.from, question.id)) {
-    topology_.HearNewcomer(ping.awaited, now);
+    topology_.RecordJoinerPromise(ping.awaited, now);
     election_.Saw(ping.awaited.number);
   }
   // A node that is not monitored gets an answer, but its opinion is ignored. It
@@ -120,7 +120,7 @@ void Gossip::PingBack(Instance& peer, MonoTime now) {
     // round-robin pings are then left for read replicas that have stopped pinging.
     log.due = std::min(log.due, log.sent_at + options_.turn_period());
   } else if ((peer.sdown || !peer.detector.heard()) && now >= log.ping_back_at &&
-             (fed_ || !topology_.IsReader(peer))) {
+             (streaming_ || !topology_.IsReader(peer))) {
     // The peer is back, or new, so ping it now instead of at the next period. Do so at most once a
     // period: if answers come too late, each ping would cause the next.
     log.due = now;
@@ -227,7 +227,7 @@ void Gossip::LearnView(Instance& instance, const MemberView& view, MonoTime now)
   }
   if (instance.rival && topology_.IsOurs(view) &&
       view.configuration.recovery <= topology_.configuration().recovery) {
-    topology_.HearNewcomer(view.promise, now);
+    topology_.RecordJoinerPromise(view.promise, now);
     election_.Saw(view.promise.number);
   }
   if (!topology_.Counts(instance)) return;
@@ -262,7 +262,7 @@ void Gossip::OnPingFailed(const AskFailed& failed, MonoTime now) {
 // Records why a peer rejects this node. Any other failure clears the reason: it
 // is then unknown whether the peer still rejects this node.
 void Gossip::LearnRefusal(Instance& instance, const AskFailed& failed) {
-  if (failed.failure != Failure::kUnwelcome) return instance.refusal.clear();
+  if (failed.failure != Failure::kRejected) return instance.refusal.clear();
   // Go back to the peer's announced address. If it was dialled at a seed address, another node may
   // answer there by now.
   instance.route.clear();

@@ -43,7 +43,7 @@ class Gossip {
 
   // Set while this node has no vote, and gets a replication stream from a master that seems
   // healthy.
-  void set_fed(bool fed) { fed_ = fed; }
+  void set_streaming(bool streaming) { streaming_ = streaming; }
   // Set while a forced recovery that an operator has requested from this node is in progress.
   void set_recovers(bool recovers) { recovers_ = recovers; }
   // Sends the pings that are due. A member notifies the others at once if `opinion` has changed.
@@ -83,7 +83,7 @@ class Gossip {
   Election& election_;
   Outbox& outbox_;
   Opinion last_sent_;
-  bool fed_ = false;
+  bool streaming_ = false;
   bool recovers_ = false;
   // When a member, and when a read replica, was last given a turn.
   MonoTime member_turn_{INT64_MIN};

@@ -124,7 +124,7 @@ absl::Status Monitor::TakeOver(MonoTime deadline) {
 
 void Monitor::Run() {
   while (std::optional<Event> event = queue_->Take(core_->wake())) {
-    const bool done = HadMemory([&] {
+    const bool done = CatchBadAlloc([&] {
       StepAndExecute(*event);
       pending_->Expire(ports_.clock.Mono(),
                        absl::DeadlineExceededError("the member did not answer"));

@@ -195,12 +195,12 @@ void Sentinel::Evaluate(MonoTime now) {
 void Sentinel::EvaluateStream(MonoTime now) {
   const MemberView& own = *topology_.own().view;
   const Instance* const master = topology_.StandingMaster();
-  const bool fed = topology_.only_follows() && own.linked && !own.observer &&
-                   own.epoch == topology_.newest_epoch() && master != nullptr &&
-                   master->view->epoch == own.epoch && master->view->commit > 0 &&
-                   master->down_reason.empty() && UnavailableReason().empty();
-  gossip_.set_fed(fed);
-  if (fed) topology_.Find(master->name)->detector.Answered(now);
+  const bool streaming = topology_.only_follows() && own.linked && !own.observer &&
+                         own.epoch == topology_.newest_epoch() && master != nullptr &&
+                         master->view->epoch == own.epoch && master->view->commit > 0 &&
+                         master->down_reason.empty() && UnavailableReason().empty();
+  gossip_.set_streaming(streaming);
+  if (streaming) topology_.Find(master->name)->detector.Answered(now);
 }
 
 void Sentinel::EvaluatePeers(MonoTime now) {

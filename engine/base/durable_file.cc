@@ -31,14 +31,14 @@ DurableFile::DurableFile(const std::string& path) : path_(path) {
   if (mkdir(folder.c_str(), 0700) == 0) {
     status_ = SyncNameOf(folder);
   } else if (errno != EEXIST) {
-    Keep("its directory cannot be created", errno);
+    RecordError("its directory cannot be created", errno);
     return;
   }
   fd_ = Descriptor(open(path.c_str(), O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC, 0600));
-  if (fd_.get() < 0) Keep("cannot be created", errno);
+  if (fd_.get() < 0) RecordError("cannot be created", errno);
 }
 
-void DurableFile::Keep(const char* what, int error) {
+void DurableFile::RecordError(const char* what, int error) {
   status_.Update(FileError(path_, what, error));
 }
 
@@ -48,13 +48,13 @@ void DurableFile::Append(std::string_view bytes) {
     if (written >= 0) {
       bytes.remove_prefix(static_cast<size_t>(written));
     } else if (errno != EINTR) {
-      Keep("cannot be written", errno);
+      RecordError("cannot be written", errno);
     }
   }
 }
 
 absl::Status DurableFile::Finish() {
-  if (status_.ok() && fsync(fd_.get()) != 0) Keep("cannot be synced", errno);
+  if (status_.ok() && fsync(fd_.get()) != 0) RecordError("cannot be synced", errno);
   if (status_.ok()) status_ = SyncNameOf(path_);
   return status_;
 }

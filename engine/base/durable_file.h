@@ -25,7 +25,7 @@ class DurableFile {
   absl::Status Finish();
 
  private:
-  void Keep(const char* what, int error);
+  void RecordError(const char* what, int error);
 
   const std::string path_;
   Descriptor fd_{-1};

@@ -25,9 +25,9 @@ inline std::optional<std::string> ReadWholeFile(const std::string& path) {
   const InputFile file = OpenInputFile(path);
   if (file == nullptr) return std::nullopt;
   std::string content;
-  char piece[4096];
-  while (const size_t bytes = std::fread(piece, 1, sizeof(piece), file.get()))
-    content.append(piece, bytes);
+  char buffer[4096];
+  while (const size_t bytes = std::fread(buffer, 1, sizeof(buffer), file.get()))
+    content.append(buffer, bytes);
   if (std::ferror(file.get())) return std::nullopt;
   return content;
 }

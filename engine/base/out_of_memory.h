@@ -20,7 +20,7 @@ inline const absl::Status& OutOfMemoryError() {
 
 // Runs work(). Returns true if it completed, and false if it threw std::bad_alloc.
 template <typename Work>
-bool HadMemory(Work work) {
+bool CatchBadAlloc(Work work) {
   try {
     work();
     return true;

@@ -40,16 +40,16 @@ class ABSL_LOCKABLE FairMutex {
   }
 
   // Contended() returns true if a thread is waiting for the mutex. Starving() returns true if a
-  // waiter has slept for longer than kPatience.
+  // waiter has slept for longer than kStarvationThreshold.
   bool Contended() const { return waiting_ > 0; }
   bool Starving() const {
     const Time since = asleep_since_.load(std::memory_order_relaxed);
-    return since != Time() && Time::clock::now() - since > kPatience;
+    return since != Time() && Time::clock::now() - since > kStarvationThreshold;
   }
 
  private:
   using Time = std::chrono::steady_clock::time_point;
-  static constexpr std::chrono::microseconds kPatience{500};
+  static constexpr std::chrono::microseconds kStarvationThreshold{500};
 
   enum : uint64_t { kFree, kLocked, kAwaited };
 

@@ -53,7 +53,7 @@ void Scheduler::Run() {
   while (Job* const job = AwaitJob()) {
     const MonoTime begun = clock.Mono();
     MonoTime next;
-    if (!HadMemory([&] { next = job->step_(); })) next = clock.Mono() + kPauseWithoutMemory;
+    if (!CatchBadAlloc([&] { next = job->step_(); })) next = clock.Mono() + kPauseWithoutMemory;
     MutexLock lock(mu_);
     if (job->slow_) --slow_steps_;
     job->slow_ = clock.Mono() - begun >= kSlowStep;

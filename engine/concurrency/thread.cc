@@ -47,7 +47,7 @@ std::thread Spawn(const std::string& name, std::function<void()>& body) {
       pthread_setname_np(pthread_self(), name.c_str());
       // Catch std::bad_alloc as a last resort. A body that must continue after a failed allocation
       // catches the exception itself.
-      HadMemory(std::exchange(*held, nullptr));
+      CatchBadAlloc(std::exchange(*held, nullptr));
     });
   } catch (const std::exception&) {
     if (held != nullptr) body = std::move(*held);

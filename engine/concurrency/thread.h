@@ -30,7 +30,7 @@ class Thread {
   // can do itself in that case.
   bool TryStart(const auto& name, const auto& body) {
     bool started = false;
-    HadMemory([&] { started = Launch(name, body); });
+    CatchBadAlloc([&] { started = Launch(name, body); });
     return started;
   }
   ~Thread() { Join(); }

@@ -51,7 +51,7 @@ void Worker::Run(absl::Duration linger) {
     const uint64_t seen = wakeup_.Seen();
     if (stopped_) break;
     MonoTime next;
-    if (!HadMemory([&] { next = step_(); })) next = SystemClock().Mono() + kRetryWithoutMemory;
+    if (!CatchBadAlloc([&] { next = step_(); })) next = SystemClock().Mono() + kRetryWithoutMemory;
     // Sleep for at most kLinger, because the work that is due at `next` may go away without a
     // Wake().
     const MonoTime until = std::min(next, SystemClock().Mono() + kLinger);

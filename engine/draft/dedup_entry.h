@@ -36,7 +36,7 @@ struct DedupEntry {
   std::function<absl::Status(const KeyState& present)> check;
   // Returns the value of the entry, given the write's own status and whether it changes
   // anything. Also called if the entry is not written in the end.
-  std::function<std::string(const absl::Status& verdict, bool changed)> value;
+  std::function<std::string(const absl::Status& status, bool changed)> value;
   // The write's result, or null. If the write removed data that must reach the caller
   // (Outcome::popped), the entry stores this result, which counts towards the size of the record.
   const internal::Outcome* outcome = nullptr;

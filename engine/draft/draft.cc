@@ -10,7 +10,7 @@
 namespace vigil::engine {
 namespace {
 
-constexpr size_t kComes = 1, kGoes = size_t(-1);
+constexpr size_t kAddToTotals = 1, kSubtractFromTotals = size_t(-1);
 
 bool IsPlainString(const RecordView& effect) {
   return effect.value_type == ValueType::kString && !IsHidden(effect.database);
@@ -51,7 +51,7 @@ Draft::Change& Draft::Open(const KeyRef& key) {
   if (Change* const earlier = Find(key)) {
     if (savepoint_ && earlier->revision <= savepoint_->revision) SaveForUndo(*earlier);
     earlier->revision = revision_;
-    Count(*earlier, kGoes);
+    Count(*earlier, kSubtractFromTotals);
     return *earlier;
   }
   std::string_view name = key.key;
@@ -148,7 +148,7 @@ size_t Draft::SizeOf(const KeyRef& key) {
   } else {
     Log(change, std::identity(), value);
   }
-  Count(change, kComes);
+  Count(change, kAddToTotals);
 }
 
 void Draft::Delete(const KeyRef& key) {
@@ -156,7 +156,7 @@ void Draft::Delete(const KeyRef& key) {
   change.effect = {.type = RecordType::kDelete, .key = change.effect.key, .database = key.database};
   change.size = 0;
   change.owned = nullptr;
-  Count(change, kComes);
+  Count(change, kAddToTotals);
 }
 
 [[gnu::noinline]] bool Draft::OrphanCollection(const KeyRef& key) {
@@ -193,7 +193,7 @@ void Draft::Delete(const KeyRef& key) {
   if (effect.type == RecordType::kSet) {
     edit.ApplyTo(Build(change));
     effect.value = change.owned->logged;
-    return Count(change, kComes);
+    return Count(change, kAddToTotals);
   }
   const auto store_head = [&](char* out) {
     return edit.StoreHead(is_first ? StoreVarint(cell->version(), out) : out);
@@ -204,7 +204,7 @@ void Draft::Delete(const KeyRef& key) {
       (IsPlainString(effect) && cell->value().size() <= limits_.patch_above_bytes)) {
     LogWhole(change);
   }
-  Count(change, kComes);
+  Count(change, kAddToTotals);
 }
 
 void Draft::Rewrite(const KeyRef& key, std::string_view value, WallTime expires_at) {
@@ -235,7 +235,7 @@ void Draft::Flush(uint8_t database) {
   const auto dropped = [&](const Change& change) {
     const uint8_t in = change.effect.database;
     if (in == kOwnDatabase || (in != database && in != PageDatabaseOf(database))) return false;
-    Count(change, kGoes);
+    Count(change, kSubtractFromTotals);
     totals_.stored -= StoredSize(change.stored);
     return true;
   };

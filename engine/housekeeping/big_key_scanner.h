@@ -32,24 +32,24 @@ class BigKeyScanner {
   // Scans the next few thousand keys, unless a complete round has already scanned `version`. If an
   // allocation fails, the next call begins a new round.
   void Step(Version version) {
-    if (!under_way_ && scanned_ == version) return;
-    Round round = std::exchange(under_way_, std::nullopt).value_or(Round{version});
+    if (!current_round_ && scanned_ == version) return;
+    Round round = std::exchange(current_round_, std::nullopt).value_or(Round{version});
     for (int i = 0; i < kSegmentsPerStep; ++i) {
       data_.ReadLowPriority(round.shard_id, [&](const Shard& shard) {
-        shard.VisitSome(round.position, [&](const Cell& cell) {
+        shard.VisitSome(round.cursor, [&](const Cell& cell) {
           if (IsHidden(cell.database())) return;
           round.found.Add(cell.database(), cell.key(), cell.value().size() + PageBytesOf(cell));
         });
       });
-      if (round.position < HashTable::kPositionEnd) continue;
-      round.position = 0;
+      if (round.cursor < HashTable::kCursorEnd) continue;
+      round.cursor = 0;
       if (++round.shard_id < data_.shards()) continue;
       scanned_ = round.began_at;
       MutexLock lock(mu_);
       complete_ = std::move(round.found);
       return;
     }
-    under_way_ = std::move(round);
+    current_round_ = std::move(round);
   }
 
   // The result of the last complete round.
@@ -66,12 +66,12 @@ class BigKeyScanner {
   struct Round {
     Version began_at;
     size_t shard_id = 0;
-    uint64_t position = 0;
+    uint64_t cursor = 0;
     BigKeys found = {};
   };
 
   const DataSet& data_;
-  std::optional<Round> under_way_;
+  std::optional<Round> current_round_;
   Version scanned_;  // The version at which the last complete round began.
 
   mutable Mutex mu_;

@@ -12,8 +12,8 @@ namespace vigil::engine {
 namespace {
 
 // After each time slice, the digester pauses for this multiple of the time that it worked.
-constexpr int kRestIfUrgent = 1;
-constexpr int kRestInBackground = 199;
+constexpr int kUrgentPauseFactor = 1;
+constexpr int kBackgroundPauseFactor = 199;
 
 }  // namespace
 
@@ -26,14 +26,14 @@ class Digester::Sink final : public DigestSink {
 
   void Add(const Cell& cell) noexcept override {
     const RecordView entry = RecordOf(cell);
-    const uint64_t position = PositionOf(entry);
+    const uint64_t location = DigestLocationOf(entry);
     bytes.fetch_add(cell.bytes(), std::memory_order_relaxed);
-    if (!request.Covers(position)) return;
+    if (!request.Covers(location)) return;
     const uint64_t digest = DigestOf(entry);
     const MutexLock lock(mu_);
     if (overflowed_) return;
     try {
-      Digest::Bucket& bucket = buckets_[position >> (64 - request.depth)];
+      Digest::Bucket& bucket = buckets_[location >> (64 - request.depth)];
       bucket.sum += digest;
       overflowed_ = buckets_.size() > Digest::kBucketsMax;
       if (IsHidden(entry.database)) return;
@@ -82,9 +82,9 @@ void Digester::Ask(DigestRequest request) {
 
 void Digester::OnNote(const RecordView& note) {
   const auto kind = static_cast<NoteKind>(note.key[0]);
-  if (kind == NoteKind::kVerdict) {
+  if (kind == NoteKind::kCheckResult) {
     const MutexLock lock(mu_);
-    verdict_ = note.key.substr(1);
+    check_result_ = note.key.substr(1);
   }
   if (kind != NoteKind::kDigestRequest) return;
   DigestRequest request = DecodeDigestRequest(note.key.substr(1));
@@ -101,7 +101,7 @@ void Digester::Reset() {
     const MutexLock lock(mu_);
     wanted_ = nullptr;
     taken_.reset();
-    verdict_.reset();
+    check_result_.reset();
   }
   BeginScans(nullptr);
 }
@@ -111,9 +111,9 @@ std::optional<TakenDigest> Digester::TakeDigest() {
   return std::exchange(taken_, std::nullopt);
 }
 
-std::optional<std::string> Digester::TakeVerdict() {
+std::optional<std::string> Digester::TakeCheckResult() {
   const MutexLock lock(mu_);
-  return std::exchange(verdict_, std::nullopt);
+  return std::exchange(check_result_, std::nullopt);
 }
 
 void Digester::BeginScans(const std::shared_ptr<Sink>& sink) {
@@ -129,19 +129,20 @@ void Digester::AppendRequest(const std::shared_ptr<Sink>& sink) {
   BeginScans(sink);
   const std::string key =
       static_cast<char>(NoteKind::kDigestRequest) + EncodeDigestRequest(sink->request);
-  if (log_.AppendAndTell({.type = RecordType::kBatch, .key = key}, sink->gate, sink->record) != 0)
+  if (log_.AppendAndStoreIndex({.type = RecordType::kBatch, .key = key}, sink->gate,
+                               sink->record) != 0)
     log_.Announce();
 }
 
 // Switches to the newest request. Returns true if it has started a new request.
-bool Digester::FollowWanted() {
+bool Digester::SwitchToNewestRequest() {
   {
     const MutexLock lock(mu_);
     if (running_ == wanted_) return false;
     running_ = wanted_;
   }
   shard_id_ = 0;
-  rests_until_ = {};
+  paused_until_ = {};
   task_.reset();
   if (running_ == nullptr) return false;
   if (running_->gate != 0) AppendRequest(running_);
@@ -154,24 +155,24 @@ bool Digester::FollowWanted() {
 }
 
 void Digester::RunOnce() {
-  if (!FollowWanted() && running_ != nullptr) ScanUntil(MonoTime::InfiniteFuture());
+  if (!SwitchToNewestRequest() && running_ != nullptr) ScanUntil(MonoTime::InfiniteFuture());
 }
 
-MonoTime Digester::Run(absl::Duration piece) {
+MonoTime Digester::Run(absl::Duration time_slice) {
   const SystemClock stopwatch;
   const MonoTime began = stopwatch.Mono();
   const absl::Status had_memory = CatchOutOfMemory([&] {
-    FollowWanted();
-    if (running_ == nullptr || began < rests_until_) return absl::OkStatus();
-    const int rest = running_->request.urgent ? kRestIfUrgent : kRestInBackground;
-    if (!ScanUntil(began + piece)) {
+    SwitchToNewestRequest();
+    if (running_ == nullptr || began < paused_until_) return absl::OkStatus();
+    const int rest = running_->request.urgent ? kUrgentPauseFactor : kBackgroundPauseFactor;
+    if (!ScanUntil(began + time_slice)) {
       const MonoTime now = stopwatch.Mono();
-      rests_until_ = now + rest * (now - began);
+      paused_until_ = now + rest * (now - began);
     }
     return absl::OkStatus();
   });
   if (!had_memory.ok() && running_ != nullptr) Finish(/*complete=*/false);
-  return running_ == nullptr ? MonoTime::InfiniteFuture() : rests_until_;
+  return running_ == nullptr ? MonoTime::InfiniteFuture() : paused_until_;
 }
 
 // Scans until `deadline`. Returns true if the digest has been completed or abandoned.
@@ -214,7 +215,7 @@ Digest::Bucket Digester::DigestNow() const {
     all.keys += !IsHidden(cell.database());
   };
   for (size_t i = 0; i < data_.shards(); ++i) {
-    for (uint64_t at = 0; at < HashTable::kPositionEnd;) {
+    for (uint64_t at = 0; at < HashTable::kCursorEnd;) {
       data_.ReadLowPriority(i, [&](const Shard& shard) { shard.VisitSome(at, add); });
     }
   }

@@ -46,16 +46,16 @@ class Digester {
   // Discards the request and the results. Call it before the data set or the log is replaced.
   void Reset();
 
-  // Works for about the duration `piece`, unless the pause after the last call has not ended.
+  // Works for about the duration `time_slice`, unless the pause after the last call has not ended.
   // Returns the time at which to call Run() again.
-  MonoTime Run(absl::Duration piece);
+  MonoTime Run(absl::Duration time_slice);
   // Starts a new request if there is one, and otherwise completes the current request. The outcome
   // does not depend on the time.
   void RunOnce();
 
   // Return the newest digest, and the newest comparison result. Each is returned only once.
   std::optional<TakenDigest> TakeDigest();
-  std::optional<std::string> TakeVerdict();
+  std::optional<std::string> TakeCheckResult();
 
   // Computes one sum over all keys on the caller's thread. Writes continue meanwhile.
   Digest::Bucket DigestNow() const;
@@ -65,7 +65,7 @@ class Digester {
 
   void BeginScans(const std::shared_ptr<Sink>& sink);
   void AppendRequest(const std::shared_ptr<Sink>& sink);
-  bool FollowWanted();
+  bool SwitchToNewestRequest();
   bool ScanUntil(MonoTime deadline);
   void Finish(bool complete);
 
@@ -77,12 +77,12 @@ class Digester {
   Mutex mu_;
   std::shared_ptr<Sink> wanted_ ABSL_GUARDED_BY(mu_);
   std::optional<TakenDigest> taken_ ABSL_GUARDED_BY(mu_);
-  std::optional<std::string> verdict_ ABSL_GUARDED_BY(mu_);
+  std::optional<std::string> check_result_ ABSL_GUARDED_BY(mu_);
 
   // Only the thread that calls Run() uses the remaining fields.
   std::shared_ptr<Sink> running_;
   size_t shard_id_ = 0;
-  MonoTime rests_until_;
+  MonoTime paused_until_;
   std::optional<TaskRegistry::Task> task_;
 };
 

@@ -28,9 +28,9 @@ bool Expirer::RunUntil(MonoTime deadline) {
     } else if (!DeleteSome(now) && !freed) {
       return true;  // Nothing may be deleted now. The next round tries again.
     }
-    if (position_ == HashTable::kPositionEnd) {
+    if (cursor_ == HashTable::kCursorEnd) {
       ++shard_id_;
-      position_ = 0;
+      cursor_ = 0;
     }
     if (stopwatch.Mono() >= deadline) return false;
   }
@@ -57,14 +57,14 @@ bool Expirer::DeleteSome(WallTime now) {
   const bool possible = data_.WriteLowPriority(shard_id_, [&](Shard& shard) {
     if (data_.is_external_replica()) return false;
     if (std::ranges::none_of(shard.databases(), &Shard::Database::expiring))
-      position_ = HashTable::kPositionEnd;
+      cursor_ = HashTable::kCursorEnd;
     bool open = true;
     // Stop after one segment whose keys had to be checked, whether or not any
     // had expired.
     bool looked = false;
     for (int i = 0; i < kHoldSegments && !looked; ++i) {
-      if (position_ >= HashTable::kPositionEnd) break;
-      looked = shard.VisitExpired(position_, now, kExpiredPerLock, [&](const Cell& cell) {
+      if (cursor_ >= HashTable::kCursorEnd) break;
+      looked = shard.VisitExpired(cursor_, now, kExpiredPerLock, [&](const Cell& cell) {
         if (SpansShards(cell)) {
           deferred_.emplace_back(cell);
           return true;

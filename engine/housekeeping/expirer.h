@@ -57,7 +57,7 @@ class Expirer {
   // shard: large collections, and the timers that expire hash fields.
   std::vector<CellCopy> deferred_;
   size_t shard_id_ = 0;
-  uint64_t position_ = 0;
+  uint64_t cursor_ = 0;
   std::atomic<uint64_t> expired_{0};
 };
 

@@ -9,12 +9,12 @@
 namespace vigil::engine {
 namespace {
 
-// The thread works for a time slice of kPiece, and then pauses kRest times as long. It holds a
+// The thread works for a time slice of kTimeSlice, and then pauses kPauseFactor times as long. It holds a
 // shard lock for most of the slice. The kernel lets a thread that has just slept run for about this
 // long. In a longer slice the thread would be preempted for a millisecond with the shard still
 // locked. With slices of 5 ms, we saw stalls of up to 5 ms every second.
-constexpr absl::Duration kPiece = absl::Microseconds(500);
-constexpr int kRest = 3;
+constexpr absl::Duration kTimeSlice = absl::Microseconds(500);
+constexpr int kPauseFactor = 3;
 // The resolution of the eviction policy's clock, and so the interval between calls of Tick().
 constexpr int64_t kTickNs = 100'000'000;
 
@@ -22,7 +22,7 @@ constexpr int64_t kTickNs = 100'000'000;
 
 void Housekeeper::Start(std::function<void()> on_tick) {
   thread_ = Thread("vigil-keep", [this, on_tick] {
-    while (!HadMemory([&] { Run(on_tick); }))
+    while (!CatchBadAlloc([&] { Run(on_tick); }))
       std::this_thread::sleep_for(std::chrono::nanoseconds(kTickNs));
   });
 }
@@ -52,24 +52,24 @@ void Housekeeper::Run(const std::function<void()>& on_tick) {
         Tick();
         next_tick = now + absl::Nanoseconds(kTickNs);
       }
-      const bool done = Round(stopwatch_.Mono() + kPiece);
+      const bool done = Round(stopwatch_.Mono() + kTimeSlice);
       flush_task_.Update();
       const MonoTime end = stopwatch_.Mono();
-      next = end + RestAfter(end - now, done, period_);
-      if (over_limit_) next = end + (end - now) / kRest;
+      next = end + PauseAfter(end - now, done, period_);
+      if (over_limit_) next = end + (end - now) / kPauseFactor;
     }
     const absl::Duration tick = absl::Nanoseconds(kTickNs);
     if (now >= next_on_tick) {
       on_tick();
       next_on_tick = now + tick;
     }
-    const MonoTime next_digest = digester_.Run(kPiece);
+    const MonoTime next_digest = digester_.Run(kTimeSlice);
     if (!stopping_) wakeup.WaitPast(seen, std::min({next, next_digest, stopwatch_.Mono() + tick}));
   }
 }
 
-absl::Duration Housekeeper::RestAfter(absl::Duration worked, bool done, absl::Duration period) {
-  return done ? std::max(period, kRest * worked) : kRest * worked;
+absl::Duration Housekeeper::PauseAfter(absl::Duration worked, bool done, absl::Duration period) {
+  return done ? std::max(period, kPauseFactor * worked) : kPauseFactor * worked;
 }
 
 void Housekeeper::Tick() {

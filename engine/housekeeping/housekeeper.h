@@ -73,7 +73,7 @@ class Housekeeper {
 
   // Returns how long the thread pauses after it has worked for `worked`. If `done` is true, no work
   // is left, so the pause lasts at least `period`.
-  static absl::Duration RestAfter(absl::Duration worked, bool done, absl::Duration period);
+  static absl::Duration PauseAfter(absl::Duration worked, bool done, absl::Duration period);
 
   uint64_t expired() const { return expirer_.expired(); }
   BigKeys big_keys() const { return big_key_scanner_.big_keys(); }

@@ -11,7 +11,7 @@ bool LockReaper::RunUntil(MonoTime deadline) {
   if (clock_.Mono() < pass_at_) return true;
   while (log_.gate_open() && Advance()) {
     auto last = last_pass_.extract(key_);
-    this_pass_[key_] = Visit(last ? last.mapped() : Sighting{});
+    this_pass_[key_] = Visit(last ? last.mapped() : HeartbeatObservation{});
     if (SystemClock().Mono() >= deadline) return false;
   }
   last_pass_ = std::exchange(this_pass_, {});
@@ -35,7 +35,7 @@ bool LockReaper::Advance() {
   return false;
 }
 
-LockReaper::Sighting LockReaper::Visit(Sighting last) const {
+LockReaper::HeartbeatObservation LockReaper::Visit(HeartbeatObservation last) const {
   const uint64_t gate = log_.gate();
   if (last.gate != gate) last = {};
   if (clock_.Mono() < last.free_at) return last;

@@ -39,7 +39,7 @@ class LockReaper {
   bool RunUntil(MonoTime deadline);
 
  private:
-  struct Sighting {
+  struct HeartbeatObservation {
     uint64_t gate = 0;
     uint64_t beat = 0;
     MonoTime free_at;
@@ -47,7 +47,7 @@ class LockReaper {
 
   // Advances key_ to the next lock. Returns false if there are no more locks.
   bool Advance();
-  Sighting Visit(Sighting last) const;
+  HeartbeatObservation Visit(HeartbeatObservation last) const;
 
   DataSet& data_;
   Log& log_;
@@ -56,7 +56,7 @@ class LockReaper {
   MonoTime pass_at_;
   size_t shard_id_ = 0;
   std::string key_;
-  std::map<std::string, Sighting> last_pass_, this_pass_;  // Indexed by the lock's key.
+  std::map<std::string, HeartbeatObservation> last_pass_, this_pass_;  // Indexed by the lock's key.
 };
 
 }  // namespace vigil::engine

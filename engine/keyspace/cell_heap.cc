@@ -27,20 +27,20 @@ using Share = std::shared_ptr<void>;
 // A standard allocator that uses a LargeMemory. Each allocation holds a copy of the allocator,
 // which keeps the LargeMemory alive as long as any cell is pinned.
 template <typename T>
-class Returning {
+class LargeMemoryAllocator {
  public:
   using value_type = T;
 
-  explicit Returning(std::shared_ptr<LargeMemory> to) : to_(std::move(to)) {}
+  explicit LargeMemoryAllocator(std::shared_ptr<LargeMemory> to) : to_(std::move(to)) {}
   template <typename U>
-  Returning(const Returning<U>& other) : to_(other.to()) {}
+  LargeMemoryAllocator(const LargeMemoryAllocator<U>& other) : to_(other.to()) {}
 
   T* allocate(size_t n) { return static_cast<T*>(to_->Allocate(n * sizeof(T))); }
   void deallocate(T* memory, size_t n) { to_->Give(memory, n * sizeof(T)); }
 
   const std::shared_ptr<LargeMemory>& to() const { return to_; }
   template <typename U>
-  bool operator==(const Returning<U>& other) const {
+  bool operator==(const LargeMemoryAllocator<U>& other) const {
     return to_ == other.to();
   }
 
@@ -52,7 +52,8 @@ bool IsVeryLarge(size_t cell_bytes) { return cell_bytes >= LargeMemory::kBytesMi
 
 Share AllocateShared(size_t bytes, const std::shared_ptr<LargeMemory>& large_memory) {
   if (large_memory == nullptr) return std::make_shared_for_overwrite<char[]>(bytes);
-  return std::allocate_shared_for_overwrite<char[]>(Returning<char>(large_memory), bytes);
+  return std::allocate_shared_for_overwrite<char[]>(LargeMemoryAllocator<char>(large_memory),
+                                                    bytes);
 }
 
 Share& ShareOf(const Cell& cell) {

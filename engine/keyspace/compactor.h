@@ -32,7 +32,7 @@ class Compactor {
       return false;
     }
     shard.BeginCompaction();
-    position_ = 0;
+    cursor_ = 0;
     cells_at_begin_ = shard.cells();
     empty_at_begin_ = EmptyBytes(shard, shard.bytes());
     return true;
@@ -40,7 +40,7 @@ class Compactor {
 
   // Compacts one segment, or a part of it. REQUIRES: running().
   void Step(Shard& shard) {
-    shard.Compact(position_);
+    shard.Compact(cursor_);
     if (running()) return;
     const size_t empty = EmptyBytes(shard, shard.bytes());
     // The pass is complete. Allow another one at once if this pass freed much, or if many keys were
@@ -52,7 +52,7 @@ class Compactor {
     left_empty_ = changed || helped || retry ? 0 : empty;
   }
 
-  bool running() const { return position_ < HashTable::kPositionEnd; }
+  bool running() const { return cursor_ < HashTable::kCursorEnd; }
 
  private:
   // A new pass starts only if the empty bytes have grown by this much since the last pass. Some
@@ -72,7 +72,7 @@ class Compactor {
   size_t empty_percent_;
   size_t retries_;
   size_t retried_ = 0;
-  uint64_t position_ = HashTable::kPositionEnd;
+  uint64_t cursor_ = HashTable::kCursorEnd;
   size_t left_empty_ = 0;  // bytes that the last pass could not free
   size_t cells_at_begin_ = 0;
   size_t empty_at_begin_ = 0;

@@ -33,7 +33,7 @@ class DigestScan {
   explicit DigestScan(std::shared_ptr<DigestSink> sink) : sink_(std::move(sink)) {}
 
   bool IsFor(const DigestSink& sink) const { return sink_.get() == &sink; }
-  uint64_t& position() { return position_; }
+  uint64_t& cursor() { return cursor_; }
 
   // Returns true if the cell existed at the sink's index, and has not changed since.
   bool Sees(const Cell& cell) const {
@@ -42,7 +42,7 @@ class DigestScan {
   // Must be called before the record with `index` changes or erases `cell`.
   [[gnu::noinline]] void BeforeChange(uint64_t hash, const Cell* cell, uint64_t index) const {
     if (cell != nullptr && index > sink_->index() && Sees(*cell) &&
-        hash % HashTable::kPositionEnd >= position_)
+        hash % HashTable::kCursorEnd >= cursor_)
       sink_->Add(*cell);
   }
   void OnFlush(uint8_t database, uint64_t floor) {
@@ -51,7 +51,7 @@ class DigestScan {
 
  private:
   const std::shared_ptr<DigestSink> sink_;
-  uint64_t position_ = 0;
+  uint64_t cursor_ = 0;
   // For each database, the index of its last flush at or before the sink's index.
   std::array<uint64_t, 256> floors_ = {};
 };

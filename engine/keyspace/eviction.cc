@@ -70,13 +70,13 @@ class SamplingEvictor final : public Evictor {
       return true;
     };
     for (int tries = 0; seen < kSamples && tries < kSampledSegmentsMax; ++tries) {
-      const uint64_t position = random_.Uniform(HashTable::kPositionEnd);
-      table.Sample(position, random_.Next(), kSamples - seen, volatile_only_, rank);
+      const uint64_t cursor = random_.Uniform(HashTable::kCursorEnd);
+      table.Sample(cursor, random_.Next(), kSamples - seen, volatile_only_, rank);
     }
     // Sampling finds too few candidates if most cells are collection pages or keys without an
     // expiry. Scan for more, so that a key is not evicted merely because it was the only one
     // sampled.
-    for (uint64_t at = 0; seen < kSamples && at < HashTable::kPositionEnd;) {
+    for (uint64_t at = 0; seen < kSamples && at < HashTable::kCursorEnd;) {
       HashTable::Group group = const_cast<HashTable&>(table).Step(at);
       if (!volatile_only_) {
         group.ForEach(rank);

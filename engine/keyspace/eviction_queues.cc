@@ -15,8 +15,8 @@ namespace {
 // The access bits of a cell: 20 bits for the sequence number of its queue entry, 1 bit for the
 // queue, and 3 bits for the read count.
 struct QueueMark {
-  static constexpr uint32_t kPositionMask = (1 << 20) - 1;
-  uint32_t position = 0;
+  static constexpr uint32_t kSequenceMask = (1 << 20) - 1;
+  uint32_t sequence = 0;
   bool main = false;
   uint32_t reads = 0;
 
@@ -24,7 +24,7 @@ struct QueueMark {
     const uint32_t bits = cell.access();
     return {bits >> 4, (bits & 8) != 0, bits & 7};
   }
-  void WriteTo(Cell& cell) const { cell.set_access(position << 4 | (main ? 8u : 0u) | reads); }
+  void WriteTo(Cell& cell) const { cell.set_access(sequence << 4 | (main ? 8u : 0u) | reads); }
 };
 
 // The small queue holds one key in kSmallShare, and one read promotes a key to the main queue.
@@ -52,23 +52,23 @@ class HashQueue {
 
   // Adds `cell` as the youngest key, with `reads` as its count of reads.
   void Push(uint64_t hash, Cell& cell, uint32_t reads) {
-    const uint64_t position = first_position_ + hashes_.size();
+    const uint64_t sequence = first_sequence_ + hashes_.size();
     hashes_.push_back(hash);
     ++live_;
-    QueueMark{static_cast<uint32_t>(position & QueueMark::kPositionMask), main_, reads}.WriteTo(
+    QueueMark{static_cast<uint32_t>(sequence & QueueMark::kSequenceMask), main_, reads}.WriteTo(
         cell);
   }
 
   // Returns the cell of entry `i`, where 0 is the oldest entry. Returns nullptr if the entry is
   // stale.
   Cell* At(size_t i, const HashTable& table) const {
-    const auto position = static_cast<uint32_t>((first_position_ + i) & QueueMark::kPositionMask);
+    const auto sequence = static_cast<uint32_t>((first_sequence_ + i) & QueueMark::kSequenceMask);
     return table.FindByHash(hashes_[i], [&](const Cell& cell) {
       // Skip a cell that the policy may not evict. Its access bits are arbitrary, and could match
       // by chance.
       if (!Covers(policy_, cell.database())) return false;
       const QueueMark mark = QueueMark::Of(cell);
-      return mark.main == main_ && mark.position == position;
+      return mark.main == main_ && mark.sequence == sequence;
     });
   }
 
@@ -78,7 +78,7 @@ class HashQueue {
     // If Purge() has emptied entries at the front, remove them all at once.
     const size_t count = write_ == 0 && read_ > 0 ? read_ : 1;
     hashes_.erase(hashes_.begin(), hashes_.begin() + static_cast<ptrdiff_t>(count));
-    first_position_ += count;
+    first_sequence_ += count;
     read_ -= std::min(read_, count);
     write_ -= std::min(write_, count);
   }
@@ -99,7 +99,7 @@ class HashQueue {
       Cell* const cell = At(read_, table);
       if (cell == nullptr) continue;
       QueueMark mark = QueueMark::Of(*cell);
-      mark.position = static_cast<uint32_t>((first_position_ + write_) & QueueMark::kPositionMask);
+      mark.sequence = static_cast<uint32_t>((first_sequence_ + write_) & QueueMark::kSequenceMask);
       mark.WriteTo(*cell);
       hashes_[write_++] = hashes_[read_];
     }
@@ -116,7 +116,7 @@ class HashQueue {
   const Eviction policy_;
   const bool main_;
   std::deque<uint64_t, SlabAllocator<uint64_t>> hashes_;
-  uint64_t first_position_ = 0;
+  uint64_t first_sequence_ = 0;
   size_t live_ = 0;
   // During a purge, the entries below `write_` are done, and the entries in [write_, read_) are
   // empty.

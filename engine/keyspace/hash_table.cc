@@ -180,8 +180,8 @@ bool HashTable::TryInsert(Segment& segment, uint64_t slot) {
 }
 
 void HashTable::Insert(uint64_t hash, Cell* cell) {
-  const uint64_t position = hash & (kPositionEnd - 1);
-  while (!TryInsert(SegmentAt(hash), SlotFor(hash, cell))) Grow(position);
+  const uint64_t cursor = hash & (kCursorEnd - 1);
+  while (!TryInsert(SegmentAt(hash), SlotFor(hash, cell))) Grow(cursor);
   ++size_;
   if (cell->expires()) {
     int64_t& earliest = SummaryAt(hash).earliest_expiry_ms;
@@ -209,24 +209,24 @@ HashTable::Summary& HashTable::SummaryAt(uint64_t hash) { return SegmentAt(hash)
 
 // --- Growing
 
-void HashTable::Grow(uint64_t position) {
-  Segment& segment = *directory_[DirectoryIndex(position)].segment();
+void HashTable::Grow(uint64_t cursor) {
+  Segment& segment = *directory_[DirectoryIndex(cursor)].segment();
   // Estimate this segment's share of the expected keys. The cap keeps RoomFor() from overflowing.
   const size_t expected = std::min(expected_ >> segment.depth, kBucketsMax * kBucketSlots);
   const size_t buckets = std::max<size_t>(segment.buckets + 1u, RoomFor(expected));
   if (buckets <= kBucketsMax) {
-    Rebuild(segment, position, buckets);
+    Rebuild(segment, cursor, buckets);
   } else {
-    Split(segment, position);
+    Split(segment, cursor);
   }
 }
 
 // Replaces `segment` by a new segment with at least `buckets` buckets.
-void HashTable::Rebuild(Segment& segment, uint64_t position, size_t buckets) {
+void HashTable::Rebuild(Segment& segment, uint64_t cursor, size_t buckets) {
   Segment* const fresh = Filled({segment.slots(), segment.slot_count()}, buckets, segment);
-  if (fresh == nullptr) return Split(segment, position);
+  if (fresh == nullptr) return Split(segment, cursor);
   fresh->depth = segment.depth;
-  Point(position, fresh);
+  Point(cursor, fresh);
   heap_.Free(&segment);
 }
 
@@ -250,7 +250,7 @@ HashTable::Segment* HashTable::Filled(absl::Span<const uint64_t> slots, size_t b
 // Returns the number of buckets that hold `keys` keys with a fifth of the slots to spare.
 size_t HashTable::RoomFor(size_t keys) { return std::max(keys * 10 / 64 + 1, kBucketsMin); }
 
-void HashTable::Split(Segment& segment, uint64_t position) {
+void HashTable::Split(Segment& segment, uint64_t cursor) {
   if (segment.depth == depth_) {
     std::vector<Link> wider(directory_.size() * 2);
     for (size_t i = 0; i < wider.size(); ++i) wider[i] = directory_[i / 2];
@@ -258,8 +258,8 @@ void HashTable::Split(Segment& segment, uint64_t position) {
     ++depth_;
   }
   const int depth = segment.depth + 1;
-  const uint64_t begin = position >> (48 - segment.depth) << (48 - segment.depth);
-  const uint64_t middle = begin + (kPositionEnd >> depth);
+  const uint64_t begin = cursor >> (48 - segment.depth) << (48 - segment.depth);
+  const uint64_t middle = begin + (kCursorEnd >> depth);
 
   // Prefetches all cells before the first is read.
   uint64_t* const slots = segment.slots();
@@ -271,7 +271,7 @@ void HashTable::Split(Segment& segment, uint64_t position) {
     if (slots[i] == 0) continue;
     const Cell* const cell = CellIn(slots[i]);
     const uint64_t hash = HashKey(cell->database(), cell->key(), seed_);
-    halves[(hash & (kPositionEnd - 1)) >= middle][i] = slots[i];
+    halves[(hash & (kCursorEnd - 1)) >= middle][i] = slots[i];
   }
   const auto segment_of = [&](const std::vector<uint64_t>& half) {
     const auto empty = std::count(half.begin(), half.end(), 0u);
@@ -300,30 +300,30 @@ HashTable::Segment* HashTable::Copied(absl::Span<const uint64_t> slots, const Se
 }
 
 // Makes all directory entries in the range of `segment` point to it.
-void HashTable::Point(uint64_t position, Segment* segment) {
+void HashTable::Point(uint64_t cursor, Segment* segment) {
   const int shift = 48 - segment->depth;
-  const size_t first = DirectoryIndex(position >> shift << shift);
+  const size_t first = DirectoryIndex(cursor >> shift << shift);
   std::fill_n(directory_.begin() + static_cast<ptrdiff_t>(first),
               size_t{1} << (depth_ - segment->depth), Link(segment, segment->buckets));
 }
 
 // --- Scanning
 
-HashTable::Group HashTable::Step(uint64_t& position) {
-  Segment& segment = *directory_[DirectoryIndex(position)].segment();
+HashTable::Group HashTable::Step(uint64_t& cursor) {
+  Segment& segment = *directory_[DirectoryIndex(cursor)].segment();
   const int shift = 48 - segment.depth;
-  position = ((position >> shift) + 1) << shift;
+  cursor = ((cursor >> shift) + 1) << shift;
   return Group(segment.slots(), segment.slot_count(), &segment.summary);
 }
 
-void HashTable::Compact(uint64_t position) {
-  Segment& segment = *directory_[DirectoryIndex(position)].segment();
+void HashTable::Compact(uint64_t cursor) {
+  Segment& segment = *directory_[DirectoryIndex(cursor)].segment();
   if (segment.count * 4 >= segment.slot_count()) {
-    if (heap_.SparseAt(&segment, kSparsePercent)) Rebuild(segment, position, segment.buckets);
+    if (heap_.SparseAt(&segment, kSparsePercent)) Rebuild(segment, cursor, segment.buckets);
     return;
   }
   const size_t buckets = RoomFor(segment.count);
-  if (buckets < segment.buckets) Rebuild(segment, position, buckets);
+  if (buckets < segment.buckets) Rebuild(segment, cursor, buckets);
 }
 
 }  // namespace vigil::engine

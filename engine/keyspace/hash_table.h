@@ -40,7 +40,7 @@ namespace vigil::engine {
 
 class HashTable {
  public:
-  static constexpr uint64_t kPositionEnd = uint64_t{1} << 48;
+  static constexpr uint64_t kCursorEnd = uint64_t{1} << 48;
 
   // `seed` must be the seed that callers pass to HashKey(), because a split hashes keys again.
   // `pool` must outlive the table.
@@ -111,18 +111,18 @@ class HashTable {
     size_t slot_count_;
     Summary* summary_;
   };
-  // Returns the segment that contains `position`, and advances `position` to the next segment.
-  // REQUIRES: `position` < kPositionEnd.
-  Group Step(uint64_t& position);
-  // Calls visit(cell) for up to `count` neighbouring cells of the segment at `position`. `random`
+  // Returns the segment that contains `cursor`, and advances `cursor` to the next segment.
+  // REQUIRES: `cursor` < kCursorEnd.
+  Group Step(uint64_t& cursor);
+  // Calls visit(cell) for up to `count` neighbouring cells of the segment at `cursor`. `random`
   // selects the first slot.
   template <typename Visit>
-  void Sample(uint64_t position, uint64_t random, size_t count, bool expiring_only,
+  void Sample(uint64_t cursor, uint64_t random, size_t count, bool expiring_only,
               Visit visit) const;
-  // Shrinks the segment at `position` if most of its slots are empty, or moves
+  // Shrinks the segment at `cursor` if most of its slots are empty, or moves
   // it to another page if its own is sparse. Call BeginCompaction() before the
   // first segment.
-  void Compact(uint64_t position);
+  void Compact(uint64_t cursor);
   void BeginCompaction() { heap_.OrderPages(); }
 
  private:
@@ -158,10 +158,10 @@ class HashTable {
   Cell* FindAmongTagged(uint64_t hash, uint8_t database, std::string_view key) const;
   static uint64_t* FindSlot(const Segment& segment, uint64_t hash, const Cell* cell);
 
-  size_t DirectoryIndex(uint64_t position) const {
-    return static_cast<size_t>(position >> (48 - depth_));
+  size_t DirectoryIndex(uint64_t cursor) const {
+    return static_cast<size_t>(cursor >> (48 - depth_));
   }
-  Link LinkAt(uint64_t hash) const { return directory_[DirectoryIndex(hash & (kPositionEnd - 1))]; }
+  Link LinkAt(uint64_t hash) const { return directory_[DirectoryIndex(hash & (kCursorEnd - 1))]; }
   Segment& SegmentAt(uint64_t hash) const { return *LinkAt(hash).segment(); }
   static size_t RoomFor(size_t keys);
   // Returns an empty segment with at least `buckets` buckets. REQUIRES: a size class is large
@@ -170,10 +170,10 @@ class HashTable {
   Segment* Filled(absl::Span<const uint64_t> slots, size_t buckets, const Segment& old);
   Segment* Copied(absl::Span<const uint64_t> slots, const Segment& old);
   static bool TryInsert(Segment& segment, uint64_t slot);
-  void Grow(uint64_t position);
-  void Rebuild(Segment& segment, uint64_t position, size_t buckets);
-  void Split(Segment& segment, uint64_t position);
-  void Point(uint64_t position, Segment* segment);
+  void Grow(uint64_t cursor);
+  void Rebuild(Segment& segment, uint64_t cursor, size_t buckets);
+  void Split(Segment& segment, uint64_t cursor);
+  void Point(uint64_t cursor, Segment* segment);
 
   // The size classes of segments. They are chosen so that little of a slab page is left over.
   struct SegmentSizes {
@@ -193,9 +193,9 @@ class HashTable {
 };
 
 template <typename Visit>
-void HashTable::Sample(uint64_t position, uint64_t random, size_t count, bool expiring_only,
+void HashTable::Sample(uint64_t cursor, uint64_t random, size_t count, bool expiring_only,
                        Visit visit) const {
-  const Group group = const_cast<HashTable*>(this)->Step(position);
+  const Group group = const_cast<HashTable*>(this)->Step(cursor);
   const size_t first = static_cast<size_t>(random % group.slot_count_);
   for (size_t i = 0; i < group.slot_count_ && count > 0; ++i) {
     const uint64_t slot = group.slots_[(first + i) % group.slot_count_];

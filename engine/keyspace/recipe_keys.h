@@ -15,13 +15,13 @@
 namespace vigil::engine {
 
 struct RecipeKeys {
-  // Records that `key` was added to the protected database, or removed from it if `comes` is false.
-  [[gnu::noinline]] void Count(std::string_view key, bool comes) {
+  // Records that `key` was added to the protected database, or removed from it if `added` is false.
+  [[gnu::noinline]] void Count(std::string_view key, bool added) {
     constexpr size_t kCounterBytes = 48;  // The approximate memory of a counter, without its key.
     if (key.starts_with(internal::kRatePrefix)) {
-      counter_bytes += (comes ? 1 : size_t(-1)) * (key.size() + kCounterBytes);
+      counter_bytes += (added ? 1 : size_t(-1)) * (key.size() + kCounterBytes);
     } else if (key.starts_with(internal::kQueuePrefix) || key.starts_with(internal::kLockPrefix)) {
-      if (comes) {
+      if (added) {
         names.emplace(key);
       } else {
         names.erase(std::string(key));

@@ -56,7 +56,7 @@ Shard::Shard(Shard&&) noexcept = default;
 Shard::~Shard() {
   // Free only the cells outside the slab. The slab frees the others with its pages.
   if (!heap_.has_large()) return;
-  for (uint64_t at = 0; at < HashTable::kPositionEnd;) {
+  for (uint64_t at = 0; at < HashTable::kCursorEnd;) {
     table_.Step(at).Update([this](Cell* cell) {
       if (!IsInSlab(*cell)) heap_.Free(cell);
       return cell;
@@ -82,18 +82,18 @@ Shard::Database& Shard::Of(uint8_t database) {
   return databases_[database];
 }
 
-void Shard::Count(const Cell& cell, bool comes) {
-  const size_t one = comes ? 1 : size_t(-1);
+void Shard::Count(const Cell& cell, bool added) {
+  const size_t one = added ? 1 : size_t(-1);
   ++moves_;
   evictable_bytes_ += one * EvictableBytes(cell);
   if (!IsEvictable(cell.database())) {
     unevictable_ += one;
-    if (cell.database() == kProtectedDatabase) recipe_keys_.Count(cell.key(), comes);
+    if (cell.database() == kProtectedDatabase) recipe_keys_.Count(cell.key(), added);
   }
   if (IsPageDatabase(cell.database()) && !cell.expires()) {
     const std::pair orphan(cell.database(), IdOfPageZero(cell.key()));
-    if (orphan.second != 0 && comes) orphans_.insert(orphan);
-    if (orphan.second != 0 && !comes) orphans_.erase(orphan);
+    if (orphan.second != 0 && added) orphans_.insert(orphan);
+    if (orphan.second != 0 && !added) orphans_.erase(orphan);
   }
   if (IsBelowFloor(cell)) {
     flushed_ += one;
@@ -269,7 +269,7 @@ void Shard::Flush(uint8_t number, uint64_t floor) {
   size_t keys = 0;
   size_t expiring = 0;
   if (database.keys > 0 && newest_ >= floor) {
-    for (uint64_t at = 0; at < HashTable::kPositionEnd;) {
+    for (uint64_t at = 0; at < HashTable::kCursorEnd;) {
       table_.Step(at).ForEach([&](const Cell& cell) {
         if (cell.database() != number || cell.version() < floor) return;
         ++keys;
@@ -288,7 +288,7 @@ void Shard::SetEviction(Eviction policy) {
   evictable_bytes_ = 0;
   if (evictor_ == nullptr) return;
   evictor_->SetTick(tick_);
-  for (uint64_t at = 0; at < HashTable::kPositionEnd;) {
+  for (uint64_t at = 0; at < HashTable::kCursorEnd;) {
     table_.Step(at).Update([this](Cell* cell) {
       evictable_bytes_ += EvictableBytes(*cell);
       if (PolicyKnows(*cell)) evictor_->Inserted(HashOf(*cell), *cell, /*loaded=*/true, table_);
@@ -320,7 +320,7 @@ Shard::Ranking Shard::RankVictims(size_t keys_max) const {
   if (options_.eviction == Eviction::kCacheEntries)
     return {evictor_->RankNext(table_, keys_max), evictable_cells()};
   size_t seen = 0;
-  for (uint64_t at = 0; at < HashTable::kPositionEnd && seen < keys_max;) {
+  for (uint64_t at = 0; at < HashTable::kCursorEnd && seen < keys_max;) {
     VisitSome(at, [&](const Cell& cell) {
       ++seen;
       if (!MayEvict(cell)) return;
@@ -334,7 +334,7 @@ Shard::Ranking Shard::RankVictims(size_t keys_max) const {
 // Scans for any evictable key. This is the fallback if the policy keeps choosing exempt keys.
 const Cell* Shard::AnyVictimExcept(absl::FunctionRef<bool(const Cell&)> stays) const {
   const Cell* found = nullptr;
-  for (uint64_t at = 0; at < HashTable::kPositionEnd && found == nullptr;) {
+  for (uint64_t at = 0; at < HashTable::kCursorEnd && found == nullptr;) {
     VisitSome(at, [&](const Cell& cell) {
       if (found == nullptr && MayEvict(cell) && !stays(cell)) found = &cell;
     });
@@ -344,18 +344,18 @@ const Cell* Shard::AnyVictimExcept(absl::FunctionRef<bool(const Cell&)> stays) c
 
 // --- Segment by segment
 
-void Shard::VisitSome(uint64_t& position, absl::FunctionRef<void(const Cell&)> visit) const {
-  const_cast<HashTable&>(table_).Step(position).ForEach([&](const Cell& cell) {
+void Shard::VisitSome(uint64_t& cursor, absl::FunctionRef<void(const Cell&)> visit) const {
+  const_cast<HashTable&>(table_).Step(cursor).ForEach([&](const Cell& cell) {
     if (!IsFlushed(cell)) visit(cell);
   });
 }
 
-bool Shard::VisitExpired(uint64_t& position, WallTime now, size_t max,
+bool Shard::VisitExpired(uint64_t& cursor, WallTime now, size_t max,
                          absl::FunctionRef<bool(const Cell&)> expire) {
-  uint64_t behind = position;
+  uint64_t behind = cursor;
   HashTable::Group group = table_.Step(behind);
   if (group.summary().earliest_expiry_ms > now.ms) {
-    position = behind;
+    cursor = behind;
     return false;
   }
   absl::InlinedVector<const Cell*, 16> due;
@@ -376,7 +376,7 @@ bool Shard::VisitExpired(uint64_t& position, WallTime now, size_t max,
   }
   if (deletable == max) return true;
   summary.earliest_expiry_ms = earliest;
-  position = behind;
+  cursor = behind;
   return true;
 }
 
@@ -385,7 +385,7 @@ void Shard::EraseSomeFlushed() {
   HashTable::Group group = table_.Step(flushed_at_);
   // Wrap the cursor around before an allocation can fail, because the next call needs a valid
   // cursor.
-  if (flushed_at_ == HashTable::kPositionEnd) flushed_at_ = 0;
+  if (flushed_at_ == HashTable::kCursorEnd) flushed_at_ = 0;
   std::vector<Cell*> flushed;
   group.Update([&](Cell* cell) {
     if (IsFlushed(*cell)) flushed.push_back(cell);
@@ -408,22 +408,22 @@ void Shard::BeginDigest(std::shared_ptr<DigestSink> sink) {
 
 Shard::DigestProgress Shard::DigestSome(DigestSink& sink, std::vector<CellPin>& large) {
   if (digest_ == nullptr || !digest_->IsFor(sink)) return DigestProgress::kEnded;
-  table_.Step(digest_->position()).ForEach([&](const Cell& cell) {
+  table_.Step(digest_->cursor()).ForEach([&](const Cell& cell) {
     if (!digest_->Sees(cell)) return;
     if (cell.bytes() <= kCopiedLockedMax) return sink.Add(cell);
     large.emplace_back(cell);
   });
-  if (digest_->position() < HashTable::kPositionEnd) return DigestProgress::kMore;
+  if (digest_->cursor() < HashTable::kCursorEnd) return DigestProgress::kMore;
   digest_.reset();
   return DigestProgress::kDone;
 }
 
-void Shard::Compact(uint64_t& position) {
-  const uint64_t at = position;
+void Shard::Compact(uint64_t& cursor) {
+  const uint64_t at = cursor;
   const size_t skipped = std::exchange(compacted_, 0);
   size_t nth = 0;
   size_t moved_bytes = 0;
-  table_.Step(position).Update([&](Cell* cell) {
+  table_.Step(cursor).Update([&](Cell* cell) {
     if (++nth <= skipped || compacted_ != 0 || !heap_.SparseAt(*cell)) return cell;
     if (IsLarge(*cell)) moved_bytes += cell->bytes();
     if (moved_bytes >= kMovedBytesMax) compacted_ = nth;
@@ -432,7 +432,7 @@ void Shard::Compact(uint64_t& position) {
     return moved;
   });
   if (compacted_ != 0) {
-    position = at;
+    cursor = at;
   } else {
     table_.Compact(at);
   }

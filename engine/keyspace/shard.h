@@ -159,20 +159,20 @@ class Shard {
   // Flushes `database`: its keys with a version below `floor` no longer exist.
   void Flush(uint8_t database, uint64_t floor);
 
-  // --- Segment by segment. Each call handles one segment, and advances `position` past it. A scan
-  // starts at 0 and ends at HashTable::kPositionEnd.
+  // --- Segment by segment. Each call handles one segment, and advances `cursor` past it. A scan
+  // starts at 0 and ends at HashTable::kCursorEnd.
   // Calls visit(cell) for each cell, including expired cells.
-  void VisitSome(uint64_t& position, absl::FunctionRef<void(const Cell&)> visit) const;
+  void VisitSome(uint64_t& cursor, absl::FunctionRef<void(const Cell&)> visit) const;
   // Calls expire(cell) for up to `max` expired keys. expire() must apply a delete, or return false
   // to end the visit. It may defer a cell that SpansShards(), and such a cell does not count
-  // towards `max`. `position` does not advance if the segment may have more expired keys. Returns
+  // towards `max`. `cursor` does not advance if the segment may have more expired keys. Returns
   // false if no key had to be checked, because the segment's earliest expiry is still in the
   // future.
-  bool VisitExpired(uint64_t& position, WallTime now, size_t max,
+  bool VisitExpired(uint64_t& cursor, WallTime now, size_t max,
                     absl::FunctionRef<bool(const Cell&)> expire);
-  // Moves cells off sparse pages and shrinks sparse segments. `position` stays
+  // Moves cells off sparse pages and shrinks sparse segments. `cursor` stays
   // if the segment has more large cells to move than one call may copy.
-  void Compact(uint64_t& position);
+  void Compact(uint64_t& cursor);
   void BeginCompaction() {
     heap_.OrderPages();
     table_.BeginCompaction();
@@ -272,7 +272,7 @@ class Shard {
   Cell* Resize(uint64_t hash, const RecordView& effect, Patch patch, Cell* cell);
   bool Erase(uint64_t hash, const RecordView& effect, Cell* cell);
   void Remove(uint64_t hash, Cell& cell, bool evicted);
-  void Count(const Cell& cell, bool comes);
+  void Count(const Cell& cell, bool added);
   const Cell* AnyVictimExcept(absl::FunctionRef<bool(const Cell&)> stays) const;
   bool PolicyKnows(const Cell& cell) const {
     return evictor_ != nullptr && Covers(options_.eviction, cell.database());

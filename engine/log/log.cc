@@ -63,9 +63,9 @@ absl::Status Log::WhyNoCapacity() const {
                                         " bytes of the log are not written yet"));
 }
 
-void Log::AwaitQuota(absl::Duration patience) {
+void Log::AwaitQuota(absl::Duration timeout) {
   if (!quota_.exhausted()) return;
-  const MonoTime deadline = SystemClock().Mono() + patience;
+  const MonoTime deadline = SystemClock().Mono() + timeout;
   for (uint64_t seen = persisted_signal_.Seen(); quota_.exhausted() && !failed_;
        seen = persisted_signal_.Seen()) {
     if (!persisted_signal_.WaitPast(seen, deadline)) return;
@@ -134,10 +134,11 @@ uint64_t Log::AppendLocked(const RecordView& record, LogRing::Draft* draft) {
   return index;
 }
 
-uint64_t Log::AppendAndTell(const RecordView& record, uint64_t gate, std::atomic<uint64_t>& told) {
+uint64_t Log::AppendAndStoreIndex(const RecordView& record, uint64_t gate,
+                                  std::atomic<uint64_t>& assigned_index) {
   FairLock lock(mu_);
   if (!gate_open_ || gate != gate_) return 0;
-  return told = AppendLocked(record, nullptr);
+  return assigned_index = AppendLocked(record, nullptr);
 }
 
 void Log::WakeWriter() {

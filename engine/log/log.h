@@ -87,9 +87,10 @@ class Log {
   // nonzero and differs from gate(). `draft` is null, or holds a copy of the record's key and
   // value.
   uint64_t Append(const RecordView& record, uint64_t gate = 0, LogRing::Draft* draft = nullptr);
-  // Like Append(), but also stores the index in `told` before any later record is appended. `gate`
+  // Like Append(), but also stores the index in `assigned_index` before any later record is appended. `gate`
   // must not be 0.
-  uint64_t AppendAndTell(const RecordView& record, uint64_t gate, std::atomic<uint64_t>& told);
+  uint64_t AppendAndStoreIndex(const RecordView& record, uint64_t gate,
+                               std::atomic<uint64_t>& assigned_index);
   // Wakes the threads that wait for new records. Call it after Append(), once no shard is locked.
   // If `manual_flush` is true, the caller will persist the records, so the log writer is woken only
   // if the log is full. Costs one atomic instruction unless it wakes a thread.
@@ -119,8 +120,8 @@ class Log {
   // Raises visible_index(). Call it before applying records up to `index` that are not in the log
   // yet.
   void MarkVisible(uint64_t index) { marks_.SetVisible(index); }
-  // Waits while the log on disk is at its size limit, but no longer than `patience`.
-  void AwaitQuota(absl::Duration patience);
+  // Waits while the log on disk is at its size limit, but no longer than `timeout`.
+  void AwaitQuota(absl::Duration timeout);
   // Appends `records`, which the storage already holds. They count as persisted, and also as
   // durable if `durable` is true.
   void AppendPersisted(const std::vector<EncodedRecord>& records, bool durable);

@@ -166,7 +166,7 @@ LogRing::View LogRing::Read(uint64_t from, size_t bytes_max) const {
   }
   while (counted > bytes_max && may_drop()) {
     const Chunk& oldest = *chunks_.front();
-    if (!HadMemory([&] { dropped.push_back(chunks_.front()); })) break;
+    if (!CatchBadAlloc([&] { dropped.push_back(chunks_.front()); })) break;
     counted -= oldest.held() - uncounted(oldest);
     assert(oldest.held() <= bytes_);
     bytes_ -= oldest.held();

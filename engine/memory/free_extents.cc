@@ -17,7 +17,7 @@ void FreeExtents::Insert(Extent extent) {
   const Extent pages = PagesIn(extent);
   bytes_ += extent.bytes();
   page_bytes_ += pages.bytes();
-  const bool noted = HadMemory([&] {
+  const bool noted = CatchBadAlloc([&] {
     ends_.emplace(extent.begin, extent.end);
     by_size_.emplace(extent.bytes(), extent.begin);
     if (!pages.empty()) with_pages_.insert(extent.begin);

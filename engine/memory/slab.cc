@@ -34,7 +34,7 @@ SlabPages::SlabPages(SlabPages& other, Page** partial)
 
 SlabPages::~SlabPages() {
   const auto give = [this](Page* page) {
-    while (page != nullptr) GiveBack(std::exchange(page, page->next));
+    while (page != nullptr) ReleasePage(std::exchange(page, page->next));
   };
   for (size_t i = 0; i < classes_; ++i) give(partial_[i]);
   give(full_);
@@ -116,11 +116,11 @@ void SlabPages::Free(void* slot) {
   // time.
   if (--page->live == 0 && (page->next != nullptr || page->previous != nullptr)) {
     Unlink(page);
-    GiveBack(page);
+    ReleasePage(page);
   }
 }
 
-void SlabPages::GiveBack(Page* page) {
+void SlabPages::ReleasePage(Page* page) {
   ASAN_UNPOISON_MEMORY_REGION(page, PageSource::kPageBytes);
   pool_->Give(page);
   --pages_;
@@ -139,7 +139,7 @@ void SlabPages::OrderPages() {
       if (live > 0) {
         Link(page, partial_[i]);
       } else {
-        GiveBack(page);
+        ReleasePage(page);
       }
     }
   }

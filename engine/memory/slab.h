@@ -58,7 +58,7 @@ class SlabPages {
   Page* NewPage(size_t size_class, size_t slot_bytes);
   static void Link(Page* page, Page*& first);  // Inserts `page` at the front of a list.
   void Unlink(Page* page);                     // Removes `page` from its list.
-  void GiveBack(Page* page);
+  void ReleasePage(Page* page);
 
   PageSource* pool_;
   Page** partial_;

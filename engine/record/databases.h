@@ -78,7 +78,7 @@ enum class ExternalReplicaPhase : uint8_t { kOff = 0, kLoading = 1, kFollowing =
 inline constexpr std::string_view kExternalReplicaKey = "mirror";
 // This key stores how far the other system has been copied. It is separate from the phase, whose
 // changes lock all shards, because it changes with every record.
-inline constexpr std::string_view kExternalReplicaPositionKey = "mirror/position";
+inline constexpr std::string_view kSourceOffsetKey = "mirror/position";
 
 inline ExternalReplicaPhase ExternalReplicaPhaseOf(std::string_view value) {
   return value.empty() ? ExternalReplicaPhase::kOff : static_cast<ExternalReplicaPhase>(value[0]);

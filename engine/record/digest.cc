@@ -24,8 +24,8 @@ std::string Encode(const T& value) {
 
 }  // namespace
 
-bool DigestRequest::Covers(uint64_t position) const {
-  return bits == 0 || std::ranges::count(prefixes, position >> (64 - bits)) > 0;
+bool DigestRequest::Covers(uint64_t location) const {
+  return bits == 0 || std::ranges::count(prefixes, location >> (64 - bits)) > 0;
 }
 
 uint64_t Digest::sum() const {
@@ -40,7 +40,7 @@ uint64_t Digest::keys() const {
   return all;
 }
 
-uint64_t PositionOf(const RecordView& entry) {
+uint64_t DigestLocationOf(const RecordView& entry) {
   const auto of_collection = [](std::string_view page, uint8_t database) {
     return HashBytes(page.substr(0, kCollectionIdBytes), database);
   };

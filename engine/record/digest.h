@@ -12,7 +12,7 @@
 //
 // A mismatch causes a node's data to be replaced, so only digests of the same algorithm may be
 // compared. Each request and each digest names its algorithm. A node ignores a request for an
-// unknown algorithm. Any change to PositionOf or DigestOf needs a new algorithm number.
+// unknown algorithm. Any change to DigestLocationOf or DigestOf needs a new algorithm number.
 //
 // Pure. Any bytes decode to some request or digest.
 #ifndef VIGIL_ENGINE_RECORD_DIGEST_H_
@@ -30,9 +30,9 @@
 
 namespace vigil::engine {
 
-// The first byte of a note's key. A kVerdict note holds the result of comparing the digests, which
+// The first byte of a note's key. A kCheckResult note holds the result of comparing the digests, which
 // the engine passes on without reading it.
-enum class NoteKind : char { kDigestRequest = 'd', kVerdict = 'v' };
+enum class NoteKind : char { kDigestRequest = 'd', kCheckResult = 'v' };
 
 inline bool IsNote(const RecordView& record) {
   return record.type == RecordType::kBatch && !record.key.empty();
@@ -51,7 +51,7 @@ struct DigestRequest {
     return std::tuple(std::tie(s.round, s.urgent, s.depth, s.bits, s.prefixes),
                       internal::Added{1, s.algorithm});
   }
-  bool Covers(uint64_t position) const;
+  bool Covers(uint64_t location) const;
 
   uint64_t round = 0;   // A number by which the requester identifies the request.
   bool urgent = false;  // True if a caller is waiting for the result.
@@ -97,7 +97,7 @@ struct TakenDigest {
 };
 
 // Return the location and the content hash of `entry`, which must be a kSet record.
-uint64_t PositionOf(const RecordView& entry);
+uint64_t DigestLocationOf(const RecordView& entry);
 uint64_t DigestOf(const RecordView& entry);
 
 std::string EncodeDigestRequest(const DigestRequest& request);

@@ -44,7 +44,7 @@ absl::Status Resyncer::BeginFullSync(uint64_t begin_index, uint64_t keys_estimat
   return absl::OkStatus();
 }
 
-absl::Status Resyncer::SetDamagedAside() {
+absl::Status Resyncer::QuarantineDamagedData() {
   Storage* const storage = persistence_.storage();
   if (absl::Status s = Unload(); !s.ok() || storage == nullptr) return s;
   return storage->KeepAsDamaged();

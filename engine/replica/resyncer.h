@@ -65,7 +65,7 @@ class Resyncer {
   absl::Status BeginFullSync(uint64_t begin_index, uint64_t keys_estimate, uint64_t hash_seed);
   // Call this after BeginFullSync() if the current data set is damaged. Unloads the data set, and
   // preserves its files (Storage::KeepAsDamaged). The sync may continue even if this call fails.
-  absl::Status SetDamagedAside();
+  absl::Status QuarantineDamagedData();
   // Begins a rewind (rewind.h), which replaces only the *tail* (the records above `common`) and the
   // keys that the tail changed. Returns the keys whose entries must be fetched from the master,
   // each as an encoded kDelete, in chunks of about `bytes_max`. Errors:

@@ -72,15 +72,15 @@ rocksdb::DBOptions DatabaseOptions(WALRecoveryMode mode, rocksdb::Env* env) {
   return options;
 }
 
-rocksdb::ColumnFamilyOptions LogFamily(rocksdb::ColumnFamilyOptions log, int pieces_max) {
+rocksdb::ColumnFamilyOptions LogFamily(rocksdb::ColumnFamilyOptions log, int memtables_max) {
   // Split the same memory into more and smaller memtables. With only two, one late flush would
   // stall appends to the log, and with them a replica's stream. A short flush also takes the core
   // from other threads for less time.
-  constexpr int kPieces = 4;
-  log.write_buffer_size /= kPieces;
-  log.max_write_buffer_number = pieces_max;
-  log.level0_slowdown_writes_trigger *= kPieces;
-  log.level0_stop_writes_trigger *= kPieces;
+  constexpr int kMemtablesPerBuffer = 4;
+  log.write_buffer_size /= kMemtablesPerBuffer;
+  log.max_write_buffer_number = memtables_max;
+  log.level0_slowdown_writes_trigger *= kMemtablesPerBuffer;
+  log.level0_stop_writes_trigger *= kMemtablesPerBuffer;
   // The log's tables do not overlap. They move to level 1 at once, where they can be deleted whole,
   // and stay there.
   log.level0_file_num_compaction_trigger = 1;
@@ -104,7 +104,7 @@ std::vector<rocksdb::ColumnFamilyDescriptor> Families(const RocksDbOptions& opti
   all.target_file_size_base = unit;
   all.max_compaction_bytes = 4 * unit;
   return {{rocksdb::kDefaultColumnFamilyName, all},
-          {schema::kLogFamily, LogFamily(all, options.log_pieces_max)},
+          {schema::kLogFamily, LogFamily(all, options.log_memtables_max)},
           {schema::kStateFamily, StateFamily(all)}};
 }
 

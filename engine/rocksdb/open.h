@@ -38,7 +38,7 @@ struct RocksDbOptions {
   // Makes file operations wait and retry while space or descriptors are short. If null, they fail.
   std::shared_ptr<Shortage> shortage = {};
   // The maximum number of memtables of the log. Each is a quarter of a write buffer.
-  int log_pieces_max = 8;
+  int log_memtables_max = 8;
   MetaCheck check_meta = nullptr;
 };
 

@@ -340,7 +340,7 @@ absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(const std::string& d
     options.write_buffer_bytes =
         std::min(options.write_buffer_bytes, std::max(max_memory / 64, kWriteBufferBytesMin));
     // Allow fewer memtables when memory is tight: each holds at least one record, however large.
-    if (options.write_buffer_bytes == kWriteBufferBytesMin) options.log_pieces_max = 3;
+    if (options.write_buffer_bytes == kWriteBufferBytesMin) options.log_memtables_max = 3;
   }
   return OpenRocksDbStorage(dir, options);
 }

@@ -42,7 +42,7 @@ absl::Status RocksDbWriter::Write(rocksdb::WriteBatch& batch, std::optional<uint
   rocksdb::Status written;
   // RocksDB is not exception-safe: after a bad_alloc, the next write would wait for ever. So the
   // failure is permanent.
-  if (!HadMemory([&] { written = db_->Write({}, &batch); })) {
+  if (!CatchBadAlloc([&] { written = db_->Write({}, &batch); })) {
     MutexLock lock(mu_);
     return failure_ = out_of_memory_;
   }

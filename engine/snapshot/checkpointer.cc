@@ -12,9 +12,9 @@ namespace {
 
 // How often the disk budget is checked. The check runs even without writes: keys may have been
 // flushed, and other programs may have filled the volume.
-constexpr absl::Duration kLookPeriod = absl::Seconds(30);
+constexpr absl::Duration kBudgetCheckPeriod = absl::Seconds(30);
 // The shorter period that applies while writers wait for disk space to be freed.
-constexpr absl::Duration kLookPeriodWhileLow = absl::Milliseconds(250);
+constexpr absl::Duration kBudgetCheckPeriodWhileLow = absl::Milliseconds(250);
 
 }  // namespace
 
@@ -22,7 +22,7 @@ void Checkpointer::Start() {
   log_.quota().OnWanted([this] { worker_.Wake(); });
   const MutexLock turn(turn_);
   budget_.Enforce();
-  ScheduleLook();
+  ScheduleBudgetCheck();
 }
 
 void Checkpointer::Stop() {
@@ -31,7 +31,7 @@ void Checkpointer::Stop() {
 }
 
 void Checkpointer::Tick() {
-  const bool due = SystemClock().Mono() >= next_look_.load() && CheckMayWrite().ok();
+  const bool due = SystemClock().Mono() >= next_check_.load() && CheckMayWrite().ok();
   if (due) {
     worker_.Wake();
   } else {
@@ -43,23 +43,24 @@ Checkpointer::Suspension Checkpointer::Suspend() {
   ++suspensions_;
   const MutexLock running_one_has_ended(turn_);
   // Check the disk budget as soon as the suspension ends, because the log may have been replaced.
-  next_look_ = MonoTime{};
+  next_check_ = MonoTime{};
   return Suspension(this);
 }
 
 MonoTime Checkpointer::Run() {
-  // If a requested checkpoint fails, keep the request for the next run. Look() has already reported
+  // If a requested checkpoint fails, keep the request for the next run. CheckAndSnapshot() has already reported
   // any storage failure to Log::Fail().
   const bool demanded = requested_.exchange(false);
-  if (!Look(demanded).ok() && demanded) requested_ = true;
+  if (!CheckAndSnapshot(demanded).ok() && demanded) requested_ = true;
   return Worker::kIdle;
 }
 
-absl::Status Checkpointer::RunOnce() { return Look(/*demanded=*/true); }
+absl::Status Checkpointer::RunOnce() { return CheckAndSnapshot(/*demanded=*/true); }
 
-void Checkpointer::ScheduleLook() {
-  const absl::Duration pause = budget_.plan().missing > 0 ? kLookPeriodWhileLow : kLookPeriod;
-  next_look_ = SystemClock().Mono() + std::min(period_, pause);
+void Checkpointer::ScheduleBudgetCheck() {
+  const absl::Duration pause =
+      budget_.plan().missing > 0 ? kBudgetCheckPeriodWhileLow : kBudgetCheckPeriod;
+  next_check_ = SystemClock().Mono() + std::min(period_, pause);
 }
 
 absl::Status Checkpointer::CheckMayWrite() const {
@@ -70,11 +71,11 @@ absl::Status Checkpointer::CheckMayWrite() const {
       "this node is replacing its data by its master's; no checkpoint was written");
 }
 
-absl::Status Checkpointer::Look(bool demanded) {
+absl::Status Checkpointer::CheckAndSnapshot(bool demanded) {
   const MutexLock turn(turn_);
   if (absl::Status s = CheckMayWrite(); !s.ok()) return s;
   if (absl::Status s = Stored(budget_.Renew()); !s.ok()) return s;
-  ScheduleLook();
+  ScheduleBudgetCheck();
   if (budget_.plan().held && !demanded) return absl::OkStatus();
   const StoredSnapshot present = storage_.snapshot();
   // Use the absolute value of the snapshot's age, because the clock may have been set back.
@@ -91,7 +92,7 @@ absl::Status Checkpointer::Look(bool demanded) {
   budget_.EndSnapshot();
   if (!written.ok()) Stored(storage_.DropStaging()).IgnoreError();
   written.Update(Stored(budget_.Renew()));
-  ScheduleLook();
+  ScheduleBudgetCheck();
   return written;
 }
 

@@ -57,7 +57,7 @@ class Checkpointer {
   // Asks the background thread to write a snapshot soon.
   void Request() {
     requested_ = true;
-    next_look_ = MonoTime{};
+    next_check_ = MonoTime{};
   }
 
   // Aborts any running snapshot, and starts no new one while the returned Suspension exists.
@@ -72,10 +72,10 @@ class Checkpointer {
 
  private:
   MonoTime Run();
-  void ScheduleLook() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
+  void ScheduleBudgetCheck() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
   absl::Status CheckMayWrite() const;
   // Renews the budget, and then writes a snapshot if one is due or `demanded`.
-  absl::Status Look(bool demanded);
+  absl::Status CheckAndSnapshot(bool demanded);
   absl::Status WriteSnapshot(bool demanded) ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
   // Passes a failure of the storage on to the log.
   absl::Status Stored(const absl::Status& result);
@@ -85,12 +85,12 @@ class Checkpointer {
   Storage& storage_;
   const absl::Duration period_;
 
-  Mutex turn_;  // Held throughout Look(), including its disk I/O.
+  Mutex turn_;  // Held throughout CheckAndSnapshot(), including its disk I/O.
   DiskBudget budget_ ABSL_GUARDED_BY(turn_);
   std::atomic<int> suspensions_{0};
   std::atomic<bool> requested_{false};
   std::atomic<bool> stopping_{false};
-  std::atomic<MonoTime> next_look_{};
+  std::atomic<MonoTime> next_check_{};
   // Declared last, because its thread uses all other members.
   Worker worker_{"vigil-ckpt", [this] { return Run(); }};
 };

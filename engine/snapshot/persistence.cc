@@ -80,12 +80,12 @@ absl::Status Persistence::PersistHere() {
 bool Persistence::MayRunShort() {
   // The result is cached for a time that is too short to fill the volume's reserve, because a check
   // may be a round trip to a file server.
-  constexpr absl::Duration kLookInterval = absl::Milliseconds(1);
+  constexpr absl::Duration kSpaceCheckInterval = absl::Milliseconds(1);
   const Shortage* const shortage = storage_->shortage();
   if (shortage == nullptr) return false;
   if (shortage->any()) return true;
   const MonoTime now = SystemClock().Mono();
-  if (now < had_room_at_.load() + kLookInterval) return false;
+  if (now < had_room_at_.load() + kSpaceCheckInterval) return false;
   if (storage_->IsLow()) return true;
   had_room_at_ = now;
   return false;

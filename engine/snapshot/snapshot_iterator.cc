@@ -39,7 +39,7 @@ SnapshotIterator::SnapshotIterator(const DataSet& data, const Log& log, Snapshot
     // `resume` is untrusted input. If its cursors are invalid, the iterator starts at the beginning
     // and covers everything.
     const auto is_valid = [&](const SnapshotCursor& point) {
-      return point.shard < data.shards() && point.position < HashTable::kPositionEnd;
+      return point.shard < data.shards() && point.position < HashTable::kCursorEnd;
     };
     const bool good = is_valid(resume->begin) && is_valid(resume->at);
     begin_ = good ? resume->begin : SnapshotCursor{};
@@ -78,7 +78,7 @@ int SnapshotIterator::EncodeSome(size_t bytes_max, std::string& out) {
   out.reserve(4 * std::min(bytes_max, kReserved / 4));
   for (int i = 0; i < kSegmentsMax; ++i) {
     EncodeSegment(out);
-    if (next_.position >= HashTable::kPositionEnd) {
+    if (next_.position >= HashTable::kCursorEnd) {
       next_ = {.shard = (next_.shard + 1) % data_.shards()};
       if (next_.shard == 0) ++wraps;
     }

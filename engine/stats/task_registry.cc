@@ -37,7 +37,7 @@ TaskRegistry::Task::~Task() {
     MutexLock lock(registry_.mu_);
     registry_.tasks_.erase(this);
   }
-  if (registry_.listener_) HadMemory([this] { registry_.listener_(status()); });
+  if (registry_.listener_) CatchBadAlloc([this] { registry_.listener_(status()); });
 }
 
 void TaskRegistry::Task::Add(uint64_t keys, uint64_t bytes) {

@@ -50,9 +50,9 @@ class SegmentKeys {
 template <typename Data, typename Visit>
 uint64_t VisitAt(const Data& data, uint64_t cursor, Visit visit) {
   const size_t shard_id = cursor >> kShardShift;
-  uint64_t position = cursor & (HashTable::kPositionEnd - 1);
+  uint64_t position = cursor & (HashTable::kCursorEnd - 1);
   data.Read(shard_id, [&](const Shard& shard) { shard.VisitSome(position, visit); });
-  if (position < HashTable::kPositionEnd) return uint64_t{shard_id} << kShardShift | position;
+  if (position < HashTable::kCursorEnd) return uint64_t{shard_id} << kShardShift | position;
   return shard_id + 1 < data.shards() ? uint64_t{shard_id + 1} << kShardShift : 0;
 }
 
@@ -61,7 +61,7 @@ uint64_t VisitAt(const Data& data, uint64_t cursor, Visit visit) {
 template <typename Data>
 std::optional<std::string> RandomKeyIn(const Data& data, size_t shard_id, uint8_t physical,
                                        WallTime now, Random& random) {
-  const uint64_t middle = random.Uniform(HashTable::kPositionEnd);
+  const uint64_t middle = random.Uniform(HashTable::kCursorEnd);
   std::string chosen;
   uint64_t seen = 0;
   const auto choose = [&](const Cell& cell) {
@@ -70,7 +70,7 @@ std::optional<std::string> RandomKeyIn(const Data& data, size_t shard_id, uint8_
     if (random.Uniform(++seen) == 0) chosen = cell.key();
   };
   for (const auto& [from, to] :
-       {std::pair(middle, HashTable::kPositionEnd), std::pair(uint64_t{0}, middle)}) {
+       {std::pair(middle, HashTable::kCursorEnd), std::pair(uint64_t{0}, middle)}) {
     for (uint64_t position = from; position < to;) {
       data.Read(shard_id, [&](const Shard& shard) { shard.VisitSome(position, choose); });
       if (seen > 0) return chosen;
@@ -215,7 +215,7 @@ void Scanner::ForEach(absl::FunctionRef<void(std::string_view, const Entry&)> vi
     }
   };
   for (size_t shard_id = 0; shard_id < data_.shards(); ++shard_id) {
-    for (uint64_t at = 0; at < HashTable::kPositionEnd;) {
+    for (uint64_t at = 0; at < HashTable::kCursorEnd;) {
       data_.ReadLowPriority(shard_id, [&](const Shard& shard) { shard.VisitSome(at, keep); });
       for (const auto& [key, entry] : std::exchange(copies, {})) visit(key, entry);
       for (CellPin& pin : std::exchange(large, {})) {

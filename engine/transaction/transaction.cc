@@ -43,19 +43,19 @@ void Transaction::ReleaseViews() {
 }
 
 std::optional<EntryView> Transaction::Get(std::string_view key, int database) {
-  return Look(key, database, /*lasting=*/true);
+  return ReadEntry(key, database, /*lasting=*/true);
 }
 
 std::optional<std::string> Transaction::GetRange(std::string_view key, uint64_t offset,
                                                  uint64_t length, int database) {
-  const std::optional<EntryView> entry = Look(key, database, /*lasting=*/false);
+  const std::optional<EntryView> entry = ReadEntry(key, database, /*lasting=*/false);
   if (!entry) return std::nullopt;
   if (entry->type != ValueType::kString) Fail(WrongTypeError());
   return std::string(entry->value.substr(std::min<uint64_t>(offset, entry->value.size()), length));
 }
 
-[[gnu::flatten]] std::optional<EntryView> Transaction::Look(std::string_view key, int database,
-                                                            bool lasting) {
+[[gnu::flatten]] std::optional<EntryView> Transaction::ReadEntry(std::string_view key, int database,
+                                                                 bool lasting) {
   OperationTimer timer(context_.stats, context_.clock, OperationKind::kGet,
                        static_cast<uint8_t>(database), key);
   const KeyRef at = Locate({key, {database}});
@@ -186,8 +186,7 @@ Transaction::ExternalReplica Transaction::external_replica() {
   const auto own = [&](std::string_view key) {
     return draft().Read(locks().Find(kOwnDatabase, key)).value;
   };
-  return {ExternalReplicaPhaseOf(own(kExternalReplicaKey)),
-          std::string(own(kExternalReplicaPositionKey))};
+  return {ExternalReplicaPhaseOf(own(kExternalReplicaKey)), std::string(own(kSourceOffsetKey))};
 }
 
 absl::Status Transaction::SetExternalReplica(const ExternalReplica& state) {
@@ -200,7 +199,7 @@ absl::Status Transaction::SetExternalReplica(const ExternalReplica& state) {
   if (state.phase != external_replica().phase) {
     draft().PutOwn(kExternalReplicaKey, std::string(1, static_cast<char>(state.phase)));
   }
-  draft().PutOwn(kExternalReplicaPositionKey, state.position);
+  draft().PutOwn(kSourceOffsetKey, state.position);
   return absl::OkStatus();
 }
 

@@ -88,7 +88,7 @@ class Transaction final : public Workspace {
 
  private:
   // Implements Get. If `lasting` is false, the view is valid only until the next write.
-  std::optional<EntryView> Look(std::string_view key, int database, bool lasting);
+  std::optional<EntryView> ReadEntry(std::string_view key, int database, bool lasting);
   // Returns a copy of a changed value that survives later writes, or nullopt if the transaction has
   // failed.
   std::optional<std::string_view> Keep(const KeyRef& key, std::string_view value);

@@ -56,8 +56,8 @@ absl::Status RevokedError() {
   return absl::AbortedError("the databases were swapped meanwhile");
 }
 
-absl::StatusOr<uint64_t> IndexOrError(uint64_t index, const absl::Status& verdict) {
-  if (!verdict.ok()) return verdict;
+absl::StatusOr<uint64_t> IndexOrError(uint64_t index, const absl::Status& write_status) {
+  if (!write_status.ok()) return write_status;
   return index;
 }
 
@@ -66,7 +66,7 @@ absl::StatusOr<uint64_t> IndexOrError(uint64_t index, const absl::Status& verdic
 struct WritePath::Decision {
   static Decision Refusal(absl::Status why) { return {std::move(why), true}; }
 
-  absl::Status verdict;
+  absl::Status write_status;
   // True if the write was refused, so that it has no outcome and may be sent again. A write that
   // ran and failed does have an outcome, which its dedup entry may store.
   bool refused = false;
@@ -151,13 +151,13 @@ absl::StatusOr<uint64_t> WritePath::RunSteps(KindOfWrite& write) {
       const absl::Cleanup unlock = [&] { transaction.locks().Unlock(); };
       Lock(write, transaction.locks());
 
-      auto [verdict, refused] = Decide(write, transaction);
-      if (refused) return std::move(verdict);
-      if (!write.commits()) return IndexOrError(0, verdict);
-      if (verdict.ok()) verdict = Encode(write, transaction);
-      if (!verdict.ok()) transaction.draft().Clear();
+      auto [write_status, refused] = Decide(write, transaction);
+      if (refused) return std::move(write_status);
+      if (!write.commits()) return IndexOrError(0, write_status);
+      if (write_status.ok()) write_status = Encode(write, transaction);
+      if (!write_status.ok()) transaction.draft().Clear();
 
-      if (Fits(write, transaction)) return Commit(write, transaction.draft(), verdict);
+      if (Fits(write, transaction)) return Commit(write, transaction.draft(), write_status);
       room.emplace(transaction, write.ValuesToCopy(transaction.draft()));
     }
     if (absl::Status s = MakeRoom(write, *room, retries); !s.ok()) return s;
@@ -241,25 +241,25 @@ bool WritePath::Fits(const Write& write, Workspace& workspace) const {
 
 // --- Append and apply
 
-// Appends the draft to the log, and applies it. If `verdict` is an error, the draft is empty, and
+// Appends the draft to the log, and applies it. If `write_status` is an error, the draft is empty, and
 // at most the dedup entry (which detects a repeated write) is logged.
 absl::StatusOr<uint64_t> WritePath::Commit(Write& write, Draft& draft,
-                                           const absl::Status& verdict) {
+                                           const absl::Status& write_status) {
   const bool changes = !draft.empty();
   DedupEntry* const dedup = write.dedup;
   if (dedup != nullptr) {
-    const std::string value = dedup->value(verdict, changes);
+    const std::string value = dedup->value(write_status, changes);
     if (changes || dedup->always) draft.Attach(dedup->key, value, dedup->expires_at);
   }
   // With nothing to log, return the result. But fail if the data set has dropped its keys after a
   // failed allocation, because the result may then be wrong.
-  if (draft.empty()) return data_.torn() ? OutOfMemory(write) : IndexOrError(0, verdict);
+  if (draft.empty()) return data_.torn() ? OutOfMemory(write) : IndexOrError(0, write_status);
 
   const uint64_t index = Append(write, draft);
   if (index == 0) return GateClosedError();
   Apply(write, draft, index);
   if (dedup != nullptr) dedup->index = index;
-  return IndexOrError(changes ? index : 0, verdict);
+  return IndexOrError(changes ? index : 0, write_status);
 }
 
 // Returns the index of the record, or 0 if the log accepts no writes (its gate is closed).

@@ -106,7 +106,7 @@ class WritePath {
   static absl::Status Encode(const Write& write, Workspace& workspace);
   bool Fits(const Write& write, Workspace& workspace) const;
   absl::Status MakeRoom(Write& write, const Room& room, int retries);
-  absl::StatusOr<uint64_t> Commit(Write& write, Draft& draft, const absl::Status& verdict);
+  absl::StatusOr<uint64_t> Commit(Write& write, Draft& draft, const absl::Status& write_status);
   uint64_t Append(Write& write, const Draft& draft);
   uint64_t AppendCopies(Write& write, const Draft& draft);
   void Apply(Write& write, Draft& draft, uint64_t index);

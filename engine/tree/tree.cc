@@ -17,8 +17,8 @@ constexpr size_t kTreeDepthMax = 100;
 // --- Finding
 
 template <typename Choose>
-Tree::Position Tree::Descend(Choose choose) const {
-  Position at;
+Tree::LeafRange Tree::Descend(Choose choose) const {
+  LeafRange at;
   at.leaf_count = size();
   at.path.page = pages_.Find(paged() ? root().page : which_ + 1);
   while ((at.leaf = pages_.Read(at.path.page))[0] != kLeafPage) {
@@ -36,15 +36,15 @@ Tree::Position Tree::Descend(Choose choose) const {
   return at;
 }
 
-Tree::Position Tree::SeekEnd() const {
-  Position at = Descend([](const InnerPage& inner) { return inner.size() - 1; });
+Tree::LeafRange Tree::SeekEnd() const {
+  LeafRange at = Descend([](const InnerPage& inner) { return inner.size() - 1; });
   at.index = at.leaf_count;
   at.begin = at.end = at.leaf.size();
   return at;
 }
 
-Tree::Position Tree::LeafOf(uint64_t rank) const {
-  Position at = Descend([&](const InnerPage& inner) {
+Tree::LeafRange Tree::LeafOf(uint64_t rank) const {
+  LeafRange at = Descend([&](const InnerPage& inner) {
     size_t i = 0;
     for (; i + 1 < inner.size() && rank >= inner.count(i); ++i) rank -= inner.count(i);
     return i;
@@ -53,8 +53,8 @@ Tree::Position Tree::LeafOf(uint64_t rank) const {
   return at;
 }
 
-Tree::Position Tree::Seek(uint64_t rank, bool with_entry) const {
-  Position at = LeafOf(rank);
+Tree::LeafRange Tree::Seek(uint64_t rank, bool with_entry) const {
+  LeafRange at = LeafOf(rank);
   at.begin = at.end = at.leaf.size();
   if (at.index >= at.leaf_count) return at;
   LeafReader leaf(at.leaf);
@@ -65,16 +65,16 @@ Tree::Position Tree::Seek(uint64_t rank, bool with_entry) const {
   return at;
 }
 
-Tree::Position Tree::LeafOf(std::string_view key) const {
+Tree::LeafRange Tree::LeafOf(std::string_view key) const {
   char hash[kCursorBytes];
   if (order_ == TreeOrder::kHash && paged())
     key = HashOrderKey(CursorOfKey(key, pages_.head.salt), hash);
   return Descend([&](const InnerPage& inner) { return inner.Find(key); });
 }
 
-[[gnu::noinline, gnu::flatten]] Tree::Position Tree::Seek(std::string_view key) const {
+[[gnu::noinline, gnu::flatten]] Tree::LeafRange Tree::Seek(std::string_view key) const {
   assert(order_ != TreeOrder::kRank);
-  Position at = LeafOf(key);
+  LeafRange at = LeafOf(key);
   // Prefetch every second cache line of the leaf, because the processor fetches lines in pairs.
   for (size_t i = 0; paged() && i < at.leaf.size(); i += 2 * kCacheLine)
     __builtin_prefetch(&at.leaf[i]);
@@ -122,14 +122,14 @@ Element Tree::ElementOf(const LeafEntry& entry) const {
 // --- Reading
 
 std::optional<std::string_view> Tree::Find(std::string_view key) const {
-  const Position at = Seek(key);
+  const LeafRange at = Seek(key);
   if (!at.found()) return std::nullopt;
   return ElementOf(at.entry).value;
 }
 
 uint64_t Tree::LowerBound(std::string_view key) const {
   assert(order_ == TreeOrder::kKey);
-  const Position at = Seek(key);
+  const LeafRange at = Seek(key);
   uint64_t rank = at.index;
   for (const TreePath::Step& step : at.path.parents) {
     const InnerPage inner(pages_.Read(step.page));
@@ -143,7 +143,7 @@ Element Tree::At(uint64_t rank) const { return ElementOf(Seek(rank, /*with_entry
 void Tree::Visit(uint64_t begin, uint64_t end, bool reverse, Visitor visit) const {
   std::vector<LeafEntry> entries;
   for (end = std::min(end, size()); begin < end;) {
-    const Position at = LeafOf(reverse ? end - 1 : begin);
+    const LeafRange at = LeafOf(reverse ? end - 1 : begin);
     const uint64_t wanted = reverse ? std::min(end - begin, at.index + 1) : end - begin;
     LeafReader leaf(at.leaf);
     leaf.Skip(reverse ? at.index + 1 - wanted : at.index);
@@ -165,7 +165,7 @@ uint64_t Tree::Scan(uint64_t cursor, uint64_t count,
     char bytes[kCursorBytes];
     const std::string_view from = HashOrderKey(cursor, bytes);
     uint64_t next = 0;
-    const Position at = Descend([&](const InnerPage& inner) {
+    const LeafRange at = Descend([&](const InnerPage& inner) {
       const size_t child = inner.Find(from);
       if (child + 1 < inner.size()) next = CursorOf(inner.separator(child + 1));
       return child;
@@ -180,7 +180,7 @@ uint64_t Tree::Scan(uint64_t cursor, uint64_t count,
 // --- Changing
 
 [[gnu::flatten]] bool Tree::Put(std::string_view key, std::string_view value) {
-  Position at = Seek(key);
+  LeafRange at = Seek(key);
   if (at.found() && BytesEqual(ElementOf(at.entry).value, value)) return false;
   if (!Overwrite(at, value)) Store(at, key, value);
   return !at.found();
@@ -188,7 +188,7 @@ uint64_t Tree::Scan(uint64_t cursor, uint64_t count,
 
 void Tree::Append(std::string_view key, std::string_view value) {
   assert(order_ != TreeOrder::kRank);
-  Position at = order_ == TreeOrder::kHash ? LeafOf(key) : SeekEnd();
+  LeafRange at = order_ == TreeOrder::kHash ? LeafOf(key) : SeekEnd();
   at.index = at.leaf_count;
   at.begin = at.end = at.leaf.size();
   Store(at, key, value);
@@ -196,18 +196,18 @@ void Tree::Append(std::string_view key, std::string_view value) {
 
 void Tree::Insert(uint64_t rank, std::string_view value) {
   assert(order_ == TreeOrder::kRank && rank <= size());
-  Position at = rank == size() ? SeekEnd() : Seek(rank, /*with_entry=*/false);
+  LeafRange at = rank == size() ? SeekEnd() : Seek(rank, /*with_entry=*/false);
   Store(at, {}, value);
 }
 
 void Tree::Assign(uint64_t rank, std::string_view value) {
   assert(order_ == TreeOrder::kRank && rank < size());
-  Position at = Seek(rank, /*with_entry=*/true);
+  LeafRange at = Seek(rank, /*with_entry=*/true);
   if (!Overwrite(at, value)) Store(at, {}, value);
 }
 
 bool Tree::Erase(std::string_view key) {
-  Position at = Seek(key);
+  LeafRange at = Seek(key);
   if (!at.found()) return false;
   if (at.entry.overflow != 0) pages_.Free(at.entry.overflow);
   Splice(at, {}, -1);
@@ -216,7 +216,7 @@ bool Tree::Erase(std::string_view key) {
 
 void Tree::EraseRange(uint64_t begin, uint64_t end) {
   for (end = std::min(end, size()); begin < end && pages_.ok();) {
-    Position at = LeafOf(begin);
+    LeafRange at = LeafOf(begin);
     LeafReader leaf(at.leaf);
     leaf.Skip(at.index);
     if (leaf.done()) return pages_.FailAsDamaged();
@@ -232,13 +232,13 @@ void Tree::EraseRange(uint64_t begin, uint64_t end) {
   }
 }
 
-bool Tree::Overwrite(const Position& at, std::string_view value) {
+bool Tree::Overwrite(const LeafRange& at, std::string_view value) {
   if (value.empty() || value.size() != at.entry.value.size()) return false;
   pages_.Edit(at.path.page, {at.end - value.size(), value});
   return true;
 }
 
-[[gnu::noinline, gnu::flatten]] void Tree::Store(Position& at, std::string_view key,
+[[gnu::noinline, gnu::flatten]] void Tree::Store(LeafRange& at, std::string_view key,
                                                  std::string_view value) {
   if (!pages_.ok()) return;
   if (!at.found() && size() >= kElementsMax)
@@ -253,7 +253,7 @@ bool Tree::Overwrite(const Position& at, std::string_view value) {
   Splice(at, encoded.view(), at.found() ? 0 : 1);
 }
 
-void Tree::Splice(Position& at, std::string_view entries, int64_t added) {
+void Tree::Splice(LeafRange& at, std::string_view entries, int64_t added) {
   if (!pages_.ok()) return;
   assert(at.begin <= at.end && at.end <= at.leaf.size());
   const size_t leaf_bytes = at.leaf.size() - (at.end - at.begin) + entries.size();

@@ -71,7 +71,7 @@ class Tree {
 
  private:
   // A range of entries in a leaf. An empty range is an insertion point.
-  struct Position {
+  struct LeafRange {
     TreePath path;
     std::string_view leaf = {};
     uint64_t leaf_count = 0;
@@ -87,18 +87,18 @@ class Tree {
   // Descend() and LeafOf() find the leaf, but not the entry in it. choose(inner_page) returns the
   // child to descend into.
   template <typename Choose>
-  Position Descend(Choose choose) const;
-  Position LeafOf(uint64_t rank) const;
-  Position LeafOf(std::string_view key) const;
-  Position SeekEnd() const;
-  Position Seek(std::string_view key) const;
-  Position Seek(uint64_t rank, bool with_entry) const;
+  LeafRange Descend(Choose choose) const;
+  LeafRange LeafOf(uint64_t rank) const;
+  LeafRange LeafOf(std::string_view key) const;
+  LeafRange SeekEnd() const;
+  LeafRange Seek(std::string_view key) const;
+  LeafRange Seek(uint64_t rank, bool with_entry) const;
   Element ElementOf(const LeafEntry& entry) const;
   // Overwrites the value in place. Returns false unless the entry has an inline value of that size.
-  bool Overwrite(const Position& at, std::string_view value);
+  bool Overwrite(const LeafRange& at, std::string_view value);
   // Stores an element at `at`. Replaces the entry there if at.found(), and inserts otherwise.
-  void Store(Position& at, std::string_view key, std::string_view value);
-  void Splice(Position& at, std::string_view entries, int64_t added);
+  void Store(LeafRange& at, std::string_view key, std::string_view value);
+  void Splice(LeafRange& at, std::string_view entries, int64_t added);
 
   Pages& pages_;
   const size_t which_;

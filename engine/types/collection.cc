@@ -19,9 +19,9 @@ void Collection::CopyFrom(Collection& source) {
 void Collection::Report(const ElementEffect& change) {
   // Report nothing if the change has failed, for example because the element was too large.
   if (!pages_.ok()) return;
-  if (reports_ == Reports::kNone && !existed_) TellOnly(ElementChange::Kind::kCreated);
+  if (reports_ == Reports::kNone && !existed_) EmitKind(ElementChange::Kind::kCreated);
   if (reports_ == Reports::kOneForAll) return;
-  Tell(change);
+  EmitReport(change);
   reports_ = Reports::kEach;
   reported_ = true;
   const size_t bytes = 3 * run_.draft().report_bytes();
@@ -39,8 +39,8 @@ void Collection::Save() {
     if (reports_ == Reports::kEach) DropReports();
     if (!origin_.replaces || !run_.workspace().Read(key).exists) return;
   } else {
-    if (reports_ == Reports::kOneForAll) TellOnly(ElementChange::Kind::kReplaced);
-    if (reports_ == Reports::kNone && !existed_) TellOnly(ElementChange::Kind::kCreated);
+    if (reports_ == Reports::kOneForAll) EmitKind(ElementChange::Kind::kReplaced);
+    if (reports_ == Reports::kNone && !existed_) EmitKind(ElementChange::Kind::kCreated);
     if (has_new_timer) [[unlikely]] {
       pages_.Id();
       draft.SetTimer(key, pages_.head);

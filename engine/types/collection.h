@@ -67,13 +67,13 @@ class Collection {
   enum class Reports { kNone, kEach, kOneForAll };
 
   bool is_empty() const { return pages_.head.roots[0].count == 0 && type() != ValueType::kStream; }
-  void Tell(const ElementEffect& change) {
+  void EmitReport(const ElementEffect& change) {
     run_.draft().Report(pages_.key(), type(), expires_at_, change);
   }
   void DropReports() {
     run_.draft().DropReports(origin_.first_report, pages_.key().database, pages_.key().key);
   }
-  [[gnu::noinline]] void TellOnly(ElementChange::Kind kind) { Tell({kind}); }
+  [[gnu::noinline]] void EmitKind(ElementChange::Kind kind) { EmitReport({kind}); }
   void SaveHead();
 
   RuleRun& run_;

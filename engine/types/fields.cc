@@ -77,9 +77,9 @@ void Fields::DeleteSomeExpired() {
   // The most pages that deleting a field changes. The field is in three leaves. Each may be merged
   // with a neighbour, which also changes its parent.
   constexpr size_t kPagesPerField = 9;
-  constexpr size_t kTurnBytesMax = 1 << 20;  // Enough for about 60 fields.
+  constexpr size_t kExpirySliceBytesMax = 1 << 20;  // Enough for about 60 fields.
   const WriteLimits& limits = op_.limits();
-  const size_t bytes_max = std::min(kTurnBytesMax, limits.entry_bytes_max);
+  const size_t bytes_max = std::min(kExpirySliceBytesMax, limits.entry_bytes_max);
   for (size_t bytes = 0;;) {
     const std::string_view first = expiries_.At(0).key;
     if (!IsPast(TimeOfDeadline(first))) return;

@@ -79,7 +79,7 @@ void Invocation::RunAndSave() {
     throw;
   }
   // A command in a batch is not rolled back here. The batch rolls back all its commands at once.
-  if (!ok()) return nested_ ? void() : TakeBack(revision, proposed);
+  if (!ok()) return nested_ ? void() : RollBackRule(revision, proposed);
   if (draft().has_savepoint() && !nested_) draft().ReleaseSavepoint();
   if (draft().revision() == revision) return;
 
@@ -93,7 +93,7 @@ void Invocation::RunAndSave() {
 }
 
 // Rolls back a failed command. `revision` and `proposed_bytes` are the values from before it ran.
-[[gnu::noinline]] void Invocation::TakeBack(uint64_t revision, size_t proposed_bytes) {
+[[gnu::noinline]] void Invocation::RollBackRule(uint64_t revision, size_t proposed_bytes) {
   // If the changes cannot be undone, fail the whole transaction, so that they are never committed.
   if (!draft().CanRollBackTo(revision)) workspace().Fail(status());
   if (!draft().has_savepoint()) return;

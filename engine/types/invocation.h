@@ -115,7 +115,7 @@ class Invocation : public RuleRun {
   void RunRule();
   void CheckResult();
   void RunAndSave();
-  void TakeBack(uint64_t revision, size_t proposed_bytes);
+  void RollBackRule(uint64_t revision, size_t proposed_bytes);
   void SaveOthers();
   static Name NameOf(const KeyName& name, bool replaces) {
     return {replaces, name.database, std::string(name.name)};

@@ -44,7 +44,7 @@ struct Query {
 struct Row {
   double number = 0;
   OptionalText text = {};
-  size_t position = 0;
+  size_t original_rank = 0;
   std::string_view element;
 };
 
@@ -100,7 +100,7 @@ std::vector<Row> RowsOf(Collection& source, uint64_t begin, uint64_t end, bool r
   const size_t score_bytes = source.type() == ValueType::kSortedSet ? sizeof(double) : 0;
   std::vector<Row> rows;
   TreeOf(source).Visit(begin, end, reverse, [&](const Element& each) {
-    rows.push_back({.position = rows.size(),
+    rows.push_back({.original_rank = rows.size(),
                     .element = source.type() == ValueType::kList
                                    ? each.value
                                    : each.key.substr(std::min(score_bytes, each.key.size()))});
@@ -133,11 +133,11 @@ std::vector<Row> Select(Invocation& op, Query query) {
     op.Fail(absl::InvalidArgumentError("One or more scores can't be converted into double"));
     return {};
   }
-  std::partial_sort(rows.data(), rows.data() + end, rows.data() + size,
-                    [&](const Row& a, const Row& b) {
-                      const auto order = std::tie(a.number, a.text) <=> std::tie(b.number, b.text);
-                      return order == 0 ? a.position < b.position : (order < 0) != query.reverse;
-                    });
+  std::partial_sort(
+      rows.data(), rows.data() + end, rows.data() + size, [&](const Row& a, const Row& b) {
+        const auto order = std::tie(a.number, a.text) <=> std::tie(b.number, b.text);
+        return order == 0 ? a.original_rank < b.original_rank : (order < 0) != query.reverse;
+      });
   return {rows.data() + begin, rows.data() + end};
 }
 

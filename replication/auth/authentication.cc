@@ -53,7 +53,7 @@ bool Proves(const Proof& proof, std::string_view secret) {
   const std::string mac = DiallerMac(secret, proof);
   if (macs.size() % kMacBytes != 0 || macs.size() > kSecretsMax * kMacBytes) return false;
   for (size_t at = 0; at < macs.size(); at += kMacBytes) {
-    if (SameBytes(macs.substr(at, kMacBytes), mac)) return true;
+    if (ConstantTimeEqualBytes(macs.substr(at, kMacBytes), mac)) return true;
   }
   return false;
 }
@@ -79,7 +79,7 @@ absl::Status CheckAccess(Access granted, Access needed) {
 absl::Status CheckToken(const std::vector<ClientCredential>& clients, std::string_view token,
                         Access needed) {
   for (const ClientCredential& client : clients) {
-    if (SameBytes(token, client.secret)) return CheckAccess(client.access, needed);
+    if (ConstantTimeEqualBytes(token, client.secret)) return CheckAccess(client.access, needed);
   }
   return NotAuthenticated("the token does not match any client's secret");
 }
@@ -111,7 +111,7 @@ bool IsProofOfDialled(const std::vector<std::string>& secrets, const Proof& what
                       std::string_view proof) {
   if (proof.empty()) return IsOpen(secrets);
   return std::ranges::any_of(secrets, [&](const std::string& secret) {
-    return SameBytes(proof, DialledMac(secret, what));
+    return ConstantTimeEqualBytes(proof, DialledMac(secret, what));
   });
 }
 
@@ -155,8 +155,9 @@ absl::StatusOr<Authentication::Granted> Authentication::Prove(
     return NotAuthenticated("the challenge was not issued by this node");
   }
   const std::string_view plain = challenge.substr(0, kNumberBytes + kNonceBytes);
-  if (!SameBytes(challenge.substr(plain.size()), Seal("challenge", peer, proof.nonce, plain)) ||
-      IsOver(plain, kChallengeValid, now)) {
+  if (!ConstantTimeEqualBytes(challenge.substr(plain.size()),
+                              Seal("challenge", peer, proof.nonce, plain)) ||
+      IsOver(plain, kChallengeLifetime, now)) {
     return NotAuthenticated("the challenge has expired or belongs to another connection");
   }
   Granted granted;
@@ -174,7 +175,7 @@ absl::StatusOr<Authentication::Granted> Authentication::Prove(
     // Try the secrets of clients and witnesses. Such a caller has only one secret, so its whole
     // proof must equal a single MAC.
     for (const ClientCredential& client : restricted) {
-      if (!SameBytes(proof.proof, DiallerMac(client.secret, proof))) continue;
+      if (!ConstantTimeEqualBytes(proof.proof, DiallerMac(client.secret, proof))) continue;
       granted.proof = DialledMac(client.secret, proof);
       granted.access = client.access;
     }
@@ -197,10 +198,12 @@ absl::Status Authentication::Check(std::string_view pass, std::string_view peer,
   if (pass.empty()) return NotAuthenticated("this connection was not admitted");
   constexpr size_t kPlainBytes = 2 * kNumberBytes + kNonceBytes + 1;
   if (pass.size() != kPlainBytes + kMacBytes ||
-      !SameBytes(pass.substr(kPlainBytes), Seal("pass", peer, {}, pass.substr(0, kPlainBytes)))) {
+      !ConstantTimeEqualBytes(pass.substr(kPlainBytes),
+                              Seal("pass", peer, {}, pass.substr(0, kPlainBytes)))) {
     return NotAuthenticated("the session token belongs to another connection");
   }
-  if (ReadNumber(pass.substr(kNumberBytes)) != version || IsOver(pass, kPassValid, now)) {
+  if (ReadNumber(pass.substr(kNumberBytes)) != version ||
+      IsOver(pass, kSessionTokenLifetime, now)) {
     return NotAuthenticated("the session token has expired");
   }
   return CheckAccess(static_cast<Access>(pass[kPlainBytes - 1]), needed);

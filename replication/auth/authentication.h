@@ -55,8 +55,8 @@ namespace vigil::replication {
 inline constexpr size_t kNonceBytes = 16;
 // The lifetimes of a challenge and of a session token. A peer answers a challenge immediately, and
 // requests a new token when its token has expired.
-inline constexpr absl::Duration kChallengeValid = absl::Seconds(30);
-inline constexpr absl::Duration kPassValid = absl::Minutes(10);
+inline constexpr absl::Duration kChallengeLifetime = absl::Seconds(30);
+inline constexpr absl::Duration kSessionTokenLifetime = absl::Minutes(10);
 
 // The maximum number of secrets of a node. A proof contains one MAC per secret, so this also limits
 // how many secrets an attacker can guess in one attempt.

@@ -27,7 +27,7 @@ std::string Hmac(std::string_view key, std::string_view message) {
   return {reinterpret_cast<const char*>(out), size};
 }
 
-bool SameBytes(std::string_view a, std::string_view b) {
+bool ConstantTimeEqualBytes(std::string_view a, std::string_view b) {
   return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
 }
 

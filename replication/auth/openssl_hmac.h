@@ -12,7 +12,7 @@ namespace vigil::replication {
 std::string Hmac(std::string_view key, std::string_view message);
 
 // True if `a` equals `b`. The running time does not depend on their contents.
-bool SameBytes(std::string_view a, std::string_view b);
+bool ConstantTimeEqualBytes(std::string_view a, std::string_view b);
 
 }  // namespace vigil::replication
 

@@ -60,7 +60,7 @@ std::optional<CheckReport> ConsistencyCheck::Advance(uint64_t last, const CheckR
   }
   if ((!repeated_ || !served_.empty()) && Locate(now, actions)) return std::nullopt;
   const CheckReport report = *report_;
-  actions.push_back(AppendVerdict{EncodeVerdict(report)});
+  actions.push_back(AppendCheckResult{EncodeCheckReport(report)});
   End(report, now, actions);
   return report;
 }

@@ -21,9 +21,9 @@
 #include "engine/record/digest.h"
 #include "replication/core/master_core.h"
 #include "replication/protocol/action.h"
+#include "replication/protocol/check_report.h"
 #include "replication/protocol/member_state.h"
 #include "replication/protocol/options.h"
-#include "replication/protocol/verdict.h"
 
 namespace vigil::replication {
 

@@ -47,7 +47,7 @@ std::string RefusalOf(const Hello& hello, const HandshakeFacts& facts) {
   const auto is_sender = [&](const Member& node) {
     return node.id == hello.id || (node.name == hello.name && node.address == hello.address);
   };
-  if (facts.refuses_newcomers &&
+  if (facts.refuses_joining_nodes &&
       std::ranges::none_of(mine.configurations.newest().everybody(), is_sender)) {
     return absl::StrCat("'", mine.name,
                         "' takes no new nodes until the other member is back. If that is gone for "

@@ -56,7 +56,7 @@ struct HandshakeFacts {
   // master's epoch yet. If the master then lost its data, the group could continue in a lower
   // epoch. A joining node that had kept the higher epoch would seem to have the newest log,
   // whatever the group commits later.
-  bool refuses_newcomers = false;
+  bool refuses_joining_nodes = false;
 };
 
 // True if the sender has this group's name, and holds no data of another lineage (Redis'

@@ -104,7 +104,7 @@ void MasterCore::OnUnlinked(NodeId id, bool silent) {
   if (!Votes(id)) replicas_.erase(it);
 }
 
-void MasterCore::ExcuseSilence(absl::Duration silence, MonoTime now) {
+void MasterCore::RefreshRecentHeartbeats(absl::Duration silence, MonoTime now) {
   for (auto& [id, replica] : replicas_) {
     if (now - replica.heard <= silence) replica.heard = now;
   }

@@ -84,7 +84,7 @@ class MasterCore {
   void OnUnlinked(NodeId id, bool silent = false);
 
   // Treats each replica that was heard from within the last `silence` as heard from at `now`.
-  void ExcuseSilence(absl::Duration silence, MonoTime now);
+  void RefreshRecentHeartbeats(absl::Duration silence, MonoTime now);
 
   // True if the master and the members heard from within `timeout` do not form a quorum.
   bool IsIsolated(MonoTime now, absl::Duration timeout) const;

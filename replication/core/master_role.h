@@ -53,7 +53,9 @@ class MasterRole {
   // out.
   void Unlink(LinkId link, bool silent = false);
   void CloseSilentLinks(MonoTime now, Actions& actions);
-  void ExcuseSilence(absl::Duration silence, MonoTime now) { core_.ExcuseSilence(silence, now); }
+  void RefreshRecentHeartbeats(absl::Duration silence, MonoTime now) {
+    core_.RefreshRecentHeartbeats(silence, now);
+  }
   // `last` is the end of the log. REQUIRES: `link` is in links().
   void OnAck(LinkId link, const ReplicaAck& ack, uint64_t last, MonoTime now, Actions& actions);
   // Begins a ReadIndex round for the reads of `reader` up to the number `read`.

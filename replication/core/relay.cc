@@ -56,7 +56,7 @@ void Relay::OnReadIndex(LinkId link, uint64_t index, Actions& actions) {
   const auto it = replicas_.find(link);
   if (it == replicas_.end()) return;
   it->second.waits = false;
-  actions.push_back(TellRead{link, it->second.reads_sent, index});
+  actions.push_back(SendReadIndex{link, it->second.reads_sent, index});
 }
 
 }  // namespace vigil::replication

@@ -216,7 +216,7 @@ void ReplicationCore::On(const OptionsChanged& event, MonoTime now) {
   if (event.options.heartbeat < options_.heartbeat) {
     stalled_until_ = now;
     replica_.OnStalled(now);
-    if (master_) master_->ExcuseSilence(2 * options_.heartbeat, now);
+    if (master_) master_->RefreshRecentHeartbeats(2 * options_.heartbeat, now);
   }
   // Apply a new min_replicas_to_write without waiting for a tick. Count with the old value first,
   // to end the grace period of a new master that already had enough replicas.
@@ -461,13 +461,13 @@ void ReplicationCore::OnDigestReport(LinkId link, DigestReport report) {
 void ReplicationCore::AdvanceCheck(MonoTime now) {
   if (master_->drain().paused() || !is_settled_master()) return;
   SelfCheck& own = replica_.self_check();
-  if (auto verdict = master_->check().Advance(log_.last, own.report(), now, actions_))
-    own.OnVerdict(*std::move(verdict));
+  if (auto check_result = master_->check().Advance(log_.last, own.report(), now, actions_))
+    own.OnCheckResult(*std::move(check_result));
   NoteIfVerified();
 }
 
-void ReplicationCore::On(const VerdictApplied& event, MonoTime) {
-  replica_.self_check().OnVerdict(DecodeVerdict(event.verdict));
+void ReplicationCore::On(const CheckResultApplied& event, MonoTime) {
+  replica_.self_check().OnCheckResult(DecodeCheckReport(event.check_result));
   NoteIfVerified();
 }
 
@@ -534,7 +534,7 @@ void ReplicationCore::OnHello(const MessageReceived& event, const Hello& hello, 
               .log_follows_staged = event.log_follows_staged,
               .acknowledged = master_ ? master_->core().HeldBy(hello.id) : 0,
               .may_move = master_ && master_->MayHaveMoved(hello),
-              .refuses_newcomers = master_ && master_->witnessed() && commit() == 0});
+              .refuses_joining_nodes = master_ && master_->witnessed() && commit() == 0});
   if (const Refused* refused = std::get_if<Refused>(&answer)) {
     actions_.push_back(
         Report{.warning = true,
@@ -547,7 +547,7 @@ void ReplicationCore::OnHello(const MessageReceived& event, const Hello& hello, 
   using enum Feed::Holding;
   const Feed::Holding holding = options_.all_synced ? kSynced : kPersisted;
   actions_.push_back(Feed{link, std::move(answer), hello.staged.value_or(StagedSync{}), hello.nonce,
-                          master_ ? holding : kUntold, options_.send_window_bytes});
+                          master_ ? holding : kNotReported, options_.send_window_bytes});
 }
 
 void ReplicationCore::On(const LinkClosed& event, MonoTime now) {
@@ -603,7 +603,7 @@ void ReplicationCore::AdvanceReads(MonoTime now) {
       if (reader == kOwnReads) {
         reads_.OnReadIndex(read, index);
       } else {
-        actions_.push_back(TellRead{reader, read, index});
+        actions_.push_back(SendReadIndex{reader, read, index});
       }
     }
   }

@@ -118,7 +118,7 @@ class ReplicationCore {
   void On(const ConfigurationAppended& event, MonoTime now);
   void On(const CheckAsked& event, MonoTime now);
   void On(DigestTaken& event, MonoTime now);
-  void On(const VerdictApplied& event, MonoTime now);
+  void On(const CheckResultApplied& event, MonoTime now);
   void On(MessageReceived& event, MonoTime now);
   void On(const LinkClosed& event, MonoTime now);
   void On(TailRead& event, MonoTime now);

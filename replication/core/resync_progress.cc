@@ -48,18 +48,18 @@ void ResyncProgress::Resume(const Welcome& welcome, LinkId link) {
   if (exact_at_ != 0) exact_at_ = std::max(exact_at_, welcome_.target);
 }
 
-void ResyncProgress::RequestKeys(std::vector<std::string> pieces, Actions& actions) {
-  assert(is_rewind() && !pieces.empty());
-  pieces_ = std::move(pieces);
-  RequestNextPiece(actions);
+void ResyncProgress::RequestKeys(std::vector<std::string> key_batches, Actions& actions) {
+  assert(is_rewind() && !key_batches.empty());
+  key_batches_ = std::move(key_batches);
+  RequestNextKeyBatch(actions);
 }
 
-void ResyncProgress::RequestNextPiece(Actions& actions) {
-  RewindKeys piece{.records = std::move(pieces_.back())};
-  pieces_.pop_back();
-  piece.more = !pieces_.empty();
-  piece_requested_ = true;
-  actions.push_back(SendToMaster{link_, std::move(piece)});
+void ResyncProgress::RequestNextKeyBatch(Actions& actions) {
+  RewindKeys batch{.records = std::move(key_batches_.back())};
+  key_batches_.pop_back();
+  batch.more = !key_batches_.empty();
+  batch_requested_ = true;
+  actions.push_back(SendToMaster{link_, std::move(batch)});
 }
 
 void ResyncProgress::OnEntries(Entries entries, Actions& actions) {
@@ -70,8 +70,8 @@ void ResyncProgress::OnEntries(Entries entries, Actions& actions) {
 
 void ResyncProgress::OnEntriesEnd(const EntriesEnd& end, Actions& actions) {
   assert(AwaitsEntries());
-  piece_requested_ = false;
-  if (!pieces_.empty()) return RequestNextPiece(actions);
+  batch_requested_ = false;
+  if (!key_batches_.empty()) return RequestNextKeyBatch(actions);
   // Signal the end of the snapshot with an empty batch whose `floor` is the maximum. The engine
   // then no longer holds back any staged log records.
   if (!is_rewind()) actions.push_back(StageEntries{link_, "", UINT64_MAX});

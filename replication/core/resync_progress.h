@@ -42,10 +42,10 @@ class ResyncProgress {
   void Resume(const Welcome& welcome, LinkId link);
 
   // Requests the keys of the tail from the master, one batch at a time.
-  // REQUIRES: is_rewind(), and `pieces` is not empty.
-  void RequestKeys(std::vector<std::string> pieces, Actions& actions);
+  // REQUIRES: is_rewind(), and `key_batches` is not empty.
+  void RequestKeys(std::vector<std::string> key_batches, Actions& actions);
 
-  bool AwaitsEntries() const { return is_rewind() ? piece_requested_ : exact_at_ == 0; }
+  bool AwaitsEntries() const { return is_rewind() ? batch_requested_ : exact_at_ == 0; }
   // REQUIRES: AwaitsEntries().
   void OnEntries(Entries entries, Actions& actions);
   void OnEntriesEnd(const EntriesEnd& end, Actions& actions);
@@ -64,7 +64,7 @@ class ResyncProgress {
   uint64_t last() const { return last_; }  // the end of the staged log
 
  private:
-  void RequestNextPiece(Actions& actions);
+  void RequestNextKeyBatch(Actions& actions);
 
   Welcome welcome_;  // describes the staged data set
   LinkId link_;
@@ -72,8 +72,8 @@ class ResyncProgress {
   engine::SnapshotCursor cursor_;  // how far the snapshot has come
   // The index that the staged log must reach. 0 until all entries have arrived.
   uint64_t exact_at_ = 0;
-  std::vector<std::string> pieces_;  // The key batches still to request, taken from the back.
-  bool piece_requested_ = false;     // True while a requested batch is unanswered.
+  std::vector<std::string> key_batches_;  // The key batches still to request, taken from the back.
+  bool batch_requested_ = false;          // True while a requested batch is unanswered.
 };
 
 }  // namespace vigil::replication

@@ -26,7 +26,7 @@ class SelfCheck {
     own_.digest = taken.digest.sum();
     Compare();
   }
-  void OnVerdict(CheckReport report) {
+  void OnCheckResult(CheckReport report) {
     report_ = std::move(report);
     judged_at_ = report_.majority ? report_.index : 0;
     Compare();

@@ -40,10 +40,10 @@ class Unreplicated {
   void OnCommitted(uint64_t commit);
 
   const UnreplicatedFrom& from() const { return from_; }
-  size_t pieces() const { return pieces_.size(); }
+  size_t segments() const { return segments_.size(); }
 
  private:
-  struct Piece {
+  struct Segment {
     uint64_t last = 0;
     uint64_t bytes = 0;  // The total bytes appended up to `last`.
     MonoTime since;
@@ -53,7 +53,7 @@ class Unreplicated {
   UnreplicatedFrom from_;
   uint64_t samples_max_ = 1;  // The number of samples that one segment covers.
   uint64_t samples_in_last_ = 0;
-  std::deque<Piece> pieces_;  // in the order of the log
+  std::deque<Segment> segments_;  // in the order of the log
 };
 
 }  // namespace vigil::replication

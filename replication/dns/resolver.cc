@@ -149,7 +149,7 @@ bool Resolver::IsSeed(const std::string& address) {
   return std::ranges::count(seeds_, address) > 0;
 }
 
-std::string Resolver::DnsTrouble(const std::string& address, MonoTime now) {
+std::string Resolver::DescribeDnsFailure(const std::string& address, MonoTime now) {
   const std::shared_ptr<Host> host = HostAt(address);
   MutexLock lock(host->mu);
   if (!host->last_look_up.ok()) {

@@ -32,7 +32,7 @@ namespace vigil::replication {
 
 class Resolver {
  public:
-  // The minimum interval between look-ups of a host. DnsTrouble() reports a look-up that takes
+  // The minimum interval between look-ups of a host. DescribeDnsFailure() reports a look-up that takes
   // longer than this.
   static constexpr absl::Duration kLookUpPeriod = absl::Seconds(1);
   // How long a failing endpoint stays in use after its last answer: twice the longest ping period.
@@ -52,7 +52,7 @@ class Resolver {
   Resolver();
   explicit Resolver(LookUp look_up);
 
-  // Returns the endpoint to dial, or "" if none is known yet. DnsTrouble() then gives the reason.
+  // Returns the endpoint to dial, or "" if none is known yet. DescribeDnsFailure() then gives the reason.
   std::string Resolve(const std::string& address, MonoTime now);
 
   // Returns all endpoints from the host's last successful look-up. The list is empty if the address
@@ -80,7 +80,7 @@ class Resolver {
   bool IsSeed(const std::string& address);
 
   // Describes why the endpoint of `address` is missing or may be stale. Returns "" if DNS works.
-  std::string DnsTrouble(const std::string& address, MonoTime now);
+  std::string DescribeDnsFailure(const std::string& address, MonoTime now);
 
  private:
   struct Host;

@@ -43,7 +43,7 @@ Acceptor::Acceptor(std::unique_ptr<ListeningSockets> sockets, ConnectionSource s
       logger_(std::move(logger)),
       wake_(eventfd(0, EFD_CLOEXEC)),
       thread_("vigil-accept", [this] {
-        while (!HadMemory([this] { Run(); })) poll(nullptr, 0, kPauseMs);
+        while (!CatchBadAlloc([this] { Run(); })) poll(nullptr, 0, kPauseMs);
       }) {}
 
 Acceptor::~Acceptor() {

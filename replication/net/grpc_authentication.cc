@@ -69,7 +69,7 @@ class GrpcAuthenticator final : public Authenticator {
       connections_.Authenticated(context.peer(), checked.ok() ? needed : Access::kRead);
       return checked;
     }
-    const std::string pass = Header(context, kPassHeader);
+    const std::string pass = Header(context, kSessionTokenHeader);
     const absl::Status checked =
         authentication_.Check(pass, context.peer(), now->number, clock_.Mono(), needed);
     // An expired session token is normal and is not logged. The caller requests a new one.
@@ -182,7 +182,7 @@ bool TrustsRelay(const GrpcConnection& connection) {
 
 // Answers the challenge and verifies the peer's proof. This is the second call of the handshake.
 void SendProof(UnaryCaller& caller, const std::string& nonce, const v1::ChallengeReply& challenge,
-               const PassReceived& done) {
+               const SessionTokenReceived& done) {
   const GrpcConnection& connection = caller.connection();
   const auto& secrets = connection.security().secrets;
   Proof proof{nonce, challenge.challenge(), connection.dialled(), {}};
@@ -221,7 +221,7 @@ std::unique_ptr<Authenticator> MakeAuthenticator(const Credentials& credentials,
                                              std::move(logger));
 }
 
-void RequestPass(UnaryCaller& caller, PassReceived done) {
+void RequestSessionToken(UnaryCaller& caller, SessionTokenReceived done) {
   const std::string nonce = RandomBytes(kNonceBytes);
   v1::ChallengeRequest out;
   out.set_nonce(nonce);

@@ -64,14 +64,14 @@ std::unique_ptr<Authenticator> MakeAuthenticator(const Credentials& credentials,
                                                  std::string address, const Clock& clock,
                                                  Logger logger);
 
-// The client side of authentication. RequestPass makes two calls to obtain a session token for
+// The client side of authentication. RequestSessionToken makes two calls to obtain a session token for
 // later calls on the same connection. Use it only if Security::requires_authentication().
 //
 // Calls `done` once, as UnaryCaller::Call does. The error is kUnauthenticated if either side
 // rejected the other. It is kUnavailable if the peer redirects to another address, which the next
 // connection will dial.
-using PassReceived = std::function<void(const absl::StatusOr<std::string>&)>;
-void RequestPass(UnaryCaller& caller, PassReceived done);
+using SessionTokenReceived = std::function<void(const absl::StatusOr<std::string>&)>;
+void RequestSessionToken(UnaryCaller& caller, SessionTokenReceived done);
 
 }  // namespace vigil::replication
 

@@ -22,13 +22,13 @@ constexpr absl::Duration kFailingPeerKept = absl::Seconds(1);
 struct UnaryChannel::Peer {
   explicit Peer(GrpcConnection made) : connection(std::move(made)) {}
 
-  std::string GetPass() {
+  std::string GetSessionToken() {
     MutexLock lock(mu);
-    return pass;
+    return session_token;
   }
-  void SetPass(std::string to) {
+  void SetSessionToken(std::string to) {
     MutexLock lock(mu);
-    pass = std::move(to);
+    session_token = std::move(to);
   }
 
   const GrpcConnection connection;
@@ -39,7 +39,7 @@ struct UnaryChannel::Peer {
   // The session token, or empty before authentication. Having a token implies that the peer has
   // proved itself. So the token must not outlive the TCP connection, because an impostor may answer
   // the next connection.
-  std::string pass ABSL_GUARDED_BY(mu);
+  std::string session_token ABSL_GUARDED_BY(mu);
 };
 
 // A call in flight. Its steps run sequentially, so it needs no lock.
@@ -90,7 +90,7 @@ void UnaryChannel::Cancel(uint64_t call) {
   if (const auto it = calls_.find(call); it != calls_.end()) it->second->caller.Cancel();
 }
 
-void UnaryChannel::Doubt(const std::string& address) {
+void UnaryChannel::MarkSuspect(const std::string& address) {
   MutexLock lock(mu_);
   if (const auto it = peers_.find(address); it != peers_.end()) it->second->doubted = true;
 }
@@ -136,28 +136,28 @@ void UnaryChannel::Begin(Pending& call) {
   if (!connection.security().requires_authentication()) return Send(call, {});
   // If the connection was lost, authenticate again. gRPC would otherwise reconnect and send the
   // request to an unverified peer.
-  if (!connection.IsIn(GRPC_CHANNEL_READY)) call.peer->SetPass({});
-  const std::string pass = call.peer->GetPass();
-  if (pass.empty()) {
+  if (!connection.IsIn(GRPC_CHANNEL_READY)) call.peer->SetSessionToken({});
+  const std::string session_token = call.peer->GetSessionToken();
+  if (session_token.empty()) {
     Authenticate(call);
   } else {
-    Send(call, pass);
+    Send(call, session_token);
   }
 }
 
 void UnaryChannel::Authenticate(Pending& call) {
   --call.authentications_left;
-  RequestPass(call.caller, [this, &call](const absl::StatusOr<std::string>& pass) {
-    if (!pass.ok()) {
-      return End(call, {.reply = pass.status(), .cancelled = call.caller.cancelled()});
+  RequestSessionToken(call.caller, [this, &call](const absl::StatusOr<std::string>& session_token) {
+    if (!session_token.ok()) {
+      return End(call, {.reply = session_token.status(), .cancelled = call.caller.cancelled()});
     }
-    call.peer->SetPass(*pass);
-    Send(call, *pass);
+    call.peer->SetSessionToken(*session_token);
+    Send(call, *session_token);
   });
 }
 
-void UnaryChannel::Send(Pending& call, const std::string& pass) {
-  call.caller.Call(call.path, call.request, pass, [this, &call](UnaryResult result) {
+void UnaryChannel::Send(Pending& call, const std::string& session_token) {
+  call.caller.Call(call.path, call.request, session_token, [this, &call](UnaryResult result) {
     // If the session token is rejected, assume that it has expired, and authenticate again. If the
     // peer really refuses this node, that attempt fails and ends the call.
     const bool again = !result.sent && absl::IsUnauthenticated(result.reply.status()) &&
@@ -198,7 +198,7 @@ void UnaryChannel::End(Pending& call, UnaryResult result) {
              !absl::IsDeadlineExceeded(result.reply.status())) {
     // The connection may be broken, so discard the session token. The token is kept after a
     // timeout, because a slow network may leave no time to authenticate before each call.
-    call.peer->SetPass({});
+    call.peer->SetSessionToken({});
   }
   std::exchange(call.done, nullptr)(call.peer->connection, std::move(result));
   // Notify under the lock, because the destructor may proceed as soon as the lock is released.

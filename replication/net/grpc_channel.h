@@ -53,7 +53,7 @@ class UnaryChannel {
 
   // Marks the connection to `address` as suspect. Until a call succeeds, each call resolves the
   // address again, and reconnects if the endpoint has changed.
-  void Doubt(const std::string& address);
+  void MarkSuspect(const std::string& address);
   // Closes the connection once its calls have ended. The next call dials again, without gRPC's
   // back-off. If `only` is set, does nothing unless `only` is still the current connection.
   void Disconnect(const std::string& address, const GrpcConnection* only = nullptr);
@@ -67,7 +67,7 @@ class UnaryChannel {
   std::shared_ptr<Peer> PeerAt(const std::string& address) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Begin(Pending& call);
   void Authenticate(Pending& call);
-  void Send(Pending& call, const std::string& pass);
+  void Send(Pending& call, const std::string& session_token);
   // Restarts `call` on a new connection. Returns false if the call has been cancelled.
   bool Redial(Pending& call);
   void End(Pending& call, UnaryResult result);

@@ -47,7 +47,7 @@ class GrpcClientStream {
     // the stream.
     virtual absl::Status OnMessage(In message) = 0;
     // Called last, when the stream has ended. `why` is the error from OnMessage, or else the gRPC
-    // status as described by FailureInWords (grpc_credentials.h).
+    // status as described by DescribeCallFailure (grpc_credentials.h).
     virtual void OnEnd(const absl::Status& why) = 0;
   };
 
@@ -91,17 +91,17 @@ class GrpcClientStream {
   void Authenticate() {
     if (connection_.channel() == nullptr) return End(connection_.Unresolved());
     if (!connection_.security().requires_authentication()) return Open({});
-    RequestPass(authentication_, [this](const absl::StatusOr<std::string>& pass) {
-      if (pass.ok()) {
-        Open(*pass);
+    RequestSessionToken(authentication_, [this](const absl::StatusOr<std::string>& session_token) {
+      if (session_token.ok()) {
+        Open(*session_token);
       } else {
-        End(pass.status());
+        End(session_token.status());
       }
     });
   }
 
-  void Open(const std::string& pass) {
-    ShowPass(pass, context_);
+  void Open(const std::string& session_token) {
+    AttachSessionToken(session_token, context_);
     rpc_ = grpc::TemplatedGenericStub<Out, In>(connection_.channel())
                .PrepareCall(&context_, path_, loop_.queue());
     rpc_->StartCall(&started_);
@@ -136,13 +136,13 @@ class GrpcClientStream {
   void OnFinished() {
     connection_.SwitchKindAfter(status_);  // Chooses TLS or plaintext for the next stream.
     // Wait for any write that is still in flight.
-    writer_.Finish([this] { End(error_.ok() ? connection_.InWords(status_) : error_); });
+    writer_.Finish([this] { End(error_.ok() ? connection_.DescribeFailure(status_) : error_); });
   }
 
   void End(const absl::Status& why) {
     writer_.Close();
     if (!has_begun_ && !absl::IsUnauthenticated(why)) connection_.Failed();
-    HadMemory([&] { handler_.OnEnd(connection_.Explain(why)); });
+    CatchBadAlloc([&] { handler_.OnEnd(connection_.Explain(why)); });
     // Notify under the lock, because the destructor may proceed as soon as the lock is released.
     MutexLock lock(mu_);
     ended_ = true;

@@ -48,7 +48,7 @@ GrpcConnection::GrpcConnection(Resolver& resolver, std::string address,
 }
 
 absl::Status GrpcConnection::Unresolved() const {
-  const std::string trouble = resolver_.DnsTrouble(dialled_, SystemClock().Mono());
+  const std::string trouble = resolver_.DescribeDnsFailure(dialled_, SystemClock().Mono());
   return absl::UnavailableError(trouble.empty() ? "DNS has only just answered" : trouble);
 }
 
@@ -92,7 +92,7 @@ absl::Status GrpcConnection::Explain(const absl::Status& why) const {
                       {"UNKNOWN:", ""},
                       {"UNAVAILABLE: ", ""}});
   if (absl::IsDeadlineExceeded(why)) text = absl::StrCat("no answer from ", endpoint_, " in time");
-  const std::string trouble = resolver_.DnsTrouble(dialled_, SystemClock().Mono());
+  const std::string trouble = resolver_.DescribeDnsFailure(dialled_, SystemClock().Mono());
   if (!trouble.empty()) {
     absl::StrAppend(&text, "; ", endpoint_, " is its last known address, and ", trouble);
   }

@@ -61,8 +61,8 @@ class GrpcConnection {
   bool SwitchKindAfter(const grpc::Status& status) const;
   bool HasSwitchedKind() const;
 
-  absl::Status InWords(const grpc::Status& status) const {
-    return FailureInWords(status, address_, security().tls);
+  absl::Status DescribeFailure(const grpc::Status& status) const {
+    return DescribeCallFailure(status, address_, security().tls);
   }
   // Returns the error `why` with details that gRPC lacks: the endpoint that timed out, and any DNS
   // failure.

@@ -23,7 +23,7 @@ namespace {
 
 namespace tls = grpc::experimental;
 
-constexpr char kVerdict[] = "this node does not believe ";
+constexpr char kUntrustedPeerPrefix[] = "this node does not believe ";
 
 std::string_view View(const grpc::string_ref& s) { return {s.data(), s.size()}; }
 
@@ -43,12 +43,12 @@ class DialledVerifier final : public tls::ExternalCertificateVerifier {
 
   bool Verify(tls::TlsCustomVerificationCheckRequest* request, std::function<void(grpc::Status)>,
               grpc::Status* sync_status) override {
-    const absl::Status verdict = VerifyPeer(
+    const absl::Status verification = VerifyPeer(
         {.certificate = View(request->peer_cert()), .chain = View(request->peer_cert_full_chain())},
         authority_, Side::kIsDialled, host_);
-    if (!verdict.ok()) {
+    if (!verification.ok()) {
       *sync_status = grpc::Status(grpc::StatusCode::UNAUTHENTICATED,
-                                  kVerdict + std::string(verdict.message()));
+                                  kUntrustedPeerPrefix + std::string(verification.message()));
     }
     return true;
   }
@@ -222,16 +222,18 @@ std::shared_ptr<grpc::ServerCredentials> MakeServerCredentials(const Credentials
 
 // gRPC reports TLS handshake failures only as text, so this function matches on the text. If gRPC
 // changes its wording, the error merely becomes less helpful.
-absl::Status FailureInWords(const grpc::Status& status, const std::string& address, bool tls) {
+absl::Status DescribeCallFailure(const grpc::Status& status, const std::string& address, bool tls) {
   const std::string& message = status.error_message();
   const auto code = static_cast<absl::StatusCode>(status.error_code());
   if (code == absl::StatusCode::kUnauthenticated || code == absl::StatusCode::kPermissionDenied) {
     return {code, absl::StrCat(address, " refused this node: ", message)};
   }
   if (code != absl::StatusCode::kUnavailable) return {code, message};
-  if (const size_t verdict = message.find(kVerdict); verdict != std::string::npos) {
-    return absl::UnauthenticatedError(absl::StrCat("this node refused ", address, ": ",
-                                                   message.substr(verdict + sizeof(kVerdict) - 1)));
+  if (const size_t verification = message.find(kUntrustedPeerPrefix);
+      verification != std::string::npos) {
+    return absl::UnauthenticatedError(
+        absl::StrCat("this node refused ", address, ": ",
+                     message.substr(verification + sizeof(kUntrustedPeerPrefix) - 1)));
   }
   if (tls && absl::StrContains(message, "wrong version number")) {
     return absl::UnauthenticatedError(

@@ -107,14 +107,14 @@ void GrpcLoop::RunPosted() {
     MutexLock lock(mu_);
     posted.swap(posted_);
   }
-  for (const auto& work : posted) HadMemory(std::cref(work));
+  for (const auto& work : posted) CatchBadAlloc(std::cref(work));
 }
 
 void GrpcLoop::Run(bool polls) {
   // If memory runs out, one event is lost and its call times out. Polling resumes for the other
   // calls.
   for (bool has_polled = polls; polls || RunWatchdog(has_polled); has_polled = true)
-    polls = !HadMemory([this] { Poll(); });
+    polls = !CatchBadAlloc([this] { Poll(); });
 }
 
 // Handles events until another thread has become the poller, or the queue has shut down.
@@ -128,7 +128,7 @@ void GrpcLoop::Poll() {
       MutexLock lock(mu_);
       if (watchdog_sleeps_.exchange(false)) changed_.NotifyAll();
     }
-    HadMemory([&] { static_cast<GrpcEvent*>(tag)->done(ok); });
+    CatchBadAlloc([&] { static_cast<GrpcEvent*>(tag)->done(ok); });
     if (!handoff_.End(work)) return;
   }
   MutexLock lock(mu_);

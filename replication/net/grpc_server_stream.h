@@ -118,7 +118,7 @@ class GrpcServerStream : public std::enable_shared_from_this<GrpcServerStream<In
       call_->in.Clear();
       if (status.ok()) return writer_.AwaitRoom(unsent_max_, [this] { Read(); });
     }
-    HadMemory([&] { OnEnd(status); });
+    CatchBadAlloc([&] { OnEnd(status); });
     writer_.Finish([this, status] { call_->rpc.Finish(ToGrpc(status), &finished_); });
   }
 

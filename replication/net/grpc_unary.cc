@@ -18,12 +18,12 @@ std::string FromBuffer(const grpc::ByteBuffer& buffer) {
   return {slice.begin(), slice.end()};
 }
 
-void ShowPass(const std::string& pass, grpc::ClientContext& context) {
-  if (!pass.empty()) context.AddMetadata(kPassHeader, pass);
+void AttachSessionToken(const std::string& session_token, grpc::ClientContext& context) {
+  if (!session_token.empty()) context.AddMetadata(kSessionTokenHeader, session_token);
 }
 
-void UnaryCaller::Call(const std::string& path, const std::string& request, const std::string& pass,
-                       std::function<void(UnaryResult)> done) {
+void UnaryCaller::Call(const std::string& path, const std::string& request,
+                       const std::string& session_token, std::function<void(UnaryResult)> done) {
   grpc::ClientContext* context = nullptr;
   {
     MutexLock lock(mu_);
@@ -34,7 +34,7 @@ void UnaryCaller::Call(const std::string& path, const std::string& request, cons
   context->set_deadline(
       gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC),
                    gpr_time_from_nanos(absl::ToInt64Nanoseconds(left), GPR_TIMESPAN)));
-  ShowPass(pass, *context);
+  AttachSessionToken(session_token, *context);
   done_ = std::move(done);
   rpc_ = grpc::GenericStub(connection_.channel())
              .PrepareUnaryCall(context, path, ToBuffer(request), loop_.queue());
@@ -66,10 +66,11 @@ UnaryResult UnaryCaller::TakeResult() {
   }
   const bool refused = trailers.contains(kAnsweredTrailer) || absl::IsPermissionDenied(error) ||
                        absl::IsResourceExhausted(error);
-  return {.reply = engine::WithReason(engine::ReasonIn(error), connection_.InWords(status_)),
-          .refusal = refused ? error : absl::OkStatus(),
-          .sent = !absl::IsUnauthenticated(error) && !absl::IsUnimplemented(error),
-          .cancelled = cancelled_};
+  return {
+      .reply = engine::WithReason(engine::ReasonIn(error), connection_.DescribeFailure(status_)),
+      .refusal = refused ? error : absl::OkStatus(),
+      .sent = !absl::IsUnauthenticated(error) && !absl::IsUnimplemented(error),
+      .cancelled = cancelled_};
 }
 
 }  // namespace vigil::replication

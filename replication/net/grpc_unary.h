@@ -29,7 +29,7 @@
 namespace vigil::replication {
 
 // The header that carries the session token. The suffix "-bin" makes gRPC allow arbitrary bytes.
-inline constexpr char kPassHeader[] = "vigil-pass-bin";
+inline constexpr char kSessionTokenHeader[] = "vigil-pass-bin";
 // A trailer that marks an error as returned by the method. gRPC's own errors use the same codes,
 // but leave the outcome of the call unknown.
 inline constexpr char kAnsweredTrailer[] = "vigil-answered-bin";
@@ -48,7 +48,7 @@ absl::StatusOr<Message> ParseAs(const absl::StatusOr<std::string>& bytes) {
 }
 
 struct UnaryResult {
-  // The reply, or an error as described by FailureInWords (grpc_credentials.h).
+  // The reply, or an error as described by DescribeCallFailure (grpc_credentials.h).
   absl::StatusOr<std::string> reply;
   // The peer's original error if the peer rejected the request, and otherwise OK.
   absl::Status refusal = {};
@@ -65,7 +65,7 @@ class UnaryCaller {
 
   // Calls `done` once, on a thread of the loop, and at the latest a moment after
   // the deadline or Cancel(). REQUIRES: the connection has a channel.
-  void Call(const std::string& path, const std::string& request, const std::string& pass,
+  void Call(const std::string& path, const std::string& request, const std::string& session_token,
             std::function<void(UnaryResult)> done);
   // Cancels the current call and all later calls. Does not block.
   void Cancel();
@@ -94,7 +94,7 @@ class UnaryCaller {
 };
 
 // Attaches a session token to a call (grpc_authentication.h).
-void ShowPass(const std::string& pass, grpc::ClientContext& context);
+void AttachSessionToken(const std::string& session_token, grpc::ClientContext& context);
 
 }  // namespace vigil::replication
 

@@ -46,10 +46,10 @@ class LoopHandoff {
   // `pause`. On an idle node a check costs about as much as a task, so the watchdog aims for one
   // check per several tasks. An infinite result means to sleep until the next task begins.
   static absl::Duration NextPause(absl::Duration pause, uint64_t before, uint64_t seen) {
-    constexpr uint64_t kPiecesPerLook = 8;
+    constexpr uint64_t kTasksPerCheck = 8;
     if (IsWorking(seen)) return kPauseMin;
     if (seen == before && pause >= kPauseMax) return absl::InfiniteDuration();
-    const bool many = (seen - before) / 2 > kPiecesPerLook;
+    const bool many = (seen - before) / 2 > kTasksPerCheck;
     return std::clamp(many ? pause / 2 : pause * 2, kPauseMin, kPauseMax);
   }
 

@@ -121,12 +121,12 @@ struct CheckAsked {
   Token token;
 };
 // DigestTaken: the engine has finished a DigestRequest.
-// VerdictApplied: the engine has applied a record with the result of a consistency check.
+// CheckResultApplied: the engine has applied a record with the result of a consistency check.
 struct DigestTaken {
   engine::TakenDigest taken;
 };
-struct VerdictApplied {
-  std::string verdict;
+struct CheckResultApplied {
+  std::string check_result;
 };
 // The caller no longer waits for the answer.
 struct ReadGivenUp {
@@ -165,11 +165,12 @@ struct ApplyFailed {
   std::string why;
 };
 
-using Event = std::variant<LogProgressed, GateClosed, StorageFailed, Ticked, OptionsChanged,
-                           FenceAsked, PromoteAsked, ReplicaOfAsked, ReadAsked, CommitAsked,
-                           RecordAsked, ReadGivenUp, ChangeAsked, ConfigurationAppended,
-                           MessageReceived, LinkClosed, TailRead, ApplyFailed, DrainAsked,
-                           ReplicationBegun, CheckAsked, DigestTaken, VerdictApplied, DetachAsked>;
+using Event =
+    std::variant<LogProgressed, GateClosed, StorageFailed, Ticked, OptionsChanged, FenceAsked,
+                 PromoteAsked, ReplicaOfAsked, ReadAsked, CommitAsked, RecordAsked, ReadGivenUp,
+                 ChangeAsked, ConfigurationAppended, MessageReceived, LinkClosed, TailRead,
+                 ApplyFailed, DrainAsked, ReplicationBegun, CheckAsked, DigestTaken,
+                 CheckResultApplied, DetachAsked>;
 
 // --- Actions
 
@@ -196,8 +197,8 @@ struct AppendConfiguration {
 struct TakeDigest {
   engine::DigestRequest request;
 };
-struct AppendVerdict {
-  std::string verdict;
+struct AppendCheckResult {
+  std::string check_result;
 };
 
 struct Dial {
@@ -213,13 +214,13 @@ struct CloseLink {
 // For a full sync, the Feeder sets Welcome::from to the index at which its snapshot began.
 struct Feed {
   // Selects which index the sender reports in Records::held. A relaying replica reports none.
-  enum class Holding { kUntold, kPersisted, kSynced };
+  enum class Holding { kNotReported, kPersisted, kSynced };
 
   LinkId link = 0;
   std::variant<Welcome, Refused> answer;
   StagedSync staged;   // where a resumed full sync continues
   uint64_t nonce = 0;  // Copied from Hello::nonce.
-  Holding holding = Holding::kUntold;
+  Holding holding = Holding::kNotReported;
   size_t window_bytes = SendWindow::kBytesMax;
 };
 // Passes the keys that a rewinding replica has requested to the link's Feeder, which sends their
@@ -238,7 +239,7 @@ struct AskRound {
   uint64_t round = 0;
 };
 // Sends a read index to a replica: its reads numbered up to `read` must see the log up to `index`.
-struct TellRead {
+struct SendReadIndex {
   LinkId link = 0;
   uint64_t read = 0;
   uint64_t index = 0;
@@ -355,11 +356,11 @@ struct Report {
 };
 
 using Action = std::variant<Persist, CloseGate, OpenGate, Dial, CloseLink, Feed, FeedKeys, SendAck,
-                            AskRound, TellRead, RequestSync, SendToMaster, Apply, KeepDropped,
+                            AskRound, SendReadIndex, RequestSync, SendToMaster, Apply, KeepDropped,
                             BeginRewind, BeginStaging, StageEntries, StageLog, CommitStaging,
                             DropStaging, SettleDropped, AnswerFence, AnswerPromote, AnswerReplicaOf,
                             AnswerRead, AnswerChange, AppendConfiguration, Report, ReopenGate,
-                            ReplicateDurably, SyncLog, TakeDigest, AppendVerdict, AnswerCheck>;
+                            ReplicateDurably, SyncLog, TakeDigest, AppendCheckResult, AnswerCheck>;
 using Actions = std::vector<Action>;
 
 }  // namespace vigil::replication

@@ -30,8 +30,8 @@ absl::Status NotFound(const std::string& name) {
 }
 
 // Returns the replica called `name` that is not yet a member.
-absl::StatusOr<Member> Newcomer(const std::string& name, const Configuration& from,
-                                const Members& replicas) {
+absl::StatusOr<Member> FindJoiningNode(const std::string& name, const Configuration& from,
+                                       const Members& replicas) {
   const Member* found = nullptr;
   for (const Member& replica : replicas) {
     if (replica.name != name || Names(from.members, replica.id)) continue;
@@ -74,7 +74,7 @@ absl::StatusOr<ConfigurationChange> AddMember(const std::string& name, const Con
   if (HasName(from.members, name)) {
     return absl::AlreadyExistsError(absl::StrCat("'", name, "' is a member already"));
   }
-  absl::StatusOr<Member> newcomer = Newcomer(name, from, replicas);
+  absl::StatusOr<Member> newcomer = FindJoiningNode(name, from, replicas);
   if (!newcomer.ok()) return newcomer.status();
   Members members = from.members;
   members.push_back(*newcomer);
@@ -108,7 +108,7 @@ absl::StatusOr<ConfigurationChange> AddReader(const std::string& name, const Con
     return absl::AlreadyExistsError(
         absl::StrCat("'", name, "' is a member: remove it before adding it as a read replica"));
   }
-  absl::StatusOr<Member> newcomer = Newcomer(name, from, replicas);
+  absl::StatusOr<Member> newcomer = FindJoiningNode(name, from, replicas);
   if (!newcomer.ok()) return newcomer.status();
   return WithReader(from, name, *std::move(newcomer));
 }
@@ -129,7 +129,8 @@ absl::StatusOr<ConfigurationChange> ReplaceReader(const std::string& name, const
   // under the same name.
   Members others = replicas;
   std::erase_if(others, [&](const Member& m) { return Names(from.readers, m.id); });
-  absl::StatusOr<Member> newcomer = Newcomer(by, from, HasName(others, by) ? others : replicas);
+  absl::StatusOr<Member> newcomer =
+      FindJoiningNode(by, from, HasName(others, by) ? others : replicas);
   if (!newcomer.ok()) return newcomer.status();
   return WithReader(from, name, *std::move(newcomer));
 }
@@ -143,7 +144,7 @@ absl::StatusOr<ConfigurationChange> Replace(const std::string& name, const std::
     return absl::AlreadyExistsError(absl::StrCat("'", by, "' is a member already"));
   }
   if (place == members.end()) return ReplaceReader(name, by, from, replicas);
-  absl::StatusOr<Member> newcomer = Newcomer(by, from, replicas);
+  absl::StatusOr<Member> newcomer = FindJoiningNode(by, from, replicas);
   const auto namesakes = std::ranges::count(replicas, name, &Member::name);
   if (by == name && namesakes == 1 && Names(replicas, place->id)) {
     return absl::AlreadyExistsError(

@@ -21,19 +21,19 @@ FeedSource::Progress FeedSource::SendNext(const Wanted& wanted, Send send) {
     case Phase::kSnapshot:
       return SendSnapshot(wanted, send);
     case Phase::kRewind:
-      return !wanted.heartbeat || send(Heartbeat(wanted.read)) ? kLevel : kEnded;
+      return !wanted.heartbeat || send(Heartbeat(wanted.read)) ? kCaughtUp : kEnded;
     case Phase::kLog:
       return SendLog(wanted, send);
     case Phase::kRefused:
       break;
   }
-  return kLevel;
+  return kCaughtUp;
 }
 
 FeedSource::Progress FeedSource::Answer(Send send) {
   if (const Refused* refused = std::get_if<Refused>(&feed_.answer)) {
     phase_ = Phase::kRefused;
-    return send(*refused) ? kLevel : kEnded;
+    return send(*refused) ? kCaughtUp : kEnded;
   }
   Welcome& welcome = std::get<Welcome>(feed_.answer);
   phase_ = welcome.rewind ? Phase::kRewind : Phase::kLog;
@@ -110,7 +110,7 @@ FeedSource::Progress FeedSource::SendSlice(engine::LogSlice slice, uint64_t last
   const bool awaited =
       records.sync > reported_.sync || (wanted.round && records.round > reported_.round) ||
       records.read > reported_.read || (wanted.commit && records.commit > reported_.commit);
-  if (slice.records.empty() && !awaited && !wanted.heartbeat) return kLevel;
+  if (slice.records.empty() && !awaited && !wanted.heartbeat) return kCaughtUp;
   reported_ = records;
   if (!slice.records.empty()) {
     records.first = slice.first;
@@ -119,7 +119,7 @@ FeedSource::Progress FeedSource::SendSlice(engine::LogSlice slice, uint64_t last
     next_ = records.last + 1;
   }
   if (!send(std::move(records))) return kEnded;
-  return next_ > last ? kLevel : kBehind;
+  return next_ > last ? kCaughtUp : kBehind;
 }
 
 // Returns a message with the current watermarks and no records.
@@ -140,7 +140,7 @@ uint64_t FeedSource::held() const {
       return engine_.persisted_index();
     case Feed::Holding::kSynced:
       return engine_.durable_index();
-    case Feed::Holding::kUntold:
+    case Feed::Holding::kNotReported:
       break;
   }
   return 0;

@@ -56,9 +56,9 @@ class FeedSource {
     bool round = true;       // Send a message for a new ReadIndex round. False for non-voters.
   };
   enum Progress {
-    kLevel,   // Everything that was due before the call has been sent.
-    kBehind,  // SendNext() has more to send.
-    kEnded,   // Sending failed, or the data to send are no longer available.
+    kCaughtUp,  // Everything that was due before the call has been sent.
+    kBehind,    // SendNext() has more to send.
+    kEnded,     // Sending failed, or the data to send are no longer available.
   };
 
   // `message_bytes` is the approximate size of one message.

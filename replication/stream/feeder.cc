@@ -23,7 +23,7 @@ constexpr size_t kAttachmentBytesMax = 256 << 10;
 template <typename Step>
 FeedSource::Progress OrEnded(Step step) {
   FeedSource::Progress progress = FeedSource::kEnded;
-  HadMemory([&] { progress = step(); });
+  CatchBadAlloc([&] { progress = step(); });
   return progress;
 }
 
@@ -67,7 +67,7 @@ bool Feeder::SendWith(std::string attachment, bool acknowledge) {
     turn_.Unlock();
   }
   if (progress == FeedSource::kEnded) Close();
-  if (progress == FeedSource::kLevel) {
+  if (progress == FeedSource::kCaughtUp) {
     SendIfDue();
   } else {
     FlushNow();
@@ -91,7 +91,7 @@ void Feeder::Acknowledged(const ReplicaAck& ack) {
   SendIfDue();
 }
 
-void Feeder::TellRead(const ReadMark& read) {
+void Feeder::SendReadIndex(const ReadMark& read) {
   {
     MutexLock lock(mu_);
     read_ = read;
@@ -136,8 +136,8 @@ bool Feeder::IsDue() const {
 // If another thread holds `turn_`, this function just returns. No message is missed, because every
 // holder checks again after unlocking.
 void Feeder::SendIfDue() {
-  FeedSource::Progress progress = FeedSource::kLevel;
-  while (progress == FeedSource::kLevel && IsDue()) {
+  FeedSource::Progress progress = FeedSource::kCaughtUp;
+  while (progress == FeedSource::kCaughtUp && IsDue()) {
     if (!turn_.TryLock()) return;
     progress = OrEnded([this]() ABSL_NO_THREAD_SAFETY_ANALYSIS {
       return source_.follows_log() && HasRoom()

@@ -78,7 +78,7 @@ class Feeder {
   void set_votes(bool votes) { votes_ = votes; }
   bool votes() const { return votes_; }
   // Sends a read index to the replica (message.h).
-  void TellRead(const ReadMark& read);
+  void SendReadIndex(const ReadMark& read);
   // Queues a batch of keys to look up for a rewinding replica. Closes the link if another batch is
   // still queued, or if no rewind is in progress.
   void Put(RewindKeys keys);

@@ -58,14 +58,14 @@ void LinkTable::Execute(FeedKeys action) {
   if (const auto feeder = FeederOf(action.link)) feeder->Put(std::move(action.keys));
 }
 
-void LinkTable::Execute(TellRead action) {
+void LinkTable::Execute(SendReadIndex action) {
   const auto feeder = FeederOf(action.link);
   if (!feeder) return;
   {
     MutexLock lock(mu_);
     inbound_.at(action.link).waits_until = clock_.Mono() + kPaceMax;
   }
-  feeder->TellRead({action.read, action.index});
+  feeder->SendReadIndex({action.read, action.index});
 }
 
 void LinkTable::Acknowledged(LinkId link, const ReplicaAck& ack) {

@@ -48,7 +48,7 @@ class LinkTable final : public Links {
   void Execute(SendToMaster action) override;
   void Execute(Feed action) override;
   void Execute(FeedKeys action) override;
-  void Execute(TellRead action) override;
+  void Execute(SendReadIndex action) override;
   void SendLogNow() override;
   void SendToVotersNow() override;
   void SetNonVoters(const std::vector<LinkId>& links) override;

@@ -26,7 +26,7 @@ class Links {
   // Sends the entries for the keys that a rewinding replica has requested.
   virtual void Execute(FeedKeys action) = 0;
   // Sends a read index to the replica.
-  virtual void Execute(TellRead action) = 0;
+  virtual void Execute(SendReadIndex action) = 0;
   // Sends the log and the FeedMarks to all replicas without the usual batching delay.
   virtual void SendLogNow() = 0;
   // Like SendLogNow(), but only for voting replicas.

@@ -52,7 +52,7 @@ class FailureDetector {
 
   // Restarts the time-out at `now`, because the peer has not been pinged and so owes no answer.
   // REQUIRES: the peer is not down.
-  void Excuse(MonoTime now) { deadline_ = now + down_after_; }
+  void ExtendDeadline(MonoTime now) { deadline_ = now + down_after_; }
 
   // Changes the time-out. A peer that is up gets the whole new time-out from `now`, because it may
   // have been pinged less often so far. A peer that is down stays down until it answers.

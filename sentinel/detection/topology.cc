@@ -121,7 +121,7 @@ bool Topology::IsOtherSide(const MemberView& view) const {
 }
 
 void Topology::FollowConfiguration(MonoTime now) {
-  if (now >= newcomer_until_) newcomers_promise_ = {};
+  if (now >= joiners_promise_until_) joiners_promise_ = {};
   std::vector<Member> to_monitor = ToMonitor();
   if (monitored_ == to_monitor) return;
   monitored_ = std::move(to_monitor);
@@ -272,7 +272,7 @@ std::optional<MemberView> Topology::IntroductionFor(const Instance& peer, bool r
   return !asks && (recovers || LeadsAMajority()) ? own().view : std::nullopt;
 }
 
-std::optional<MemberView> Topology::IntroductionForStrangers() const {
+std::optional<MemberView> Topology::IntroductionForProbes() const {
   const std::optional<MemberView>& mine = own().view;
   return allows_takeovers() && mine && mine->role == Role::kMaster && mine->configuration.recovery
              ? mine
@@ -327,9 +327,9 @@ Epoch Topology::AwaitedEpoch() const {
   return waits ? own().view->promise : Epoch{};
 }
 
-void Topology::HearNewcomer(const Epoch& epoch, MonoTime now) {
-  newcomers_promise_ = std::max(newcomers_promise_, epoch);
-  newcomer_until_ = now + options_.opinion_validity();
+void Topology::RecordJoinerPromise(const Epoch& epoch, MonoTime now) {
+  joiners_promise_ = std::max(joiners_promise_, epoch);
+  joiners_promise_until_ = now + options_.opinion_validity();
 }
 
 int Topology::quorum() const {
@@ -453,7 +453,7 @@ void Topology::PingNow(MonoTime now) {
 }
 
 Epoch Topology::HighestPromise() const {
-  Epoch highest = newcomers_promise_;
+  Epoch highest = joiners_promise_;
   for (const Instance& instance : instances_) {
     if (!instance.reachable()) continue;
     const Epoch promised = std::max(instance.view->promise, instance.view->epoch);

@@ -130,7 +130,7 @@ class Topology {
   std::optional<replication::MemberView> IntroductionFor(const Instance& peer, bool recovers) const;
   // If this node is master after a takeover, returns its view, to be sent to the seed addresses.
   // The nodes that it has split from may have a working master, and then do not search for it.
-  std::optional<replication::MemberView> IntroductionForStrangers() const;
+  std::optional<replication::MemberView> IntroductionForProbes() const;
   // Returns true if the view with which another node introduces itself concerns this node: its
   // configuration names this node, or it is from the master on the other side of a takeover. For a
   // node without data, a match of name and address is enough if the sender is a master, or if this
@@ -160,7 +160,7 @@ class Topology {
   Epoch AwaitedEpoch() const;
   // Records that a joining node cannot follow a master of an epoch below `epoch`. The record
   // expires, so the node has to repeat its report.
-  void HearNewcomer(const Epoch& epoch, MonoTime now);
+  void RecordJoinerPromise(const Epoch& epoch, MonoTime now);
   // This node is a master whose disk hangs. (With a disk that has failed, it
   // would be a replica.)
   bool own_disk_hangs() const {
@@ -281,8 +281,8 @@ class Topology {
   std::string initial_master_address_ = options_.initial_master;
   Epoch accepted_leap_;
   NodeId witnessed_master_;
-  Epoch newcomers_promise_;
-  MonoTime newcomer_until_;
+  Epoch joiners_promise_;
+  MonoTime joiners_promise_until_;
   Epoch newest_epoch_;
   std::string newest_master_;
   std::string previous_master_;

@@ -22,7 +22,7 @@ Election::Election(const Options& options, const PersistentState& state, Topolog
 void Election::Vote(const QuestionAsked& asked, const Situation& situation, MonoTime now) {
   const auto& request = std::get<VoteRequest>(asked.question.body);
   const auto& configuration = Voters(situation);
-  const Voter::Verdict verdict = voter_.Evaluate(
+  const Voter::VoteDecision decision = voter_.Evaluate(
       request, asked.question.id,
       {.voter_is_member = IsMember(configuration, options_.name, options_.id),
        .candidate_is_member = IsMember(configuration, asked.question.from, asked.question.id),
@@ -30,21 +30,21 @@ void Election::Vote(const QuestionAsked& asked, const Situation& situation, Mono
        .pre_candidate = phase_ == Phase::kPreVote,
        .leads = situation.leads || phase_ == Phase::kVote,
        .disk_hangs = topology_.own_disk_hangs()});
-  if (verdict.must_save) {
+  if (decision.must_save) {
     outbox_.Save(Encode(voter_.state()));
     outbox_.Announce(event_names::kNewEpoch, absl::StrCat(request.number));
     outbox_.Announce(event_names::kVoteForLeader,
                      absl::StrCat(asked.question.from, " ", request.number));
   }
-  outbox_.Add(SendReply{asked.token, Answer(verdict.reply)});
-  if (!verdict.reply.granted) return;
+  outbox_.Add(SendReply{asked.token, Answer(decision.reply)});
+  if (!decision.reply.granted) return;
   if (request.pre) {
     if (phase_ == Phase::kPreVote || phase_ == Phase::kDelay) Idle();
     // After granting a pre-vote, delay this sentinel's own candidacy. A repeated request does not
     // extend the delay, or a candidate that cannot win would keep the others from trying.
-    if (now < gave_way_until_) return;
-    gave_way_until_ = now + std::min(absl::Seconds(1), options_.down_after / 2);
-    Hold(gave_way_until_);
+    if (now < yielded_until_) return;
+    yielded_until_ = now + std::min(absl::Seconds(1), options_.down_after / 2);
+    Hold(yielded_until_);
   } else {
     Hold(now + options_.down_after);
   }

@@ -126,9 +126,9 @@ class Election {
   uint64_t fresh_from_ = 0;
   std::optional<Win> win_;
 
-  MonoTime not_before_{INT64_MIN};      // when the next attempt may begin
-  MonoTime gave_way_until_{INT64_MIN};  // The end of the pause after granting a pre-vote.
-  Epoch promise_;                       // The highest epoch that a member has promised.
+  MonoTime not_before_{INT64_MIN};     // when the next attempt may begin
+  MonoTime yielded_until_{INT64_MIN};  // The end of the pause after granting a pre-vote.
+  Epoch promise_;                      // The highest epoch that a member has promised.
   MonoTime promise_since_;
   bool announced_refused_ = false;
   bool announced_infeasible_ = false;

@@ -20,7 +20,7 @@ using replication::ReplicaOfRequest;
 
 namespace {
 
-std::string WhoTookOver(const FailoverReport& report) {
+std::string DescribeMasterChange(const FailoverReport& report) {
   return report.old_master.empty() || report.old_master == report.new_master
              ? report.new_master + " became master"
              : report.new_master + " took over from " + report.old_master;
@@ -267,7 +267,7 @@ void Failover::Reconfigure(MonoTime now) {
   report_.new_master = chosen_;
   const Instance& master = *topology_.Find(chosen_);
   outbox_.Announce(event_names::kPromotedReplica, topology_.Describe(master));
-  std::string outcome = WhoTookOver(report_);
+  std::string outcome = DescribeMasterChange(report_);
   // Report a handover as lossless. The old master has paused and committed all its writes, so the
   // quorum that was fenced has them.
   if (!successor_.empty() && rule_ == PromotionRule::kFenceQuorum) {

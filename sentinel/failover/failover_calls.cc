@@ -56,8 +56,10 @@ std::optional<absl::Status> FailoverCalls::Evaluate(Call& call, MonoTime now) {
 }
 
 // Advances the call. Returns what it still waits for, why it has failed, or OK if it is done.
-Hindrance FailoverCalls::Pursue(Call& call, MonoTime now) {
-  const auto waits = [](const char* why) { return Hindrance{absl::UnavailableError(why), true}; };
+HandoverObstacle FailoverCalls::Pursue(Call& call, MonoTime now) {
+  const auto waits = [](const char* why) {
+    return HandoverObstacle{absl::UnavailableError(why), true};
+  };
   if (!call.replaces) {
     if (now < call.fresh_by && !HasFreshViews(call))
       return waits("the other members did not answer in time");
@@ -78,14 +80,14 @@ Hindrance FailoverCalls::Pursue(Call& call, MonoTime now) {
       }
       return waits("the master is about to hand over to a preferred member");
     }
-    return TakesWrites(*master) ? Hindrance{} : waits("the new master has no quorum yet");
+    return TakesWrites(*master) ? HandoverObstacle{} : waits("the new master has no quorum yet");
   }
   if (!topology_.configuration().Names(options_.id))
     return waits("this node is not a member or a read replica yet");
-  Hindrance hindrance;
-  if (call.asked.leaving) hindrance = CheckQuorumWithoutSelf(topology_, now);
-  if (hindrance.status.ok()) hindrance = ChooseSuccessor(topology_, *master, target, now).hindrance;
-  if (!hindrance.status.ok()) return hindrance;
+  HandoverObstacle obstacle;
+  if (call.asked.leaving) obstacle = CheckQuorumWithoutSelf(topology_, now);
+  if (obstacle.status.ok()) obstacle = ChooseSuccessor(topology_, *master, target, now).obstacle;
+  if (!obstacle.status.ok()) return obstacle;
   if (request_.has_value()) return waits("an earlier call had not ended");
   request_ = {master->view->epoch, target};
   call.requested = true;

@@ -54,7 +54,7 @@ class FailoverCalls {
 
   // Returns the final status of the call, or nullopt if the call continues.
   std::optional<absl::Status> Evaluate(Call& call, MonoTime now);
-  Hindrance Pursue(Call& call, MonoTime now);
+  HandoverObstacle Pursue(Call& call, MonoTime now);
   bool HasFreshViews(const Call& call) const;
   bool TakesWrites(const Instance& master) const;
 

@@ -40,7 +40,7 @@ void Handover::Request(const HandoverRequest& request, const std::string& reason
   }
   if (request.target == options_.name && !own().preferred.empty()) {
     term_.yields_until = now;
-    return Tell(DrainRequest::Kind::kStay);
+    return SendDrainRequest(DrainRequest::Kind::kStay);
   }
   if (own().drain != DrainState::kNone || now < term_.not_before || failover_.running() ||
       election_.active() || election_.voter().retired()) {
@@ -69,7 +69,7 @@ void Handover::Advance(MonoTime now) {
   }
   // No handover is running, so end any pause of writes. That is safe: if the last attempt has sent
   // a Fence, the local member handles that Fence first.
-  if (own().drain != DrainState::kNone) Tell(DrainRequest::Kind::kCancel);
+  if (own().drain != DrainState::kNone) SendDrainRequest(DrainRequest::Kind::kCancel);
   ShedRole(now);
   if (!own().preferred.empty()) YieldToPreferred(now);
 }
@@ -78,7 +78,8 @@ void Handover::Advance(MonoTime now) {
 // bounded, because a handover long after the failover would be a surprise.
 void Handover::YieldToPreferred(MonoTime now) {
   const Instance* const preferred = topology_.Find(own().preferred);
-  if (now >= term_.yields_until || preferred == nullptr) return Tell(DrainRequest::Kind::kStay);
+  if (now >= term_.yields_until || preferred == nullptr)
+    return SendDrainRequest(DrainRequest::Kind::kStay);
   if (now < term_.since + kPauseMax) PollPeers(topology_, now);
   // Hand over only once the preferred member has a record of this epoch, and so all earlier
   // records. Before that, writes might be paused in vain. Check its priority again, since an
@@ -96,7 +97,7 @@ void Handover::ShedRole(MonoTime now) {
     if (hopes) PollPeers(topology_, now);
     if (reluctance == Reluctance::kNone || (reluctance == Reluctance::kUnhealthy && !hopes) ||
         topology_.configuration().voters().size() == 1) {
-      Tell(DrainRequest::Kind::kEndInterim);
+      SendDrainRequest(DrainRequest::Kind::kEndInterim);
     }
   }
   if (reluctance == Reluctance::kNone) return;
@@ -111,14 +112,14 @@ void Handover::AdvanceAttempt(MonoTime now) {
   const std::optional<Election::Win> win = election_.TakeWin();
   if (!IsOwnMemberMaster()) return Abort("it is no longer master", now);
   if (election_.voter().retired()) return Abort("its vote was not saved", now);
-  const auto [successor, hindrance] =
+  const auto [successor, obstacle] =
       ChooseSuccessor(topology_, topology_.own(), attempt_.successor, now);
-  if (successor == nullptr) return Abort(std::string(hindrance.status.message()), now);
+  if (successor == nullptr) return Abort(std::string(obstacle.status.message()), now);
   if (win.has_value()) {
     attempt_.win = *win;
     state_ = State::kWaitDrain;
     deadline_ = now + options_.failover_timeout;
-    return Tell(DrainRequest::Kind::kBegin, successor->view->id);
+    return SendDrainRequest(DrainRequest::Kind::kBegin, successor->view->id);
   }
   if (state_ == State::kWaitVotes) {
     if (!election_.active()) Abort("it was not elected", now);
@@ -145,14 +146,14 @@ void Handover::AdvanceAttempt(MonoTime now) {
 
 void Handover::Abort(const std::string& why, MonoTime now) {
   if (state_ == State::kWaitVotes) election_.Withdraw();
-  if (state_ == State::kWaitDrain) Tell(DrainRequest::Kind::kCancel);
+  if (state_ == State::kWaitDrain) SendDrainRequest(DrainRequest::Kind::kCancel);
   state_ = State::kNone;
   deadline_ = MonoTime::InfiniteFuture();
   term_.not_before = now + term_.back_off.Next(random_);
   outbox_.Announce(event_names::kHandoverAbort, why);
 }
 
-void Handover::Tell(DrainRequest::Kind kind, NodeId successor) {
+void Handover::SendDrainRequest(DrainRequest::Kind kind, NodeId successor) {
   outbox_.Add(DrainMember{{kind, term_.epoch, successor}});
 }
 

@@ -62,7 +62,7 @@ class Handover {
   void YieldToPreferred(MonoTime now);
   void AdvanceAttempt(MonoTime now);
   void Abort(const std::string& why, MonoTime now);
-  void Tell(replication::DrainRequest::Kind kind, NodeId successor = {});
+  void SendDrainRequest(replication::DrainRequest::Kind kind, NodeId successor = {});
 
   const Options& options_;
   Topology& topology_;

@@ -35,13 +35,14 @@ bool IsRejoining(const Topology& topology, const Instance& peer, MonoTime now) {
          (!view.lineage || view.lineage == topology.own().view->lineage);
 }
 
-Hindrance CheckCandidate(const Topology& topology, const MemberView& master,
-                         const Instance& candidate, MonoTime now) {
+HandoverObstacle CheckCandidate(const Topology& topology, const MemberView& master,
+                                const Instance& candidate, MonoTime now) {
   const auto unfit = [&](const char* why) {
-    return Hindrance{absl::FailedPreconditionError(absl::StrCat(candidate.name, " ", why))};
+    return HandoverObstacle{absl::FailedPreconditionError(absl::StrCat(candidate.name, " ", why))};
   };
   const auto unavailable = [&](const std::string& why, bool transient) {
-    return Hindrance{absl::UnavailableError(absl::StrCat(candidate.name, " ", why)), transient};
+    return HandoverObstacle{absl::UnavailableError(absl::StrCat(candidate.name, " ", why)),
+                            transient};
   };
   if (!topology.IsNamed(candidate)) return unfit("is not a voting member");
   if (!IsUp(candidate)) return unavailable("is down", IsReturning(candidate, now));
@@ -63,7 +64,7 @@ Hindrance CheckCandidate(const Topology& topology, const MemberView& master,
 
 // Checks that enough members are up to win the election and to promote the successor. A working
 // master must not be fenced unless the failover can succeed.
-Hindrance CheckGroup(const Topology& topology, MonoTime now) {
+HandoverObstacle CheckGroup(const Topology& topology, MonoTime now) {
   const Configuration& configuration = topology.configuration();
   if (configuration.joint()) return {absl::UnavailableError("the members are being changed"), true};
   Ballot votes(configuration, topology.quorum());
@@ -93,14 +94,14 @@ Succession ChooseBest(const Topology& topology, const Instance& master, MonoTime
   bool transient = false;
   for (const Instance& each : topology.instances()) {
     if (&each == &master || !topology.IsNamed(each)) continue;
-    const Hindrance hindrance = CheckCandidate(topology, *master.view, each, now);
-    if (hindrance.status.ok()) {
+    const HandoverObstacle obstacle = CheckCandidate(topology, *master.view, each, now);
+    if (obstacle.status.ok()) {
       if (best == nullptr || IsBetterSuccessor(*each.view, *best->view)) best = &each;
       continue;
     }
-    absl::StrAppend(&reasons, "; ", hindrance.status.message());
-    if (absl::IsUnavailable(hindrance.status)) code = hindrance.status.code();
-    transient |= hindrance.transient;
+    absl::StrAppend(&reasons, "; ", obstacle.status.message());
+    if (absl::IsUnavailable(obstacle.status)) code = obstacle.status.code();
+    transient |= obstacle.transient;
   }
   if (best != nullptr) return {best};
   return {nullptr, {absl::Status(code, reasons), transient}};
@@ -116,15 +117,15 @@ Succession ChooseSuccessor(const Topology& topology, const Instance& master,
   } else if (const Instance* named = topology.Find(target)) {
     succession = {named, CheckCandidate(topology, *master.view, *named, now)};
   } else {
-    succession.hindrance = {
+    succession.obstacle = {
         absl::NotFoundError(absl::StrCat("no member has the name '", target, "'"))};
   }
-  if (succession.hindrance.status.ok()) succession.hindrance = CheckGroup(topology, now);
-  if (!succession.hindrance.status.ok()) succession.successor = nullptr;
+  if (succession.obstacle.status.ok()) succession.obstacle = CheckGroup(topology, now);
+  if (!succession.obstacle.status.ok()) succession.successor = nullptr;
   return succession;
 }
 
-Hindrance CheckQuorumWithoutSelf(const Topology& topology, MonoTime now) {
+HandoverObstacle CheckQuorumWithoutSelf(const Topology& topology, MonoTime now) {
   const auto is_quorum = [&](bool with_self, bool with_rejoining) {
     return topology.configuration().IsCommitQuorum([&](const Member& member) {
       const Instance* const instance = topology.Find(member.name);

@@ -14,14 +14,14 @@
 namespace vigil::sentinel {
 
 // What keeps a master from handing over. The codes are those of Admin::Failover.
-struct Hindrance {
+struct HandoverObstacle {
   absl::Status status;     // OK if nothing prevents the handover.
   bool transient = false;  // True if the obstacle should soon go away by itself.
 };
 
 struct Succession {
-  const Instance* successor = nullptr;  // If null, `hindrance` says why.
-  Hindrance hindrance = {};
+  const Instance* successor = nullptr;  // If null, `obstacle` says why.
+  HandoverObstacle obstacle = {};
 };
 
 // Checks that `target` can succeed `master`. If `target` is empty, chooses among the members that
@@ -31,7 +31,7 @@ Succession ChooseSuccessor(const Topology& topology, const Instance& master,
 
 // Checks that the other members can commit once this node is gone. If they cannot, a successor
 // would only take writes that are not replicated.
-Hindrance CheckQuorumWithoutSelf(const Topology& topology, MonoTime now);
+HandoverObstacle CheckQuorumWithoutSelf(const Topology& topology, MonoTime now);
 
 // Schedules the next ping to each live peer soon after its last answer, so that the end of a
 // transient obstacle is noticed quickly. Call it in each step of the wait.

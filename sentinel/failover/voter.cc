@@ -30,21 +30,21 @@ std::string Voter::Refusal(const VoteRequest& request, NodeId candidate,
   return "";
 }
 
-Voter::Verdict Voter::Evaluate(const VoteRequest& request, NodeId candidate,
-                               const Circumstances& now) {
-  Verdict verdict;
-  verdict.reply.refusal = Refusal(request, candidate, now);
-  verdict.reply.granted = verdict.reply.refusal.empty();
-  verdict.reply.voter = state_.owner;
-  if (verdict.reply.granted && !request.pre) {
+Voter::VoteDecision Voter::Evaluate(const VoteRequest& request, NodeId candidate,
+                                    const Circumstances& now) {
+  VoteDecision decision;
+  decision.reply.refusal = Refusal(request, candidate, now);
+  decision.reply.granted = decision.reply.refusal.empty();
+  decision.reply.voter = state_.owner;
+  if (decision.reply.granted && !request.pre) {
     const Vote vote{request.number, candidate};
     assert(vote == state_.vote || vote.number > state_.vote.number);
-    verdict.must_save = vote != state_.vote;
+    decision.must_save = vote != state_.vote;
     state_.vote = vote;
     Saw(request.number);
   }
-  verdict.reply.epoch = state_.epoch;
-  return verdict;
+  decision.reply.epoch = state_.epoch;
+  return decision;
 }
 
 uint64_t Voter::VoteForSelf() {

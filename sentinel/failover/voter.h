@@ -39,12 +39,12 @@ class Voter {
     bool disk_hangs = false;
   };
 
-  struct Verdict {
+  struct VoteDecision {
     VoteReply reply;
     bool must_save = false;
   };
 
-  Verdict Evaluate(const VoteRequest& request, NodeId candidate, const Circumstances& now);
+  VoteDecision Evaluate(const VoteRequest& request, NodeId candidate, const Circumstances& now);
 
   // Votes for this sentinel in a new epoch and returns its number. The caller
   // must save the state.

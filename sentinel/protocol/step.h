@@ -48,8 +48,8 @@ struct Answered {
 enum class Failure {
   kRefused,  // the host answers, but the process does not exist: it has died
   kTimeout,
-  kUnwelcome,  // one node rejects the other: certificate, secret, group, ...
-  kOther,      // any other failure, including a peer that declined to answer
+  kRejected,  // one node rejects the other: certificate, secret, group, ...
+  kOther,     // any other failure, including a peer that declined to answer
 };
 
 // An Ask got no answer, or an answer to something else.

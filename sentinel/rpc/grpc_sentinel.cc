@@ -41,7 +41,7 @@ constexpr size_t kMessageBytesMax = 64 << 10;
 // process. The last two phrases come from a server that is shutting down.
 Failure FailureOf(const absl::Status& why) {
   if (absl::IsDeadlineExceeded(why)) return Failure::kTimeout;
-  if (absl::IsUnauthenticated(why) || absl::IsPermissionDenied(why)) return Failure::kUnwelcome;
+  if (absl::IsUnauthenticated(why) || absl::IsPermissionDenied(why)) return Failure::kRejected;
   if (!absl::IsUnavailable(why)) return Failure::kOther;
   for (const char* words : {"Connection refused", "Socket closed", "Connection reset",
                             "Broken pipe", "is closing", "Cancelling all calls"}) {
@@ -92,11 +92,11 @@ class GrpcTransport final : public Transport {
       return {.answer = FromProto(*in)};
     }
     const Failure failure = FailureOf(in.status());
-    if (failure != Failure::kUnwelcome && connection.IsIn(GRPC_CHANNEL_TRANSIENT_FAILURE))
+    if (failure != Failure::kRejected && connection.IsIn(GRPC_CHANNEL_TRANSIENT_FAILURE))
       connection.Failed();
     // After any error, have the address resolved again, because the member may have moved. Even a
     // refusal may come from another node that now has the member's IP address.
-    channel_.Doubt(connection.address());
+    channel_.MarkSuspect(connection.address());
     return {.answer = connection.Explain(in.status()), .failure = failure};
   }
 

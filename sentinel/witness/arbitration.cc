@@ -114,7 +114,7 @@ void Arbitration::Update(MonoTime now) {
       master != nullptr && witness_votes_.GiveUp(master->view->id) ? master->view->epoch : Epoch{};
   if (std::exchange(given_up_, given_up) != given_up) given_up_at_ = now;
 
-  if (own().role == Role::kMaster && std::exchange(told_watched_, own().epoch) != own().epoch)
+  if (own().role == Role::kMaster && std::exchange(notified_watched_, own().epoch) != own().epoch)
     outbox_.Add(DrainMember{{replication::DrainRequest::Kind::kWatched, own().epoch}});
 }
 

@@ -72,7 +72,7 @@ class Arbitration {
   std::optional<bool> died_in_reach_;
   std::optional<MonoTime> linked_at_;  // When this node was last master, or following a master.
   // The last epoch in which the local member was notified that witnesses watch it.
-  Epoch told_watched_;
+  Epoch notified_watched_;
   std::string claimed_by_;
   std::string last_claimer_;
   MonoTime claimed_at_{INT64_MIN};

@@ -86,9 +86,9 @@ void Takeover::Update(bool lost, MonoTime now) {
   if (topology_.StandingMaster() != &topology_.own()) {
     plan_ = std::move(plan);
     // The promotion records the takeover, so keep the branch below from recording it again.
-    tell_again_at_ = now + options_.ping_timeout();
-  } else if (now >= tell_again_at_) {
-    tell_again_at_ = now + options_.ping_timeout();
+    request_again_at_ = now + options_.ping_timeout();
+  } else if (now >= request_again_at_) {
+    request_again_at_ = now + options_.ping_timeout();
     outbox_.Announce(event_names::kTakeover,
                      topology_.Describe(topology_.own()) +
                          " goes on as the only member, until others follow it");

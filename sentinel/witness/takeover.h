@@ -57,7 +57,7 @@ class Takeover {
   MonoTime approved_since_;
   MonoTime asked_until_{INT64_MIN};
   Epoch asked_in_;  // This node's Configuration::recovery when the operator asked.
-  MonoTime tell_again_at_{INT64_MIN};
+  MonoTime request_again_at_{INT64_MIN};
   std::optional<UncleanPlan> plan_;
 };
 

@@ -93,11 +93,11 @@ bool WatchList::OnAnswer(const std::string& address, MonoTime now) {
   if (changes) {
     // If the node has an unexpected name, its group is unrelated to the former one. Then clear the
     // expected names, so that ClaimOn() does not invite the former group's nodes to join it.
-    const bool is_stranger = node.expected.value_or(view.name) != view.name;
+    const bool is_unrelated = node.expected.value_or(view.name) != view.name;
     for (auto& [each, other] : nodes_) {
       other.ours = &other == &node;
       other.recorded = {};
-      if (is_stranger) other.expected = "";
+      if (is_unrelated) other.expected = "";
     }
   }
   if (!node.ours) return false;

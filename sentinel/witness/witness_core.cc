@@ -37,7 +37,7 @@ auto RankOfSuccessor(const MemberView& view) {
 }  // namespace
 
 WitnessCore::WitnessCore(const Options& options, MonoTime now)
-    : options_(options), master_seen_at_(now), hurry_until_(now), now_(now), wake_(now) {
+    : options_(options), master_seen_at_(now), fast_pings_until_(now), now_(now), wake_(now) {
   assert(!options.join.empty());
   Handle(OptionsChanged{options});
 }
@@ -72,7 +72,7 @@ void WitnessCore::Handle(const Answered& answered) {
   if (view.id == last_master_.id && view.role == Role::kMaster) master_seen_at_ = now_;
   // During a failover, poll a master very often. Poll other nodes less, so as not to slow the
   // election.
-  if (now_ < hurry_until_)
+  if (now_ < fast_pings_until_)
     node.due =
         std::min(node.due, now_ + options_.ping_period() / (view.role == Role::kMaster ? 100 : 4));
   if (list_.OnAnswer(answered.from, now_)) {
@@ -189,9 +189,9 @@ void WitnessCore::Judge() {
     witness_vote_.master = last_master_ = *master->view;
     witness_vote_.supported = last_master_.id;
     witness_vote_.ousted = {};
-    if (last_master_.commit > 0) hurry_until_ = now_;
+    if (last_master_.commit > 0) fast_pings_until_ = now_;
   } else {
-    if (witness_vote_.master) hurry_until_ = now_ + options_.ping_timeout();
+    if (witness_vote_.master) fast_pings_until_ = now_ + options_.ping_timeout();
     witness_vote_.master.reset();
     witness_vote_.supported = ChooseSuccessor();
   }

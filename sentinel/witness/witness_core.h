@@ -58,7 +58,7 @@ class WitnessCore {
   replication::MemberView last_master_;
   MonoTime master_since_;
   MonoTime master_seen_at_;
-  MonoTime hurry_until_;  // Until then pings are faster, because a failover is likely to end.
+  MonoTime fast_pings_until_;  // Until then pings are faster, because a failover is likely to end.
   MonoTime ousted_until_;
   uint64_t round_ = 0;
   uint64_t epoch_ = 0;  // The highest epoch number seen.

@@ -41,7 +41,7 @@ class FailedAllocation : public EngineTest {
   static absl::Status Try(Which which, absl::FunctionRef<absl::Status()> work) {
     absl::Status status = absl::UnknownError("std::bad_alloc");
     const FailingAllocations failing(which);
-    HadMemory([&] { status = work(); });
+    CatchBadAlloc([&] { status = work(); });
     return status;
   }
 

@@ -24,7 +24,7 @@ class EngineDigest : public EngineTest {
     replica_ = *Engine::Open(other, nullptr, replica_clock_, nullptr);
   }
   void Begin(DigestRequest request = {}) {
-    engine_->AskDigest(std::move(request));
+    engine_->RequestDigest(std::move(request));
     engine_->RunDigests();
   }
   static std::optional<TakenDigest> Finish(Engine& engine) {
@@ -95,7 +95,7 @@ TEST_F(EngineDigest, IsExactBesideAWriter) {
           DeleteKey(*engine_, absl::StrCat(random.Uniform(2 * kKeys)), kForever).IgnoreError();
         }
       });
-      engine_->AskDigest({.urgent = true});
+      engine_->RequestDigest({.urgent = true});
       ASSERT_TRUE(Soon([&] { return (taken = engine_->TakeDigest()).has_value(); }));
     }
     CatchUp();
@@ -139,7 +139,7 @@ TEST_F(EngineDigest, IsNotTakenWithoutItsRecordOrWithTooManyBuckets) {
   for (size_t i = 0; i <= Digest::kBucketsMax; ++i) Set(absl::StrCat(i), "v");
   Begin({.depth = DigestRequest::kKeyDepth});
   EXPECT_EQ(Finish(*engine_).value().index, 0u);
-  engine_->AskDigest({});
+  engine_->RequestDigest({});
   engine_->CloseGate();
   EXPECT_EQ(Finish(*engine_).value().index, 0u);
 }

@@ -80,9 +80,9 @@ TEST(Housekeeper, TakesAQuarterOfACoreHoweverMuchHasExpired) {
   constexpr absl::Duration kPeriod = absl::Milliseconds(100);
   for (const absl::Duration worked :
        {absl::Microseconds(1), absl::Microseconds(500), absl::Seconds(1)}) {
-    const absl::Duration rest = Housekeeper::RestAfter(worked, /*done=*/false, kPeriod);
+    const absl::Duration rest = Housekeeper::PauseAfter(worked, /*done=*/false, kPeriod);
     EXPECT_EQ(worked + rest, 4 * worked) << worked;
-    EXPECT_EQ(Housekeeper::RestAfter(worked, /*done=*/true, kPeriod), std::max(rest, kPeriod))
+    EXPECT_EQ(Housekeeper::PauseAfter(worked, /*done=*/true, kPeriod), std::max(rest, kPeriod))
         << worked;
   }
 }

@@ -202,7 +202,7 @@ TEST_F(EngineReplica, WithoutADiskHidesDamagedDataUntilTheSyncIsDropped) {
   OpenInMemory();
   ASSERT_TRUE(engine_->Apply(SetRecord(1, "old", "1")).ok());
   ASSERT_TRUE(engine_->BeginStaging(1000).ok());
-  ASSERT_TRUE(engine_->SetDamagedAside().ok());
+  ASSERT_TRUE(engine_->QuarantineDamagedData().ok());
   EXPECT_TRUE(engine_->loading());
   EXPECT_FALSE(engine_->Exists("old"));
   ASSERT_TRUE(engine_->BeginStaging(2000).ok());

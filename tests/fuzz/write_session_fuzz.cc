@@ -9,7 +9,8 @@ void TryOne(std::string_view bytes) {
   if (const auto entry = DecodeSessionEntry(bytes); entry.ok()) {
     const std::string written = EncodeSessionEntry(*entry);
     const auto again = DecodeSessionEntry(written);
-    Require(again.ok() && again->sequence == entry->sequence && again->verdict == entry->verdict &&
+    Require(again.ok() && again->sequence == entry->sequence &&
+                again->result_status == entry->result_status &&
                 EncodeSessionEntry(*again) == written,
             "an entry comes back as it was");
   }
@@ -17,7 +18,7 @@ void TryOne(std::string_view bytes) {
 
 std::vector<std::string> Seeds() {
   return {EncodeSessionEntry({.sequence = 300, .outcome = "outcome"}),
-          EncodeSessionEntry({.sequence = 1, .verdict = absl::AbortedError("a condition")})};
+          EncodeSessionEntry({.sequence = 1, .result_status = absl::AbortedError("a condition")})};
 }
 
 const bool kAdded = Add({"write_session", TryOne, Seeds});

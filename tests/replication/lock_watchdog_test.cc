@@ -16,7 +16,8 @@ class LockWatchdogTest : public testing::Test {
     std::vector<uint64_t> found;
     for (int i = 0; i < seconds; ++i) {
       now_ = now_ + absl::Seconds(1);
-      for (const uint64_t id : locks_.Look(now_, holders, absl::Seconds(2))) found.push_back(id);
+      for (const uint64_t id : locks_.FindHanging(now_, holders, absl::Seconds(2)))
+        found.push_back(id);
     }
     return found;
   }

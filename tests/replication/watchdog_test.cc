@@ -15,7 +15,7 @@ TEST(Watchdog, IsMissingWhenTheThreadHasNotBeatenForLong) {
   EXPECT_TRUE(watchdog.Missing(AtSecond(15), kPatience));
   watchdog.Beat(AtSecond(16));
   EXPECT_FALSE(watchdog.Missing(AtSecond(16), kPatience));
-  EXPECT_EQ(watchdog.Silence(AtSecond(18)), absl::Seconds(2));
+  EXPECT_EQ(watchdog.HeartbeatAge(AtSecond(18)), absl::Seconds(2));
 }
 
 TEST(Watchdog, AThreadThatHasAnnouncedLongWorkGetsItsTime) {

@@ -190,7 +190,7 @@ TEST(SentinelOfANewcomer, SaysOnceWhyItIsRefused) {
   Sentinel sentinel(options, {}, At(0));
   const MemberView own = Empty("d");
   const Ask ask = Only<Ask>(sentinel.Step(TimePassed{}, own, At(0))).at(0);
-  const AskFailed refused{ask.to, Topic::kPing, ask.round, Failure::kUnwelcome, "another version"};
+  const AskFailed refused{ask.to, Topic::kPing, ask.round, Failure::kRejected, "another version"};
   EXPECT_THAT(Lines(sentinel.Step(refused, own, At(1))),
               testing::Contains("-peer-refused another version"));
   EXPECT_THAT(Lines(sentinel.Step(refused, own, At(2))), IsEmpty());
@@ -310,7 +310,7 @@ TEST_F(SentinelTest, ForeignNodesAreRefusedAndReportedOnce) {
 
 TEST_F(SentinelTest, APeerThatRefusesAccessIsReportedOnceAndNotConsideredDead) {
   const auto refused = [&](int64_t ms) {
-    return Step(AskFailed{"b", Topic::kPing, pings_.at("b"), Failure::kUnwelcome,
+    return Step(AskFailed{"b", Topic::kPing, pings_.at("b"), Failure::kRejected,
                           "b:1 refused this node: no"},
                 ms);
   };

@@ -13,7 +13,7 @@ namespace vigil::cli {
 namespace {
 
 struct ChosenNodes {
-  std::vector<NodeStatus> in_reach;
+  std::vector<NodeStatus> reachable;
   bool complete = true;
 };
 
@@ -27,7 +27,7 @@ absl::StatusOr<ChosenNodes> ChooseNodes(const Client& client, const Arguments& a
   for (const std::string& name : names) {
     const absl::StatusOr<NodeStatus> status = client.status(name);
     if (status.ok()) {
-      chosen.in_reach.push_back(*status);
+      chosen.reachable.push_back(*status);
       continue;
     }
     if (names.size() == 1) return status.status();
@@ -70,7 +70,7 @@ Answer GetConfig(Client& client, const Arguments& arguments) {
     if (each.first == "members" || each.first == "join") continue;
     if (arguments.words.empty()) rows.push_back({each.first});
   }
-  for (const NodeStatus& node : nodes->in_reach) {
+  for (const NodeStatus& node : nodes->reachable) {
     absl::StatusOr<OptionTexts> options = client.admin(node.server.node_id).ConfigGet();
     if (!options.ok()) return options.status();
     rows[0].push_back(node.server.node_id);
@@ -97,7 +97,7 @@ Answer SetConfig(Client& client, const Arguments& arguments) {
 
   const absl::StatusOr<ChosenNodes> nodes = ChooseNodes(client, arguments);
   if (!nodes.ok()) return nodes.status();
-  for (const NodeStatus& node : nodes->in_reach) {
+  for (const NodeStatus& node : nodes->reachable) {
     const std::string consequence = Consequence(*changes, node.memory);
     if (consequence.empty()) continue;
     const absl::Status agreed =
@@ -108,11 +108,11 @@ Answer SetConfig(Client& client, const Arguments& arguments) {
     break;
   }
   bool complete = nodes->complete;
-  for (const NodeStatus& node : nodes->in_reach) {
+  for (const NodeStatus& node : nodes->reachable) {
     const absl::Status set = client.admin(node.server.node_id).ConfigSet(texts);
     // Return the error only for the first node. After that, the exit status must not claim that
     // nothing was changed.
-    if (!set.ok() && &node == &nodes->in_reach.front()) return set;
+    if (!set.ok() && &node == &nodes->reachable.front()) return set;
     std::cout << node.server.node_id << ": " << (set.ok() ? "OK" : set.message()) << "\n";
     complete &= set.ok();
   }

@@ -23,7 +23,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-TaskOptions WorkOf(const Arguments& arguments) {
+TaskOptions TaskOptionsOf(const Arguments& arguments) {
   return {.timeout = arguments.timeout.value_or(TaskOptions{}.timeout)};
 }
 
@@ -206,7 +206,7 @@ std::string Abridged(std::string_view value) {
 
 Answer CheckCopies(Client& client, const Arguments& arguments) {
   const absl::StatusOr<CheckReport> report = WithRemoteProgress(
-      client, /*node=*/"", "check", [&] { return client.admin().Check(WorkOf(arguments)); });
+      client, /*node=*/"", "check", [&] { return client.admin().Check(TaskOptionsOf(arguments)); });
   if (!report.ok()) return report.status();
   std::vector<Row> rows = {{"NAME", "RESULT", "KEYS", "DIGEST"}};
   for (const CopyReport& copy : report->copies) {
@@ -232,7 +232,7 @@ Answer MakeBackup(Client& client, const Arguments& arguments) {
   if (!chosen.ok()) return chosen.status();
   const std::string& node = chosen->server.node_id;
   const absl::Status made = WithRemoteProgress(client, node, "backup", [&] {
-    return client.admin(node).Backup(arguments.path, WorkOf(arguments));
+    return client.admin(node).Backup(arguments.path, TaskOptionsOf(arguments));
   });
   if (!made.ok()) return made;
   std::cout << "backed up to " << arguments.path << " on the machine of " << node << "\n";
@@ -241,7 +241,7 @@ Answer MakeBackup(Client& client, const Arguments& arguments) {
 
 Answer Verify(const Arguments& arguments) {
   return WithProgress("intact", [&](const OnProgress& on_progress) {
-    return VerifyBackup(arguments.path, on_progress, WorkOf(arguments));
+    return VerifyBackup(arguments.path, on_progress, TaskOptionsOf(arguments));
   });
 }
 
@@ -256,12 +256,13 @@ Answer Restore(const Arguments& arguments) {
     node.members.push_back({member.substr(0, equals), member.substr(equals + 1)});
   }
   if (const auto index = arguments.to_index) {
-    const absl::Status restored = RestoreToIndex(arguments.path, *index, node, WorkOf(arguments));
+    const absl::Status restored =
+        RestoreToIndex(arguments.path, *index, node, TaskOptionsOf(arguments));
     if (restored.ok()) std::cout << "restored: up to index " << *index << "\n";
     return Yes(restored);
   }
   return WithProgress("restored", [&](const OnProgress& on_progress) {
-    return RestoreBackup(arguments.path, node, on_progress, WorkOf(arguments));
+    return RestoreBackup(arguments.path, node, on_progress, TaskOptionsOf(arguments));
   });
 }
 
@@ -328,7 +329,7 @@ Answer ShowDropped(const Arguments& arguments) {
               << (write.kind == DroppedWrite::Kind::kElement ? TextOf(write.element) : "")
               << Printable(write.value) << "\n";
   };
-  return Yes(ReadDroppedWrites(arguments.path, print, WorkOf(arguments)));
+  return Yes(ReadDroppedWrites(arguments.path, print, TaskOptionsOf(arguments)));
 }
 
 }  // namespace vigil::cli

@@ -52,24 +52,24 @@ Subscription DisconnectClientsOnDemotion(Node& node, Service& service) {
 // Decides whether to disconnect the clients when the node is reopened. As with any demotion, a
 // master's clients must be disconnected. Clients stay connected if the server was a replica, or if
 // a client asked for the change with REPLICAOF.
-// Thread-safety: OnOrder() may be called on any thread.
+// Thread-safety: OnReplicaOf() may be called on any thread.
 class Demotion {
  public:
   // Call this when a REPLICAOF has been accepted.
-  void OnOrder() { ++orders_; }
+  void OnReplicaOf() { ++requests_; }
   // Samples the server's role. Call this before each Membership::Tick().
   void Watch(const Service& service, const Membership& membership) {
     // Read the count before the role, so that an old role is never attributed to a newer REPLICAOF.
-    const int orders = orders_;
+    const int requests = requests_;
     if (!membership.wants_reopen() && service.refusal() != Reason::kNotMaster &&
         service.node()->role().role == NodeRole::kMaster)
-      master_after_ = orders;
+      master_after_ = requests;
   }
   // Returns true if the server has been master since the last REPLICAOF.
-  bool is_unannounced() const { return master_after_ == orders_; }
+  bool is_unannounced() const { return master_after_ == requests_; }
 
  private:
-  std::atomic<int> orders_ = 0;
+  std::atomic<int> requests_ = 0;
   int master_after_ = -1;  // The REPLICAOF count when the server was last seen as master.
 };
 
@@ -152,7 +152,7 @@ absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host, Membership& membe
   service.follower = follower.get();
   host.replicaof = [&](const std::optional<Endpoint>& master) {
     const absl::Status done = membership.ReplicaOf(master);
-    if (done.ok()) demotion.OnOrder();
+    if (done.ok()) demotion.OnReplicaOf();
     // Start draining before the reply is sent, so that all later commands go to the next node.
     if (membership.wants_reopen()) service.Drain(Service::Connections::kHandOff);
     return done;

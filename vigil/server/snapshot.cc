@@ -68,9 +68,9 @@ absl::Status AddAllKeys(Transaction& data, rdb::AddKey add) {
   watchdog({}).IgnoreError();
   const auto written = rdb::WriteFile(data, [&](rdb::AddKey add) { return AddAllKeys(data, add); },
                                       path, {.on_progress = watchdog});
-  const std::string verdict(written.ok() ? kSnapshotWritten
-                                         : written.status().message().substr(0, PIPE_BUF));
-  _exit(write(STDOUT_FILENO, verdict.data(), verdict.size()) < 0);
+  const std::string result(written.ok() ? kSnapshotWritten
+                                        : written.status().message().substr(0, PIPE_BUF));
+  _exit(write(STDOUT_FILENO, result.data(), result.size()) < 0);
 }
 
 absl::Status AwaitSnapshot(pid_t child, int pipe, absl::FunctionRef<bool()> cancelled) {
@@ -85,8 +85,8 @@ absl::Status AwaitSnapshot(pid_t child, int pipe, absl::FunctionRef<bool()> canc
   if (size <= 0)
     return absl::InternalError(
         absl::StrCat("the process that wrote the file was ended by signal ", WTERMSIG(end)));
-  const std::string verdict(text, size);
-  return verdict == kSnapshotWritten ? absl::OkStatus() : absl::InternalError(verdict);
+  const std::string result(text, size);
+  return result == kSnapshotWritten ? absl::OkStatus() : absl::InternalError(result);
 }
 
 }  // namespace
@@ -95,7 +95,7 @@ absl::Status WriteSnapshot(Node& node, const std::string& path, absl::FunctionRe
                            absl::FunctionRef<bool()> cancelled) {
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) != 0) return SystemError("pipe");
-  const Descriptor verdicts(ends[0]);
+  const Descriptor result_pipe(ends[0]);
   pid_t child = -1;
   const auto take = [&](Transaction& data) {
     // Before forking, fix the transaction's time, and trigger the lazy initialization of this
@@ -111,7 +111,8 @@ absl::Status WriteSnapshot(Node& node, const std::string& path, absl::FunctionRe
   close(ends[1]);
   if (child < 0) return status;
   if (status.ok()) on_taken();
-  status.Update(AwaitSnapshot(child, verdicts.get(), [&] { return !status.ok() || cancelled(); }));
+  status.Update(
+      AwaitSnapshot(child, result_pipe.get(), [&] { return !status.ok() || cancelled(); }));
   return status;
 }
 

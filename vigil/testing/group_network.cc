@@ -50,7 +50,7 @@ class ForwardCalls final : public ForwardTransport {
     const auto serve = [batch, &listener](const Handlers& node, Respond respond) {
       // The call ends when the master destroys the last copy of the answer callback.
       const std::shared_ptr<void> end(
-          nullptr, [respond](void*) { HadMemory([&] { respond([] {}, /*last=*/true); }); });
+          nullptr, [respond](void*) { CatchBadAlloc([&] { respond([] {}, /*last=*/true); }); });
       node.forwarding.Serve(batch, [respond, end, &listener](ForwardAnswer answer) {
         respond([&listener, answer = std::move(answer)] { listener.OnAnswer(answer); },
                 /*last=*/false);

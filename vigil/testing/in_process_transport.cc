@@ -11,14 +11,14 @@
 namespace vigil::replication {
 namespace {
 
-constexpr size_t kRoom = 8;  // The maximum number of messages in flight in one direction.
+constexpr size_t kPipeCapacity = 8;  // The maximum number of messages in flight in one direction.
 
 // One direction of a stream.
 class Pipe {
  public:
   bool Push(const Message& message) {
     MutexLock lock(mu_);
-    while (messages_.size() >= kRoom && !cut_) changed_.Wait(mu_);
+    while (messages_.size() >= kPipeCapacity && !cut_) changed_.Wait(mu_);
     if (cut_) return false;
     messages_.emplace_back(SystemClock().Mono(), message);
     ++pushed_;
@@ -28,7 +28,7 @@ class Pipe {
 
   bool HasRoom() {
     MutexLock lock(mu_);
-    return messages_.size() < kRoom;
+    return messages_.size() < kPipeCapacity;
   }
 
   int pushed() {
@@ -130,7 +130,7 @@ class Stream {
  private:
   // Delivers messages to `handler` until the stream is cut, and then reports `why` as the cause.
   void Deliver(Pipe& pipe, LinkId link, LinkHandler& handler, const char* why) {
-    HadMemory([&] {
+    CatchBadAlloc([&] {
       while (auto message = pipe.Pop()) handler.OnMessage(link, *std::move(message));
     });
     Cut();

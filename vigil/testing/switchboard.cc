@@ -12,16 +12,16 @@ uint64_t Switchboard::Caller::Call(const std::string& to, absl::Duration timeout
   if (closed_) return 0;
   const uint64_t call = ++board_.last_call_;
   board_.calls_.emplace(call, OpenCall{*this, to, std::move(failed)});
-  ++unended_;
-  if (board_.ways_[std::minmax(address_, to)].cut) {
+  ++outstanding_;
+  if (board_.routes_[std::minmax(address_, to)].cut) {
     board_.Fail(call, Fault::kUnreachable);
   } else if (!board_.listeners_.contains(to)) {
     board_.Fail(call, Fault::kRefused);
   } else {
     Listener& listener = *board_.listeners_.at(to);
-    board_.Carry(address_, to, listener.thread,
-                 std::bind_front(&Switchboard::Deliver, &board_, call, std::move(request),
-                                 std::cref(listener)));
+    board_.Transmit(address_, to, listener.thread,
+                    std::bind_front(&Switchboard::Deliver, &board_, call, std::move(request),
+                                    std::cref(listener)));
     if (timeout != absl::InfiniteDuration())
       thread_.PostAfter(timeout, [this, call] { Cancel(call); });
   }
@@ -30,7 +30,7 @@ uint64_t Switchboard::Caller::Call(const std::string& to, absl::Duration timeout
 
 bool Switchboard::Caller::IsConnected(const std::string& to) const {
   MutexLock lock(board_.mu_);
-  return untold_faults_ == 0 && !board_.ways_[std::minmax(address_, to)].cut &&
+  return unreported_faults_ == 0 && !board_.routes_[std::minmax(address_, to)].cut &&
          board_.listeners_.contains(to);
 }
 
@@ -49,7 +49,7 @@ void Switchboard::Caller::Close() {
     MutexLock lock(board_.mu_);
     closed_ = true;
     board_.Lose([&](const OpenCall& call) { return &call.caller == this; });
-    while (unended_ > 0) board_.ended_.Wait(board_.mu_);
+    while (outstanding_ > 0) board_.ended_.Wait(board_.mu_);
   }
   thread_.Stop();
 }
@@ -72,14 +72,14 @@ void Switchboard::SetFaults(const std::string& a, const std::string& b, bool cut
                             absl::Duration delay) {
   const auto ends = std::minmax(a, b);
   MutexLock lock(mu_);
-  ways_[ends] = {cut, delay};
+  routes_[ends] = {cut, delay};
   if (!cut) return;
   Lose([&](const OpenCall& call) { return std::minmax(call.caller.address_, call.to) == ends; });
 }
 
-void Switchboard::Carry(const std::string& from, const std::string& to, Executor& thread,
-                        std::function<void()> task) {
-  const absl::Duration delay = ways_[std::minmax(from, to)].delay;
+void Switchboard::Transmit(const std::string& from, const std::string& to, Executor& thread,
+                           std::function<void()> task) {
+  const absl::Duration delay = routes_[std::minmax(from, to)].delay;
   if (delay > absl::ZeroDuration()) {
     thread.PostAfter(delay, std::move(task));
   } else {
@@ -111,19 +111,20 @@ void Switchboard::Lose(absl::FunctionRef<bool(const OpenCall&)> which) {
 void Switchboard::Tell(uint64_t call, bool is_fault, bool last, std::function<void()> tell) {
   Caller& caller = calls_.at(call).caller;
   const std::string from = is_fault ? caller.address_ : calls_.at(call).to;
-  Carry(from, caller.address_, caller.thread_, [this, &caller, is_fault, tell = std::move(tell)] {
-    HadMemory(std::cref(tell));
-    MutexLock lock(mu_);
-    caller.untold_faults_ -= is_fault;
-    if (--caller.unended_ == 0) ended_.NotifyAll();
-  });
+  Transmit(from, caller.address_, caller.thread_,
+           [this, &caller, is_fault, tell = std::move(tell)] {
+             CatchBadAlloc(std::cref(tell));
+             MutexLock lock(mu_);
+             caller.unreported_faults_ -= is_fault;
+             if (--caller.outstanding_ == 0) ended_.NotifyAll();
+           });
   // Update the bookkeeping only after posting the answer, because posting may throw.
   if (last) {
     calls_.erase(call);
   } else {
-    ++caller.unended_;
+    ++caller.outstanding_;
   }
-  caller.untold_faults_ += is_fault;
+  caller.unreported_faults_ += is_fault;
 }
 
 }  // namespace vigil

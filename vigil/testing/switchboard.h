@@ -60,8 +60,8 @@ class Switchboard {
     const std::string address_;
     // Guarded by the mutex of the board.
     bool closed_ = false;
-    int unended_ = 0;
-    int untold_faults_ = 0;
+    int outstanding_ = 0;
+    int unreported_faults_ = 0;
     Executor thread_{{.thread = "vigil-net"}};
   };
 
@@ -83,14 +83,14 @@ class Switchboard {
     std::string to;
     std::function<void(Fault)> failed;
   };
-  struct Way {
+  struct RouteFaults {
     bool cut = false;
     absl::Duration delay;
   };
 
   // Runs `task` on `thread` after the delay that is configured between `from` and `to`.
-  void Carry(const std::string& from, const std::string& to, Executor& thread,
-             std::function<void()> task) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Transmit(const std::string& from, const std::string& to, Executor& thread,
+                std::function<void()> task) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Deliver(uint64_t call, const Request& request, const Listener& listener);
   void Fail(uint64_t call, Fault fault) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Lose(absl::FunctionRef<bool(const OpenCall&)> which) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -101,7 +101,7 @@ class Switchboard {
   CondVar ended_;
   std::map<std::string, std::unique_ptr<Listener>> listeners_ ABSL_GUARDED_BY(mu_);
   // The faults of each route, keyed by the two addresses in sorted order.
-  std::map<std::pair<std::string, std::string>, Way> ways_ ABSL_GUARDED_BY(mu_);
+  std::map<std::pair<std::string, std::string>, RouteFaults> routes_ ABSL_GUARDED_BY(mu_);
   std::map<uint64_t, OpenCall> calls_ ABSL_GUARDED_BY(mu_);
   uint64_t last_call_ ABSL_GUARDED_BY(mu_) = 0;
 };

@@ -45,23 +45,23 @@ int64_t Volume::FreeBytes() const { return BytesOfVolume(dir_).free - kReserveUn
 int64_t Volume::reserve_above_floor() const { return (kReserveUnits - kFloorUnits) * unit_bytes_; }
 
 void Volume::AwaitRoom(size_t bytes, Shortage& shortage) {
-  if (IsLookDue(bytes)) shortage.Retry([this] { return LackAtFloor(0); });
+  if (IsSpaceCheckDue(bytes)) shortage.Retry([this] { return ShortageAtFloor(0); });
 }
 
 absl::Status Volume::CheckRoom(size_t bytes) {
-  const std::string lack = IsLookDue(bytes) ? LackAtFloor(bytes) : "";
+  const std::string lack = IsSpaceCheckDue(bytes) ? ShortageAtFloor(bytes) : "";
   return lack.empty() ? absl::OkStatus() : absl::ResourceExhaustedError(lack);
 }
 
 // Returns true if enough bytes were added to check the free space again. It is not checked at each
 // write, because on a network file system a check is a round trip.
-bool Volume::IsLookDue(size_t bytes) {
+bool Volume::IsSpaceCheckDue(size_t bytes) {
   if ((unmeasured_bytes_ += static_cast<int64_t>(bytes)) < unit_bytes_ / 16) return false;
   unmeasured_bytes_ = 0;
   return true;
 }
 
-std::string Volume::LackAtFloor(size_t coming_bytes) const {
+std::string Volume::ShortageAtFloor(size_t coming_bytes) const {
   const int64_t free =
       std::max<int64_t>(BytesOfVolume(dir_).free - static_cast<int64_t>(coming_bytes), 0);
   if (free >= kFloorUnits * unit_bytes_) return "";

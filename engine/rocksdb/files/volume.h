@@ -47,9 +47,9 @@ class Volume {
   absl::Status CheckRoom(size_t bytes);
 
  private:
-  bool IsLookDue(size_t bytes);
+  bool IsSpaceCheckDue(size_t bytes);
   // Returns an error message, or "" if there is room.
-  std::string LackAtFloor(size_t coming_bytes) const;
+  std::string ShortageAtFloor(size_t coming_bytes) const;
 
   const std::string dir_;
   const int64_t unit_bytes_;

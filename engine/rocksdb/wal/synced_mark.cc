@@ -70,10 +70,10 @@ void SyncedMark::Advance(const Value& synced) {
     MutexLock lock(mu_);
     next = value_;
   }
-  SyncNowAndThen();
+  SyncPeriodically();
 }
 
-void SyncedMark::SyncNowAndThen() {
+void SyncedMark::SyncPeriodically() {
   constexpr int64_t kPeriodNs = 1'000'000'000;
   const int64_t now = SystemClock().Mono().ns;
   int64_t before = synced_ns_;

@@ -59,7 +59,7 @@ class SyncedMark {
   uint64_t sequence() const;
 
  private:
-  void SyncNowAndThen();
+  void SyncPeriodically();
 
   const Descriptor fd_;
   mutable Mutex mu_;

@@ -22,7 +22,7 @@ namespace {
 
 // The maximum length of the wait queue, because each operation reads all of it. Further waiters
 // join as the queue shortens.
-constexpr size_t kLineMax = 1024;
+constexpr size_t kLockWaitersMax = 1024;
 // The format number, which is the first field of a stored lock. It must stay below 24, which is
 // encoded as the digit '0' (see IsBlank).
 constexpr int kLockFormat = 1;
@@ -64,7 +64,7 @@ class OpenLock {
     if (IsBlank(stored)) return;
     if (TupleReader in(stored.value); in.Integer() == kLockFormat) {
       in.Read(state);
-      in.Read(line);
+      in.Read(waiters);
       if (in.read_all()) return;  // Extra fields mean an unknown format: Save() would drop them.
     }
     state = {};
@@ -78,12 +78,12 @@ class OpenLock {
   // Drops waiters that have not written for 4/5 of their ttl. A live waiter writes five times per
   // ttl, so the next waiter notices a dead one within one ttl.
   void DropSilentWaiters(uint64_t except) {
-    std::erase_if(line, [&](const Heartbeat& waiter) {
+    std::erase_if(waiters, [&](const Heartbeat& waiter) {
       return waiter.caller != except && waiter.AgeAt(op_.now()) > Bounded(waiter.ttl_ms) * 4 / 5;
     });
   }
   void Leave(uint64_t caller) {
-    std::erase_if(line, [&](const Heartbeat& each) { return each.caller == caller; });
+    std::erase_if(waiters, [&](const Heartbeat& each) { return each.caller == caller; });
   }
   void Grant(const Heartbeat& to, uint64_t grant, std::string_view name) {
     Leave(to.caller);
@@ -96,12 +96,12 @@ class OpenLock {
   }
   void Save() {
     const KeyState stored = op_.Peek(key_);
-    if (!held() && line.empty()) return stored.exists ? op_.Delete(key_) : void();
+    if (!held() && waiters.empty()) return stored.exists ? op_.Delete(key_) : void();
     // A free lock expires with its waiters, so that no key is left if they all die.
     WallTime expires_at;
-    for (size_t i = 0; i < line.size() && !held(); ++i)
-      expires_at = std::max(expires_at, {op_.now().ms + Bounded(line[i].ttl_ms)});
-    const std::string bytes = TupleOf(kLockFormat, state, line);
+    for (size_t i = 0; i < waiters.size() && !held(); ++i)
+      expires_at = std::max(expires_at, {op_.now().ms + Bounded(waiters[i].ttl_ms)});
+    const std::string bytes = TupleOf(kLockFormat, state, waiters);
     if (bytes == stored.value) return;
     if (!stored.exists) return op_.Set(key_, bytes, expires_at);
     // An operation changes little of a long wait queue, so log only the difference.
@@ -110,7 +110,7 @@ class OpenLock {
   }
 
   LockState state;
-  std::vector<Heartbeat> line;
+  std::vector<Heartbeat> waiters;
 
  private:
   Invocation& op_;
@@ -132,16 +132,16 @@ void LockAcquire(Invocation& op) {
   // Grant a free lock if nobody waits ahead of the caller. Also grant it again to its holder, which
   // may be retrying because an earlier answer was lost.
   const bool takes = lock.held() ? lock.state.holder.caller == self.caller
-                                 : lock.line.empty() || lock.line[0].caller == self.caller;
-  const auto place = std::ranges::find(lock.line, self.caller, &Heartbeat::caller);
+                                 : lock.waiters.empty() || lock.waiters[0].caller == self.caller;
+  const auto place = std::ranges::find(lock.waiters, self.caller, &Heartbeat::caller);
   if (takes) {
     lock.Grant(self, grant, op.in.String());
   } else if (!waits) {
     lock.Leave(self.caller);
-  } else if (place != lock.line.end()) {
+  } else if (place != lock.waiters.end()) {
     *place = self;
-  } else if (lock.line.size() < kLineMax) {
-    lock.line.push_back(self);
+  } else if (lock.waiters.size() < kLockWaitersMax) {
+    lock.waiters.push_back(self);
   }
   lock.Save();
   const Heartbeat& holder = lock.state.holder;
@@ -204,7 +204,7 @@ void LockDescribe(Invocation& op) {
   OpenLock lock(op);
   lock.DropSilentWaiters(0);
   const Heartbeat& holder = lock.state.holder;
-  op.out.Add(lock.state.name, lock.owner().version, lock.line.size(),
+  op.out.Add(lock.state.name, lock.owner().version, lock.waiters.size(),
              lock.held() ? holder.AgeAt(op.now()) : 0, holder.ttl_ms);
 }
 

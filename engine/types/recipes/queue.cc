@@ -214,7 +214,7 @@ class Jobs {
     hash_.set_due({static_cast<int64_t>(due)});
   }
   // Returns how many jobs can be moved within a short time slice and one record.
-  size_t TurnMax() const {
+  size_t JobsPerSliceMax() const {
     constexpr size_t kPagesPerJob = 9;  // The same bound as for a field of a hash (fields.cc).
     const WriteLimits& limits = op_.limits();
     return 1 + std::min<size_t>(1 << 20, limits.entry_bytes_max / 2) /
@@ -331,7 +331,7 @@ void QueueCancel(Invocation& op, Jobs& jobs) {
 // Result: the number handled, the number of dead letters left.
 void QueueRedrive(Invocation& op, Jobs& jobs) {
   const bool removes = op.in.Bool();
-  const uint64_t most = std::min<uint64_t>(op.in.Unsigned(), jobs.TurnMax());
+  const uint64_t most = std::min<uint64_t>(op.in.Unsigned(), jobs.JobsPerSliceMax());
   const auto id = op.in.Read<std::optional<std::string>>();
   uint64_t count = 0;
   for (; count < most; ++count) {
@@ -372,7 +372,7 @@ void QueueTimer(Invocation&, Jobs& jobs) {
   const auto due = [&](Stage stage) {
     return jobs.EndOf(stage) <= jobs.now() ? jobs.First(stage) : std::nullopt;
   };
-  for (size_t left = jobs.TurnMax(); left > 0; --left) {
+  for (size_t left = jobs.JobsPerSliceMax(); left > 0; --left) {
     if (auto silent = due(kRunning)) {
       jobs.Fail(*silent, "the worker was silent until its lease ended", 0);
     } else if (auto delayed = due(kDelayed)) {

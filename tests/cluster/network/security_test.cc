@@ -348,7 +348,7 @@ absl::Status AskIn(const std::string& address, const TestAuthority& authority) {
   const replication::GrpcConnection connection(loop.resolver(), address, credentials.now(), 1 << 20,
                                                {});
   replication::UnaryCaller caller(loop, connection, SystemClock().Mono() + absl::Seconds(20));
-  replication::RequestPass(
+  replication::RequestSessionToken(
       caller, [&](const absl::StatusOr<std::string>& pass) { told.set_value(pass.status()); });
   return told.get_future().get();
 }

@@ -44,7 +44,7 @@ class ShardTest : public ::testing::Test {
   // Deletes all keys that have expired at `now`, `max` at a time.
   std::set<std::string> Expire(WallTime now, size_t max = 3) {
     std::set<std::string> keys;
-    for (uint64_t at = 0; at < HashTable::kPositionEnd;) {
+    for (uint64_t at = 0; at < HashTable::kCursorEnd;) {
       shard_.VisitExpired(at, now, max, [&](const Cell& cell) {
         keys.emplace(cell.key());
         return Apply(Delete(10'000, std::string(cell.key())));
@@ -229,7 +229,7 @@ TEST_F(ShardTest, AScanSeesEveryKeyThatExistsThroughout) {
   for (uint64_t i = 1; i <= 5000; ++i) Apply(Set(i, "stays" + std::to_string(i), "v"));
   std::set<std::string> seen;
   uint64_t index = 5000;
-  for (uint64_t at = 0; at < HashTable::kPositionEnd;) {
+  for (uint64_t at = 0; at < HashTable::kCursorEnd;) {
     shard_.VisitSome(at, [&](const Cell& c) { seen.emplace(c.key()); });
     // Segments are split and rebuilt between the steps of the scan.
     for (int i = 0; i < 500; ++i) {
@@ -250,7 +250,7 @@ TEST_F(ShardTest, CompactionReleasesPagesAndLosesNothing) {
     if (i % 20 != 0) Apply(Delete(50'000 + i, key(i)));
   const ShardBytes before = shard_.bytes();
   shard_.BeginCompaction();
-  for (uint64_t at = 0; at < HashTable::kPositionEnd;) shard_.Compact(at);
+  for (uint64_t at = 0; at < HashTable::kCursorEnd;) shard_.Compact(at);
   const ShardBytes after = shard_.bytes();
   EXPECT_LT(after.pages, before.pages / 5);
   EXPECT_LT(after.table, before.table / 4);

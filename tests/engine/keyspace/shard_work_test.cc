@@ -44,7 +44,7 @@ class ShardWork : public ::testing::Test {
   size_t MostOfARound(Step step) {
     size_t most = 0;
     size_t all = 0;
-    for (uint64_t at = 0; at < HashTable::kPositionEnd;) {
+    for (uint64_t at = 0; at < HashTable::kCursorEnd;) {
       size_t done = 0;
       step(at, done);
       most = std::max(most, done);

@@ -46,11 +46,11 @@ TEST(HashTable, HoldsTheSameAsAMapUnderRandomChanges) {
         }
         heap.Free(cell);
       }
-      if (random.Uniform(1000) == 0) table.Compact(random.Uniform(HashTable::kPositionEnd));
+      if (random.Uniform(1000) == 0) table.Compact(random.Uniform(HashTable::kCursorEnd));
     }
     EXPECT_EQ(table.size(), model.size());
     std::map<std::string, std::string> visited;
-    for (uint64_t at = 0; at < HashTable::kPositionEnd;) {
+    for (uint64_t at = 0; at < HashTable::kCursorEnd;) {
       table.Step(at).ForEach([&](const Cell& cell) { visited.emplace(cell.key(), cell.value()); });
     }
     EXPECT_EQ(visited, model);
@@ -122,7 +122,7 @@ TEST(HashTable, KnowsTheEarliestExpiryOfASegment) {
     const std::string key = "key" + std::to_string(i);
     table.Insert(HashKey(0, key, kSeed), heap.Make({.key = key, .expires_at = {10'000 - i}}));
   }
-  for (uint64_t at = 0; at < HashTable::kPositionEnd;) {
+  for (uint64_t at = 0; at < HashTable::kCursorEnd;) {
     HashTable::Group group = table.Step(at);
     int64_t actual = INT64_MAX;
     group.ForEachExpiring([&](const Cell& cell) {

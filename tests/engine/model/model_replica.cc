@@ -202,7 +202,7 @@ std::string ModelReplica::BeginSync(const Engine& master) {
   staged_ = iterator_->begin_index();
   absl::Status begun = engine_->BeginStaging(staged_);
   // In half of the syncs the old data are unloaded, as in a repair.
-  if (begun.ok() && random_.Uniform(2) == 0) begun = engine_->SetDamagedAside();
+  if (begun.ok() && random_.Uniform(2) == 0) begun = engine_->QuarantineDamagedData();
   return Wrong("BeginStaging", begun);
 }
 

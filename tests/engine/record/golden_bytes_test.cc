@@ -94,7 +94,7 @@ TEST(GoldenBytes, OfTheEnginesOwnKeys) {
   EXPECT_EQ(kMapKey, "map");
   EXPECT_EQ(FlushKey(3), "flush/\3");
   EXPECT_EQ(kExternalReplicaKey, "mirror");
-  EXPECT_EQ(kExternalReplicaPositionKey, "mirror/position");
+  EXPECT_EQ(kSourceOffsetKey, "mirror/position");
 }
 
 TEST(GoldenBytes, OfAnElementsEffect) {
@@ -111,7 +111,7 @@ TEST(GoldenBytes, OfADigestAndItsRequest) {
 TEST(GoldenBytes, OfTheHashesOfADigest) {
   const RecordView entry{
       .index = 7, .expires_at = {9}, .key = "key", .value = "value", .database = 3};
-  EXPECT_EQ(PositionOf(entry), 807767270283984464u);
+  EXPECT_EQ(DigestLocationOf(entry), 807767270283984464u);
   EXPECT_EQ(DigestOf(entry), 16312902561592487618u);
 }
 

@@ -160,7 +160,7 @@ TEST_F(AuthenticationTest, AProofIsGoodForItsConnectionAndMoment) {
   const Secrets secrets = {"one"};
   const Proof proof = ProofWith(secrets);
   EXPECT_FALSE(Prove(proof, secrets, "ipv4:10.0.0.9:4711").ok());
-  now_ = now_ + kChallengeValid + absl::Nanoseconds(1);
+  now_ = now_ + kChallengeLifetime + absl::Nanoseconds(1);
   EXPECT_FALSE(Prove(proof, secrets).ok());
 }
 
@@ -170,8 +170,9 @@ TEST_F(AuthenticationTest, ASessionTokenIsBoundToItsConnectionVersionAndTime) {
   const std::string& pass = granted->pass;
   EXPECT_FALSE(b_.Check(pass, "ipv4:10.0.0.1:4712", version_, now_).ok());
   EXPECT_FALSE(b_.Check(pass, kPeer, version_ + 1, now_).ok());
-  EXPECT_TRUE(b_.Check(pass, kPeer, version_, now_ + kPassValid).ok());
-  EXPECT_FALSE(b_.Check(pass, kPeer, version_, now_ + kPassValid + absl::Nanoseconds(1)).ok());
+  EXPECT_TRUE(b_.Check(pass, kPeer, version_, now_ + kSessionTokenLifetime).ok());
+  EXPECT_FALSE(
+      b_.Check(pass, kPeer, version_, now_ + kSessionTokenLifetime + absl::Nanoseconds(1)).ok());
   const Authentication restarted("another key", kAddress);
   EXPECT_FALSE(restarted.Check(pass, kPeer, version_, now_).ok());
 }
@@ -230,11 +231,11 @@ TEST(Hmac, IsHmacSha256) {
   EXPECT_EQ(mac.size(), 32u);
 }
 
-TEST(SameBytes, ComparesEveryByte) {
-  EXPECT_TRUE(SameBytes("", ""));
-  EXPECT_TRUE(SameBytes("abc", "abc"));
-  EXPECT_FALSE(SameBytes("abc", "abd"));
-  EXPECT_FALSE(SameBytes("abc", "ab"));
+TEST(ConstantTimeEqualBytes, ComparesEveryByte) {
+  EXPECT_TRUE(ConstantTimeEqualBytes("", ""));
+  EXPECT_TRUE(ConstantTimeEqualBytes("abc", "abc"));
+  EXPECT_FALSE(ConstantTimeEqualBytes("abc", "abd"));
+  EXPECT_FALSE(ConstantTimeEqualBytes("abc", "ab"));
 }
 
 TEST(RandomBytesTest, AreNotTheSameTwice) {

@@ -65,17 +65,17 @@ TEST(Verdict, AFreshCopyCountsOnlyIfNobodyIsLeftToContradictIt) {
 }
 
 TEST(Verdict, KeepsItsBytesAndHasNoMajorityIfALaterVersionWroteIt) {
-  const std::string bytes = EncodeVerdict(
+  const std::string bytes = EncodeCheckReport(
       {.index = 9, .copies = {{"a", true, false, 3, 4}}, .majority = 5, .keys = {{6, "k"}}});
   EXPECT_EQ(absl::BytesToHexString(bytes), "120201610200060800020a020c016b00");
-  EXPECT_EQ(DecodeVerdict(bytes).majority, 5u);
-  EXPECT_EQ(DecodeVerdict(bytes + '\x02').majority, std::nullopt);
+  EXPECT_EQ(DecodeCheckReport(bytes).majority, 5u);
+  EXPECT_EQ(DecodeCheckReport(bytes + '\x02').majority, std::nullopt);
 }
 
 TEST(SelfCheck, IsOutvotedOnlyByAMajorityAtTheIndexOfItsOwnDigest) {
   const auto outvoted = [](uint64_t index, const char* sums) {
     SelfCheck own("c");
-    own.OnVerdict(Judged(3, sums));
+    own.OnCheckResult(Judged(3, sums));
     own.OnDigest({.index = index, .digest = Sum(2)});
     return own.outvoted();
   };
@@ -89,14 +89,14 @@ TEST(SelfCheck, IsOutvotedOnlyByAMajorityAtTheIndexOfItsOwnDigest) {
 TEST(SelfCheck, OnlyAFullSyncEndsTheDamage) {
   SelfCheck own("c");
   own.OnDigest({.index = 9, .digest = Sum(2)});
-  own.OnVerdict(Judged(3, "112"));
+  own.OnCheckResult(Judged(3, "112"));
   own.OnResync(/*full=*/false);
   EXPECT_TRUE(own.outvoted());
   own.OnResync(/*full=*/true);
   own.OnDigest({.index = 9, .digest = Sum(2)});
   EXPECT_FALSE(own.outvoted()) << "that verdict was about another log";
   EXPECT_FALSE(own.confirmed());
-  own.OnVerdict(Judged(3, "222"));
+  own.OnCheckResult(Judged(3, "222"));
   EXPECT_TRUE(own.confirmed());
 }
 

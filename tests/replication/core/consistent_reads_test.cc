@@ -130,7 +130,7 @@ TEST_F(MasterReads, AReplicasReadGetsTheLogEndAtItsArrival) {
   const uint64_t round = asked->round;
   a.Progress(20);
   Echo(kLinkOfC, round);
-  const auto* told = Find<TellRead>(a.actions);
+  const auto* told = Find<SendReadIndex>(a.actions);
   ASSERT_NE(told, nullptr);
   EXPECT_EQ(told->link, kLinkOfB);
   EXPECT_EQ(told->read, 1u);

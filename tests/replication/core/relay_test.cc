@@ -126,7 +126,7 @@ TEST_F(Relaying, AsksTheMasterForTheReadsOfAChainedReplicaOneRequestAtATime) {
   Ask(9);
   EXPECT_EQ(Find<SendAck>(actions), nullptr) << "one is under way";
   ReceiveReadIndex(first, 12);
-  const TellRead* told = Find<TellRead>(actions);
+  const SendReadIndex* told = Find<SendReadIndex>(actions);
   ASSERT_NE(told, nullptr);
   EXPECT_EQ(told->link, kLinkOfR);
   EXPECT_EQ(told->read, 7u);
@@ -136,8 +136,8 @@ TEST_F(Relaying, AsksTheMasterForTheReadsOfAChainedReplicaOneRequestAtATime) {
   ASSERT_NE(asked, nullptr);
   EXPECT_GT(asked->ack.read, first);
   ReceiveReadIndex(asked->ack.read, 12);
-  ASSERT_NE(Find<TellRead>(actions), nullptr);
-  EXPECT_EQ(Find<TellRead>(actions)->read, 9u);
+  ASSERT_NE(Find<SendReadIndex>(actions), nullptr);
+  EXPECT_EQ(Find<SendReadIndex>(actions)->read, 9u);
   EXPECT_EQ(Find<SendAck>(actions), nullptr);
 }
 
@@ -145,10 +145,10 @@ TEST_F(Relaying, WaitsUntilItHasTheLogThatAReadMustSee) {
   Follow(kLinkOfR, 11);
   Ask(7);
   ReceiveReadIndex(Find<SendAck>(actions)->ack.read, 14);
-  EXPECT_EQ(Find<TellRead>(actions), nullptr);
+  EXPECT_EQ(Find<SendReadIndex>(actions), nullptr);
   b.Progress(14);
-  ASSERT_NE(Find<TellRead>(actions), nullptr);
-  EXPECT_EQ(Find<TellRead>(actions)->index, 14u);
+  ASSERT_NE(Find<SendReadIndex>(actions), nullptr);
+  EXPECT_EQ(Find<SendReadIndex>(actions)->index, 14u);
 }
 
 }  // namespace

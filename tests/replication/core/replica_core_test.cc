@@ -941,7 +941,7 @@ TEST_F(ReplicaThatLosesItsMaster, KeepsTheStagedDataIfItHasItsOwnInMemory) {
 TEST_F(ReplicaThatLosesItsMaster, DoesNotLoadDataThatAreKnownToBeDamaged) {
   loading = true;
   core.self_check().OnDigest({.index = 25});
-  core.self_check().OnVerdict({.index = 25, .majority = 1});
+  core.self_check().OnCheckResult({.index = 25, .majority = 1});
   ASSERT_TRUE(core.needs_repair());
   EXPECT_FALSE(GivesUp());
 }

@@ -37,7 +37,7 @@ TEST(Unreplicated, ARepeatedReportChangesNothing) {
   unreplicated.OnAppended(21, 1030, At(3));
   unreplicated.OnCommitted(18);
   EXPECT_EQ(unreplicated.from(), (UnreplicatedFrom{19, 1000, At(2)}));
-  EXPECT_EQ(unreplicated.pieces(), 1u);
+  EXPECT_EQ(unreplicated.segments(), 1u);
 }
 
 TEST(Unreplicated, TracksFewRangesHoweverLongNothingIsCommitted) {
@@ -45,7 +45,7 @@ TEST(Unreplicated, TracksFewRangesHoweverLongNothingIsCommitted) {
   const uint64_t last = 100'000;
   for (uint64_t i = 1; i <= last; ++i) {
     unreplicated.OnAppended(i, 10 * i, At(static_cast<int64_t>(i)));
-    ASSERT_LE(unreplicated.pieces(), 1024u);
+    ASSERT_LE(unreplicated.segments(), 1024u);
   }
   EXPECT_EQ(unreplicated.from(), (UnreplicatedFrom{0, 0, At(1)}));
   unreplicated.OnCommitted(last / 2);

@@ -48,7 +48,7 @@ class ResolverTest : public testing::Test {
 
   static MonoTime Ms(int64_t ms) { return {ms * 1'000'000}; }
   std::string Resolve(int64_t ms) { return resolver_.Resolve("b:7", Ms(ms)); }
-  std::string Trouble(int64_t ms) { return resolver_.DnsTrouble("b:7", Ms(ms)); }
+  std::string Trouble(int64_t ms) { return resolver_.DescribeDnsFailure("b:7", Ms(ms)); }
   void Fail(const char* endpoint, int64_t ms) { resolver_.Failed("b:7", endpoint, Ms(ms)); }
   void Answer(absl::StatusOr<Endpoints> found) {
     ASSERT_EQ(asked_.size(), 1u);
@@ -62,7 +62,7 @@ class ResolverTest : public testing::Test {
 
 TEST_F(ResolverTest, ALiteralIsNeverLookedUp) {
   EXPECT_EQ(resolver_.Resolve("10.0.0.2:7", Ms(0)), "10.0.0.2:7");
-  EXPECT_EQ(resolver_.DnsTrouble("10.0.0.2:7", Ms(0)), "");
+  EXPECT_EQ(resolver_.DescribeDnsFailure("10.0.0.2:7", Ms(0)), "");
   EXPECT_TRUE(asked_.empty());
 }
 

@@ -129,14 +129,14 @@ absl::StatusOr<std::string> Authenticate(const GrpcConnection& connection) {
   std::promise<absl::StatusOr<std::string>> result;
   GrpcLoop loop;
   UnaryCaller caller(loop, connection, SystemClock().Mono() + kTestTimeout);
-  RequestPass(caller, [&](const auto& pass) { result.set_value(pass); });
+  RequestSessionToken(caller, [&](const auto& pass) { result.set_value(pass); });
   return result.get_future().get();
 }
 
 grpc::Status OpenStream(const GrpcConnection& connection, const std::string& pass) {
   grpc::ClientContext context;
   context.set_deadline(absl::ToChronoTime(absl::Now() + kTestTimeout));
-  ShowPass(pass, context);
+  AttachSessionToken(pass, context);
   const auto stream = test::OpenSync(connection.channel(), context);
   stream->WritesDone();
   v1::FromMaster ignored;
@@ -395,11 +395,11 @@ TEST_F(AuthenticationOverGrpc, ACallbackMayBeTheLastToHoldItsChannel) {
   const std::shared_ptr<Signal> gone = held->gone;
   const uint64_t seen = gone->Seen();
   std::promise<void> may_end;
-  RequestPass(held->caller,
-              [held, let = may_end.get_future().share()](const absl::StatusOr<std::string>& pass) {
-                EXPECT_FALSE(pass.ok());  // no server
-                let.wait();
-              });
+  RequestSessionToken(held->caller, [held, let = may_end.get_future().share()](
+                                        const absl::StatusOr<std::string>& pass) {
+    EXPECT_FALSE(pass.ok());  // no server
+    let.wait();
+  });
   held.reset();
   may_end.set_value();
   EXPECT_TRUE(gone->WaitPast(seen, SystemClock().Mono() + kTestTimeout));

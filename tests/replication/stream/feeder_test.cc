@@ -541,7 +541,7 @@ TEST_F(NonVoters, GetTheLogEveryTenMilliseconds) {
 
 TEST_F(NonVoters, ANonVoterThatAwaitedAnAnswerGetsTheCommitInTheNextPacedMessage) {
   marks_.commit = Set();
-  links_.Execute(TellRead{reader_link_, 1, marks_.commit});
+  links_.Execute(SendReadIndex{reader_link_, 1, marks_.commit});
   marks_.commit = Set();
   Pass(kPace);
   EXPECT_EQ(reader_->commit(), marks_.commit);

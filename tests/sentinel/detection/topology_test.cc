@@ -74,14 +74,14 @@ TEST(Topology, AVoterOfAStrictGroupHoldsNoUncleanElectionForItsTakeovers) {
 TEST_F(TopologyTest, AJoiningNodeThatPromisedMoreIsWaitedForWhileItAsks) {
   Learn(Formed("a", {kOne, 5}));
   Learn(Master("b", kOne));
-  topology_.HearNewcomer(kTwo, At(1));
+  topology_.RecordJoinerPromise(kTwo, At(1));
   EXPECT_EQ(Standing(), "none");
   topology_.FollowConfiguration(At(2));
   EXPECT_EQ(Standing(), "none");
   topology_.FollowConfiguration(At(1000));
   EXPECT_EQ(Standing(), "b");
 
-  topology_.HearNewcomer(kTwo, At(1000));
+  topology_.RecordJoinerPromise(kTwo, At(1000));
   Learn(Master("c", kThree));
   EXPECT_EQ(Standing(), "c") << "the newcomer can follow this one";
 }

@@ -38,9 +38,9 @@ TEST(Election, OneVotePerEpoch) {
 
 TEST(Election, SecondVoteInSameEpochIsRefusedAfterRestart) {
   Voter voter = AfterVote(3, kOther);
-  const auto verdict = AskVote(voter, 3, kLow);
-  EXPECT_FALSE(verdict.reply.granted);
-  EXPECT_EQ(verdict.reply.refusal, "voted for 0000000000000008");
+  const auto decision = AskVote(voter, 3, kLow);
+  EXPECT_FALSE(decision.reply.granted);
+  EXPECT_EQ(decision.reply.refusal, "voted for 0000000000000008");
 }
 
 TEST(Election, ACandidateBehindTheEpochSeenIsRefusedAndTold) {
@@ -72,9 +72,9 @@ TEST(Election, PreVoteTable) {
   };
   for (const PreRow& row : rows) {
     Voter voter(kMe, {});
-    const auto verdict = voter.Evaluate({.pre = true, .number = 1}, row.candidate, row.now);
-    EXPECT_EQ(verdict.reply.granted, row.granted) << row.why;
-    EXPECT_FALSE(verdict.must_save) << row.why;
+    const auto decision = voter.Evaluate({.pre = true, .number = 1}, row.candidate, row.now);
+    EXPECT_EQ(decision.reply.granted, row.granted) << row.why;
+    EXPECT_FALSE(decision.must_save) << row.why;
     EXPECT_EQ(voter.state().vote, Vote{}) << row.why;
     EXPECT_EQ(voter.epoch(), 0u) << row.why;
   }
@@ -91,9 +91,9 @@ TEST(Election, ASentinelThatSeesTheMasterStillVotes) {
 TEST(Election, ARetiredVoterRefuses) {
   Voter voter(kMe, {});
   voter.Retire("disk full");
-  const auto verdict = AskVote(voter, 1, kOther);
-  EXPECT_FALSE(verdict.reply.granted);
-  EXPECT_EQ(verdict.reply.refusal, "no voter: disk full");
+  const auto decision = AskVote(voter, 1, kOther);
+  EXPECT_FALSE(decision.reply.granted);
+  EXPECT_EQ(decision.reply.refusal, "no voter: disk full");
 }
 
 TEST(Election, TheOwnVoteTakesANewNumber) {

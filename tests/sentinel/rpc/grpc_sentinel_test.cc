@@ -164,7 +164,7 @@ TEST_F(GrpcSentinelTest, ARefusalToAnswerIsNoDeath) {
   StartServer();
   const AskResult result = Ask(VoteRequest{});
   EXPECT_EQ(result.answer.status().message(), address_ + " refused this node: no such group");
-  EXPECT_EQ(result.failure, Failure::kUnwelcome);
+  EXPECT_EQ(result.failure, Failure::kRejected);
 }
 
 TEST_F(GrpcSentinelTest, ADeadSocketRefuses) {
@@ -213,10 +213,10 @@ TEST_F(GrpcSentinelTest, ANewProcessAtAMembersAddressMustAuthenticate) {
   AskResult result;
   ASSERT_FALSE((result = Ask(Ping{})).answer.ok());
   for (const MonoTime deadline = clock_.Mono() + kTestTimeout;
-       result.failure != Failure::kUnwelcome && clock_.Mono() < deadline;) {
+       result.failure != Failure::kRejected && clock_.Mono() < deadline;) {
     ASSERT_FALSE((result = Ask(Ping{})).answer.ok());
   }
-  EXPECT_EQ(result.failure, Failure::kUnwelcome) << result.answer.status();
+  EXPECT_EQ(result.failure, Failure::kRejected) << result.answer.status();
 }
 
 TEST_F(GrpcSentinelTest, TheTransportWaitsForCallsInFlight) {

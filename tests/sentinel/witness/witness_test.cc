@@ -142,7 +142,7 @@ TEST_F(InitialMaster, NeedsANewEpochIfAPeerHasPromisedMore) {
   Becomes(Master("a", kOne));
   heard_.Hear({1}, {.supported = options_.id}, At(0));
   EXPECT_FALSE(PromotesItself());
-  topology_.HearNewcomer(kTwo, At(0));
+  topology_.RecordJoinerPromise(kTwo, At(0));
   EXPECT_TRUE(PromotesItself());
 }
 

@@ -206,7 +206,7 @@ void Member::AfterAction(const Action& action, bool succeeded) {
   probe_.AfterAction(action, succeeded);
   if (!succeeded) return;
   if (const auto* sync = std::get_if<RequestSync>(&action)) disk_.RequestSync(sync->index);
-  if (Is<OpenGate, AppendConfiguration, AppendVerdict>(action)) disk_.OnAppended();
+  if (Is<OpenGate, AppendConfiguration, AppendCheckResult>(action)) disk_.OnAppended();
   if (Is<CommitStaging>(action)) host_.OnDataReplaced();
   if (Is<Apply, CommitStaging>(action)) OnLogMoved();
   if (Is<KeepDropped, BeginRewind, BeginStaging, StageEntries, StageLog, CommitStaging>(action)) {

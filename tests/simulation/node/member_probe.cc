@@ -145,8 +145,8 @@ void MemberProbe::Before(const replication::AppendConfiguration& action) {
     world_.checks.Fail("5: the autopilot leaves too few members");
 }
 
-void MemberProbe::Before(const replication::AppendVerdict& action) {
-  const CheckReport report = replication::DecodeVerdict(action.verdict);
+void MemberProbe::Before(const replication::AppendCheckResult& action) {
+  const CheckReport report = replication::DecodeCheckReport(action.check_result);
   world_.trace.Say(host_.name(), ToString(report));
   ++world_.faults["check"];
   if (!DifferingCopies(report).empty() && world_.profile.script != Script::kDamage)

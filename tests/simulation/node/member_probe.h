@@ -33,7 +33,7 @@ class MemberProbe {
   bool counts() const;
   void Before(const replication::OpenGate& action);
   void Before(const replication::AppendConfiguration& action);
-  void Before(const replication::AppendVerdict& action);
+  void Before(const replication::AppendCheckResult& action);
   void Before(const replication::Dial& action);
   void Before(const replication::Feed& action);
   void Before(const replication::SendAck& action);

@@ -335,7 +335,7 @@ sentinel::Options Process::MonitorOptions() {
 replication::DroppedOptions Process::DroppedFilesOptions() {
   return {.dir = world_.profile.memory_only ? "" : dir_,
           .listener = [this](const auto& report) { OnDropped(report); },
-          .done_again = [this](const auto& record) { return IsDoneAgain(engine(), record); }};
+          .done_again = [this](const auto& record) { return WasReexecuted(engine(), record); }};
 }
 
 void Process::OnDropped(const replication::DroppedReport& report) {

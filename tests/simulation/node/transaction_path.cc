@@ -14,13 +14,13 @@ TransactionPath::Run TransactionPath::RunBody(Call& call, engine::TransactionSco
   bool given_up = false;  // by the body alone
   const auto body = [&](engine::Transaction* transaction) {
     TransactionImpl handle(*transaction);
-    run.verdict = call.Body(handle);
-    given_up = !run.verdict.ok() && transaction->status().ok();
+    run.result_status = call.Body(handle);
+    given_up = !run.result_status.ok() && transaction->status().ok();
     if (mode == engine::TransactionScope::Mode::kPropose) {
       run.commands = transaction->EncodeProposal();
       run.now = handle.now();
     }
-    return run.verdict;
+    return run.result_status;
   };
   run.index =
       with_.engine.Transact({.keys = call.keys, .mode = mode, .gate = gate}, body, deadline);
@@ -40,7 +40,7 @@ void TransactionPath::Update(const std::shared_ptr<Call>& call) {
   if (absl::IsFailedPrecondition(written.status())) return Propose(call, Freshness::Local());
   if (!written.ok()) return call->OnDone(written.status());
   PendingAck& ack = written->ack;
-  if (!run.verdict.ok()) ack.verdict = run.verdict;
+  if (!run.result_status.ok()) ack.result_status = run.result_status;
   if (ack.applied) call->OnApplied({ack.epoch, ack.receipt.index});
   with_.writes.Await(*written,
                      [call](const absl::StatusOr<Receipt>& receipt) { call->OnDone(receipt); });
@@ -66,12 +66,12 @@ void TransactionPath::Forward(const std::shared_ptr<Call>& call, const Run& run,
   absl::StatusOr<Proposal> proposal = Proposal{.commands = run.commands,
                                                .now = run.now,
                                                .point = ReadPoint(ToLogPosition(read_at)),
-                                               .verdict = run.verdict,
+                                               .result_status = run.result_status,
                                                .ack = call->ack};
   internal::Request batch =
       call->loop.BatchOf(proposal, call->deadline - with_.clock.Mono()).value();
   call->OnProposed(read_at);
-  with_.forwards.Write(batch.command(), [this, call, verdict = run.verdict](
+  with_.forwards.Write(batch.command(), [this, call, result_status = run.result_status](
                                             const absl::StatusOr<ForwardReply>& reply) {
     if (absl::IsAborted(reply.status())) {
       const absl::Duration left = call->deadline - with_.clock.Mono();
@@ -83,7 +83,7 @@ void TransactionPath::Forward(const std::shared_ptr<Call>& call, const Run& run,
     if (!reply.ok()) return call->OnDone(reply.status());
     // What has popped is handed over with a missed Ack, too.
     if (!reply->status.ok()) return call->OnDone(reply->status);
-    if (!verdict.ok()) return call->OnDone(verdict);
+    if (!result_status.ok()) return call->OnDone(result_status);
     call->OnDone(reply->receipt);
   });
 }

@@ -58,7 +58,7 @@ class TransactionPath {
  private:
   struct Run {
     absl::StatusOr<uint64_t> index = 0;  // of its record; 0: there is none
-    absl::Status verdict;                // of the body
+    absl::Status result_status;          // of the body
     std::string commands;                // of a proposal
     absl::Time now;
   };

@@ -106,7 +106,7 @@ void VirtualLinks::Execute(replication::FeedKeys action) {
   Wake(action.link);
 }
 
-void VirtualLinks::Execute(replication::TellRead action) {
+void VirtualLinks::Execute(replication::SendReadIndex action) {
   if (Feeder* const feeder = Find(action.link)) feeder->read = {action.read, action.index};
   Wake(action.link);
 }

@@ -40,7 +40,7 @@ class VirtualLinks final : public replication::Links {
   void Execute(replication::SendToMaster action) override;
   void Execute(replication::Feed action) override;
   void Execute(replication::FeedKeys action) override;
-  void Execute(replication::TellRead action) override;
+  void Execute(replication::SendReadIndex action) override;
   void SendLogNow() override;
   // All send at once.
   void SendToVotersNow() override { SendLogNow(); }

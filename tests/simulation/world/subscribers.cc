@@ -8,7 +8,7 @@
 namespace vigil::simulation {
 namespace {
 
-constexpr size_t kGroupBytes = 1 << 10;
+constexpr size_t kBatchLogBytes = 1 << 10;
 
 }  // namespace
 
@@ -59,7 +59,7 @@ bool Subscribers::Step(Subscriber& subscriber, Process& process) {
   if (const auto gap = cursor.Settle(facts, last)) return tell_gap(*gap);
   const uint64_t end = subscriber.uncommitted ? last : std::min(facts.commit, last);
   if (cursor.next() > end) return false;
-  const auto slice = engine.ReadLog(cursor.next(), kGroupBytes);
+  const auto slice = engine.ReadLog(cursor.next(), kBatchLogBytes);
   if (!slice.ok()) {
     const uint64_t first = engine.status().log_first_index;
     return first > cursor.next() && tell_gap(cursor.SkipTo(first, facts.history));

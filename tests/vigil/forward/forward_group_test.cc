@@ -407,10 +407,10 @@ TEST_F(Forwarding, AReappliedWriteIsStillRecognizedAfterLaterWrites) {
   const auto done_again = [&](uint64_t sequence) {
     const std::string key = SessionKey(kSession, 1);
     const std::string entry = EncodeSessionEntry({.sequence = sequence});
-    return IsDoneAgain(*group_[0].engine, {.type = engine::RecordType::kSet,
-                                           .key = key,
-                                           .value = entry,
-                                           .database = engine::kOwnDatabase});
+    return WasReexecuted(*group_[0].engine, {.type = engine::RecordType::kSet,
+                                             .key = key,
+                                             .value = entry,
+                                             .database = engine::kOwnDatabase});
   };
   EXPECT_TRUE(done_again(2));
   EXPECT_TRUE(done_again(4));

@@ -41,9 +41,9 @@ TEST(GoldenBytes, OfASessionsEntry) {
   EXPECT_EQ(HexOf(SessionEntry{.sequence = 300, .outcome = "out", .done_again = {5, 6}}),
             "0105ac02020506006f7574");
   EXPECT_EQ(HexOf(SessionEntry{.sequence = 7, .outcome = "out", .popped = true}), "010907006f7574");
-  EXPECT_EQ(
-      HexOf(SessionEntry{.sequence = 8, .verdict = Refusal(), .changed = false, .kept = false}),
-      "010208e902776879");
+  EXPECT_EQ(HexOf(SessionEntry{
+                .sequence = 8, .result_status = Refusal(), .changed = false, .kept = false}),
+            "010208e902776879");
 }
 
 TEST(GoldenBytes, OfACallOfAProcedure) {

@@ -25,11 +25,11 @@ TEST(WriteSession, AnEntryRoundTrips) {
        {SessionEntry{.sequence = 1, .outcome = "what"},
         SessionEntry{.sequence = 2, .changed = false, .outcome = "nothing"},
         SessionEntry{.sequence = 9, .outcome = "what", .done_again = {3, 7}},
-        SessionEntry{.sequence = 1ull << 60, .verdict = absl::AbortedError("a condition")}}) {
+        SessionEntry{.sequence = 1ull << 60, .result_status = absl::AbortedError("a condition")}}) {
     const auto read = DecodeSessionEntry(EncodeSessionEntry(entry));
     ASSERT_TRUE(read.ok()) << read.status();
     EXPECT_EQ(read->sequence, entry.sequence);
-    EXPECT_EQ(read->verdict, entry.verdict);
+    EXPECT_EQ(read->result_status, entry.result_status);
     EXPECT_EQ(read->outcome, entry.outcome);
     EXPECT_EQ(read->changed, entry.changed);
     EXPECT_EQ(read->done_again, entry.done_again);

@@ -212,7 +212,7 @@ TEST_F(FreshReads, AreRefusedWhileAFullSyncHasFreedTheData) {
   ASSERT_EQ(c_.Get(Freshness::AtLeast(receipt)).value(), "v");
   engine::Engine& engine = *c_.node.engine;
   ASSERT_TRUE(engine.BeginStaging(receipt.index).ok());
-  ASSERT_TRUE(engine.SetDamagedAside().ok());
+  ASSERT_TRUE(engine.QuarantineDamagedData().ok());
   for (const Freshness& freshness : {Freshness::Local(), Freshness::MaxStaleness(absl::Hours(1)),
                                      Freshness::AtLeast(receipt), Freshness::Linearizable()}) {
     const absl::Status refused = c_.Get(freshness).status();

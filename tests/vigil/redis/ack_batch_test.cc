@@ -74,7 +74,7 @@ TEST_F(AckBatchTest, TheWaitIsForTheHighestIndexButAPopHasItsOwn) {
   Add('a', {written_, Ack::kQuorum});
   Add('b', {unwritten_, Ack::kQuorum});
   Add('c', {written_, Ack::kQuorum});
-  Add('d', {written_, Ack::kQuorum, OutputBuffer::IfMissed::kWaitOn});
+  Add('d', {written_, Ack::kQuorum, OutputBuffer::IfMissed::kKeepWaiting});
   EXPECT_EQ(RunTask(), "");
   EXPECT_EQ(RunTask(), "d+");
   ASSERT_TRUE(node_->Close().ok());

@@ -519,7 +519,7 @@ TEST(OutputBuffer, OnlyTheRepliesOfWritesThatMissedTheirAckBecomeErrors) {
 TEST(OutputBuffer, TheErrorOfATransactionThatHasPoppedQuotesItsReply) {
   OutputBuffer output;
   output.tail() += "+job\r\n";
-  output.Hold(0, {{{1, 1, 7}, Ack::kMemory}, Ack::kQuorum, OutputBuffer::IfMissed::kWaitOn});
+  output.Hold(0, {{{1, 1, 7}, Ack::kMemory}, Ack::kQuorum, OutputBuffer::IfMissed::kKeepWaiting});
   output.Release(/*reached=*/false);
   EXPECT_TRUE(output.Sendable().ends_with("Its reply was: +job\\r\\n\r\n"));
 }

@@ -181,8 +181,8 @@ TEST_F(ChangeStreamTest, ASlowSubscriberFallsBehindInTheLogAndMissesNothing) {
   for (int i = 0; i < 3000; ++i) Set("k", value);
   release.set_value();
   EXPECT_EQ(received.Lines(3001).size(), 3001u);
-  EXPECT_LE(largest, ChangeReader::kGroupBytes);
-  EXPECT_GE(received.calls(), 3000 * 1000 / static_cast<int>(ChangeReader::kGroupBytes));
+  EXPECT_LE(largest, ChangeReader::kBatchLogBytes);
+  EXPECT_GE(received.calls(), 3000 * 1000 / static_cast<int>(ChangeReader::kBatchLogBytes));
 }
 
 TEST_F(ChangeStreamTest, ASubscriberBehindTheTrimmedLogGetsAGapAndContinues) {

@@ -83,7 +83,7 @@ TEST_F(AckWaiterTest, TheCallbacksOfAGroupSendOnceWhenAllHaveRun) {
   for (uint64_t index = 1; index <= 3; ++index) {
     Await(Ack::kQuorum, index, MonoTime::InfiniteFuture(), [&](const auto&) {
       ++called;
-      waiter_.OncePerGroup([&] { sent_after.set_value(called); });
+      waiter_.OncePerBatch([&] { sent_after.set_value(called); });
     });
   }
   committed_ = 3;
@@ -108,7 +108,7 @@ TEST_F(AckWaiterTest, AnInlineAnswerIsThereWhenTheCommitHasBeenReported) {
 
 TEST_F(AckWaiterTest, OncePerGroupRunsImmediatelyOutsideAGroupOfCallbacks) {
   bool sent = false;
-  waiter_.OncePerGroup([&] { sent = true; });
+  waiter_.OncePerBatch([&] { sent = true; });
   EXPECT_TRUE(sent);
 }
 

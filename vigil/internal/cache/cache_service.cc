@@ -30,7 +30,7 @@ void CacheService::Stop() {
     stopped_ = true;
   }
   for (uint64_t call = NextCallAfter(0); call != 0; call = NextCallAfter(call))
-    HadMemory([&] { Wake(call); });
+    CatchBadAlloc([&] { Wake(call); });
   gate_.Close();
 }
 
@@ -183,7 +183,7 @@ void CacheService::Finish(absl::Span<const std::shared_ptr<Load>> loads,
     ScheduleTick(backend.clock().Mono() + kSweepPeriod);
   };
   if (guard_.forked()) return;
-  const bool finished = HadMemory([&] {
+  const bool finished = CatchBadAlloc([&] {
     // If the store has closed, finish the loads without it, so that a blocking caller still gets
     // the value that its own loader returned.
     if (!WithBackend(finish)) end_all({}, SystemClock());
@@ -217,7 +217,7 @@ void CacheService::Abandon(Load& load) {
     core_.Abandon(load);
   }
   // If memory runs out here, the callers wait until they time out.
-  HadMemory([&] {
+  CatchBadAlloc([&] {
     WakeCallersOf(load);
     if (unused_claim != 0) SendClaim(load, unused_claim, {}, false, nullptr);
   });
@@ -279,7 +279,7 @@ void CacheService::SendFills() {
   if (fills.empty()) return;
 
   is_sending = true;
-  const bool sent = HadMemory([&] {
+  const bool sent = CatchBadAlloc([&] {
     const WallTime now = backend_.clock().Wall();
     std::string bytes;
     for (const Fill& fill : fills) {
@@ -290,7 +290,7 @@ void CacheService::SendFills() {
     request.command().timeout = kBackgroundTimeout;
     backend_.Send(request.command(), [self = shared_from_this(), count = fills.size()](
                                          const absl::StatusOr<Outcome>& outcome) {
-      HadMemory([&] {
+      CatchBadAlloc([&] {
         self->WithBackend([&](CacheBackend&) { self->OnFillsAnswered(count, outcome); });
       });
     });
@@ -305,7 +305,7 @@ void CacheService::SendFills() {
 
 void CacheService::OnFillsAnswered(size_t count, const absl::StatusOr<Outcome>& outcome) {
   std::vector<FillResult> results;
-  HadMemory([&] {
+  CatchBadAlloc([&] {
     if (outcome.ok()) results = outcome->As<std::vector<FillResult>>();
     // Give up on the fills after a permanent error. Resending them would only delay other fills.
     if (absl::IsInvalidArgument(outcome.status()) || absl::IsPermissionDenied(outcome.status()) ||
@@ -399,7 +399,7 @@ void CacheService::Tick(uint64_t timer) {
     timer_.at = MonoTime::InfiniteFuture();
   }
   // If memory runs out, the next tick retries this work.
-  HadMemory([&] {
+  CatchBadAlloc([&] {
     while (const uint64_t call = TakeDueCall(now)) Wake(call);
     Sweep(now);
     SendFills();
@@ -410,7 +410,7 @@ void CacheService::Tick(uint64_t timer) {
     if (!core_.idle()) next = now + kSweepPeriod;
     if (!wake_times_.empty()) next = std::min(next, wake_times_.begin()->first);
   }
-  HadMemory([&] { ScheduleTick(next); });
+  CatchBadAlloc([&] { ScheduleTick(next); });
 }
 
 uint64_t CacheService::TakeDueCall(MonoTime now) {

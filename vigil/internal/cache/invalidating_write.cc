@@ -10,7 +10,7 @@ namespace vigil {
 
 InvalidatingWrite::~InvalidatingWrite() {
   if (has_ended_) return;
-  HadMemory([this] { service_->EndInvalidation(invalidation_, absl::CancelledError("")); });
+  CatchBadAlloc([this] { service_->EndInvalidation(invalidation_, absl::CancelledError("")); });
 }
 
 absl::StatusOr<Receipt> InvalidatingWrite::End(const absl::StatusOr<Outcome>& outcome) {

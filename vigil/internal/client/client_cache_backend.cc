@@ -54,11 +54,11 @@ void ClientCacheBackend::Observe(absl::Span<const CacheQuery> queries, bool may_
   task->done = std::move(done);
   // Enforce the timeout with a timer, because other reads may keep the thread pool busy for longer.
   Post(kObserveTimeout, [this, task] {
-    HadMemory([&] { task->Answer({task->queries.size(), WithoutMaster()}); });
+    CatchBadAlloc([&] { task->Answer({task->queries.size(), WithoutMaster()}); });
   });
   parts_.async()
       .RunOnPool([this, task] {
-        if (!task->is_answered) HadMemory([&] { task->Answer(AskMaster(task->queries)); });
+        if (!task->is_answered) CatchBadAlloc([&] { task->Answer(AskMaster(task->queries)); });
       })
       .IgnoreError();
 }

@@ -115,7 +115,7 @@ void ClientWaits::OnAnswer(uint64_t number, bool was_long, const admin::RpcResul
   if (error.ok()) {
     const bool ready = std::get<admin::AwaitReply>(*result.reply).ready;
     if (ready || now >= wait.step.until) wait.answer = ready;
-  } else if (!result.MayPass()) {
+  } else if (!result.IsTransient()) {
     wait.answer = error;
   } else if (now >= wait.step.until) {
     wait.answer = absl::UnavailableError(error.message());

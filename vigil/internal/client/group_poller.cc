@@ -47,13 +47,13 @@ MonoTime GroupPoller::BeginPolls() {
     const std::vector<std::string> addresses = view_.addresses();
     for (const std::string& address : addresses) {
       Poll& poll = polls_[address];
-      if (poll.under_way) continue;
-      poll.under_way = poll.due <= now;
-      if (poll.under_way) due.emplace_back(address, poll.request);
-      if (!poll.under_way) next = std::min(next, poll.due);
+      if (poll.in_flight) continue;
+      poll.in_flight = poll.due <= now;
+      if (poll.in_flight) due.emplace_back(address, poll.request);
+      if (!poll.in_flight) next = std::min(next, poll.due);
     }
     for (const auto& [address, poll] : polls_) {
-      if (!poll.under_way && std::ranges::count(addresses, address) == 0) gone.push_back(address);
+      if (!poll.in_flight && std::ranges::count(addresses, address) == 0) gone.push_back(address);
     }
     for (const std::string& address : gone) polls_.erase(address);
   }

@@ -54,7 +54,7 @@ class GroupPoller {
  private:
   struct Poll {
     admin::PollRequest request;
-    bool under_way = false;
+    bool in_flight = false;
     MonoTime due;
     absl::Duration pause;  // The current back-off, from which `due` was computed.
   };

@@ -122,7 +122,7 @@ GroupView::Peers::const_iterator GroupView::Find(const std::string& name) const 
   return other != peers_.end() ? other : own;
 }
 
-GroupView::Peers::const_iterator GroupView::BestInReach() const {
+GroupView::Peers::const_iterator GroupView::BestReachable() const {
   const auto best = std::ranges::max_element(peers_, {}, [](const auto& each) {
     const auto& [reachable, asked, report] = each.second;
     return reachable.ok() ? std::tuple(true, report->ready, report->members_version)
@@ -173,7 +173,7 @@ bool GroupView::lacks_quorum() const {
   }
   // If the members are unknown, report a missing quorum only if no node answers at all. A joining
   // node may answer without knowing any members.
-  if (voters == 0) return !NobodyAnswers().ok();
+  if (voters == 0) return !CheckAnyReachable().ok();
   return 2 * answering <= voters;
 }
 
@@ -183,7 +183,7 @@ Topology GroupView::topology() const {
               .master_address = best_.master_address,
               .epoch = best_.master.empty() ? 0 : best_.epoch,
               .unavailable_reason = best_.unavailable_reason};
-  if (const absl::Status nobody = NobodyAnswers(); !nobody.ok())
+  if (const absl::Status nobody = CheckAnyReachable(); !nobody.ok())
     to.unavailable_reason = std::string(nobody.message());
   std::vector<const admin::NodeReport*> answering;
   for (const MemberStatus& node : Nodes()) {
@@ -219,7 +219,7 @@ GroupView::Choice GroupView::Choose(const CallTarget& target) const {
   // Use a node as the master only if the node itself says that it is master. Replicas continue to
   // name a master that has restarted, perhaps without its data.
   if (answers && (named || it->second.report->leads)) return {it->first};
-  if (const auto any = BestInReach(); target.or_any && any != peers_.end()) return {any->first};
+  if (const auto any = BestReachable(); target.or_any && any != peers_.end()) return {any->first};
   if (answers) {
     return {absl::UnavailableError(absl::StrCat(
                 "'", name, "' is no longer the master: ", it->second.report->unavailable_reason)),
@@ -233,7 +233,7 @@ GroupView::Choice GroupView::Choose(const CallTarget& target) const {
                                       why.ok() ? "another node answers there" : why.message())),
             !named || !it->second.asked};
   }
-  if (absl::Status nobody = NobodyAnswers(); !nobody.ok()) return {std::move(nobody), true};
+  if (absl::Status nobody = CheckAnyReachable(); !nobody.ok()) return {std::move(nobody), true};
   if (!named)
     return {
         absl::UnavailableError(absl::StrCat("the group has no master: ", best_.unavailable_reason)),
@@ -243,7 +243,7 @@ GroupView::Choice GroupView::Choose(const CallTarget& target) const {
 
 // Returns OK if any node answers, and otherwise the error of one node. A refusal is preferred to a
 // missing answer, because it is more informative.
-absl::Status GroupView::NobodyAnswers() const {
+absl::Status GroupView::CheckAnyReachable() const {
   const Peers::value_type* first = nullptr;
   const auto silent = [](const Peers::value_type& each) {
     return absl::IsUnavailable(each.second.reachable);

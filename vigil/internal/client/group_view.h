@@ -88,9 +88,9 @@ class GroupView {
   Peers::const_iterator Find(const std::string& name) const;
   // Returns a node that answers, preferably one that has the group's data. Returns end() if none
   // answers.
-  Peers::const_iterator BestInReach() const;
+  Peers::const_iterator BestReachable() const;
   std::vector<MemberStatus> Nodes() const;
-  absl::Status NobodyAnswers() const;
+  absl::Status CheckAnyReachable() const;
 
   const std::set<std::string> seeds_;
   std::string group_;

@@ -24,11 +24,11 @@ absl::StatusOr<Proposal> RemoteTransaction::Run(Body body) && {
     return key.database == kProtectedDatabase || key.database == engine::kCacheDatabase;
   });
   if (!Step({.reads = reads})) return failure_;
-  const absl::Status verdict = body(*this);
+  const absl::Status result_status = body(*this);
   const bool stale = absl::IsAborted(failure_);
   if (!stale && !failure_.ok()) return failure_;
   if (!stale && !misuse().ok()) return misuse();
-  return Proposal{std::move(last_.proposal), last_.now, last_.point, verdict, ack(), stale};
+  return Proposal{std::move(last_.proposal), last_.now, last_.point, result_status, ack(), stale};
 }
 
 absl::StatusOr<admin::DryRunReply> RemoteTransaction::Ask(const admin::DryRunRequest& request) {

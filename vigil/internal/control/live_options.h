@@ -34,7 +34,7 @@ class LiveOptions {
 
   // Implements NodeAdmin::SetOptions. `members` is the current number of members in the group.
   absl::Status Set(const OptionChanges& changes, int members) {
-    const MutexLock turn(turn_);
+    const MutexLock turn(update_mu_);
     const std::shared_ptr<const Options> before = get();
     const auto after = std::make_shared<const Options>(WithChanges(*before, changes));
     // Relax the checks that depend on the size of the group. A value that was valid before the
@@ -69,7 +69,7 @@ class LiveOptions {
  private:
   const Apply apply_;
   const Logger logger_;
-  Mutex turn_;  // Serializes calls of Set().
+  Mutex update_mu_;  // Serializes calls of Set().
   mutable Mutex mu_;
   std::shared_ptr<const Options> options_ ABSL_GUARDED_BY(mu_);
 };

@@ -71,7 +71,7 @@ void LivePolicy::Update() {
   const replication::Configuration recorded = member_.view().configuration;
   const bool evicts_keys = recorded.policy && recorded.policy->spared.value == kSparesNone;
   if (group_evicts_keys_.exchange(evicts_keys) != evicts_keys && inherits_) {
-    const MutexLock turn(turn_);
+    const MutexLock turn(update_mu_);
     ConfigureEngine();
   }
   const MutexLock lock(mu_);
@@ -89,7 +89,7 @@ void LivePolicy::Update() {
 // which must not run with the old policy.
 void LivePolicy::SetOptions(const Options& options) {
   {
-    const MutexLock turn(turn_);
+    const MutexLock turn(update_mu_);
     engine_options_ = MakeEngineOptions(options);
     inherits_ = InheritsEviction(options, opened_);
     ConfigureEngine();

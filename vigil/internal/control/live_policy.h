@@ -55,7 +55,7 @@ class LivePolicy {
 
  private:
   void SetOwn(const replication::Policy& own);
-  void ConfigureEngine() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
+  void ConfigureEngine() ABSL_EXCLUSIVE_LOCKS_REQUIRED(update_mu_);
   std::string MemoryWarning() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   std::string ModeWarning() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   std::string LimitsWarning() const;
@@ -67,9 +67,9 @@ class LivePolicy {
   const Logger logger_;
   std::string logged_;  // The warning that was logged last.
   // Held while the engine applies new options. That may take long, so `mu_` is not held meanwhile.
-  Mutex turn_;
-  engine::EngineOptions engine_options_ ABSL_GUARDED_BY(turn_);
-  // The result of InheritsEviction(). Written with `turn_` held, and never changes from false to
+  Mutex update_mu_;
+  engine::EngineOptions engine_options_ ABSL_GUARDED_BY(update_mu_);
+  // The result of InheritsEviction(). Written with `update_mu_` held, and never changes from false to
   // true.
   std::atomic<bool> inherits_;
   std::atomic<bool> group_evicts_keys_{false};

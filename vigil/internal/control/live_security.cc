@@ -82,14 +82,14 @@ MonoTime LiveSecurity::ReloadIfDue() {
 void LiveSecurity::Reload(const TlsOptions& tls) {
   const auto material = CertificatesOf(tls);
   if (!material.ok()) {
-    const std::string complaint(material.status().message());
-    if (complaint != std::exchange(complaint_, complaint)) {
+    const std::string reload_error(material.status().message());
+    if (reload_error != std::exchange(last_reload_error_, reload_error)) {
       LogMessage(logger_, LogSeverity::kWarning,
-                 absl::StrCat("kept the old certificates: ", complaint));
+                 absl::StrCat("kept the old certificates: ", reload_error));
     }
     return;
   }
-  complaint_.clear();
+  last_reload_error_.clear();
   const absl::Time expiry = replication::ExpiryOf(*material, tls.client_certificates);
   MutexLock lock(mu_);
   // Discard the certificates just read if they are unchanged, or if Update() has changed the TLS

@@ -57,7 +57,7 @@ class LiveSecurity {
   SecurityOptions options_ ABSL_GUARDED_BY(mu_);
   std::optional<absl::Time> expiry_ ABSL_GUARDED_BY(mu_);
   MonoTime reloaded_at_ ABSL_GUARDED_BY(mu_) = clock_.Mono();
-  std::string complaint_;  // The reload error that was logged last. Used only by reloader_.
+  std::string last_reload_error_;  // The reload error that was logged last. Used only by reloader_.
   ExclusiveTask updates_{"vigil-read", "update of the security"};
   // Declared last, because its thread uses the other members.
   Worker reloader_{"vigil-certs", [this] { return ReloadIfDue(); }};

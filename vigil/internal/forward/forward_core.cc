@@ -32,14 +32,14 @@ ForwardReply AsUnknown(ForwardReply reply) {
 }
 
 // Returns true if the error is transient, so that a retry may succeed.
-bool IsPassing(const absl::Status& status) {
+bool IsTransientRefusal(const absl::Status& status) {
   return absl::IsUnavailable(status) || absl::IsResourceExhausted(status) ||
          absl::IsInternal(status) || absl::IsCancelled(status);
 }
 
 // Returns the timeout for the master. It is a little less than `left`, so that the master's answer
 // arrives before the caller's deadline.
-absl::Duration ForTheMaster(absl::Duration left) {
+absl::Duration TimeoutForMaster(absl::Duration left) {
   return left - std::min(left / 10, absl::Milliseconds(50));
 }
 
@@ -99,7 +99,7 @@ void ForwardCore::OnRoute(const std::optional<ForwardRoute>& route, MonoTime now
   actions_.push_back(KeepOnly{route_->address});
   window_.OnNewMaster();
   for (auto& [number, write] : writes_) {
-    if (write.state == State::kUnderWay || write.state == State::kCommitting) {
+    if (write.state == State::kInFlight || write.state == State::kCommitting) {
       write.in_doubt = true;
       write.state = State::kIdle;
       idle_.insert(number);
@@ -125,7 +125,7 @@ void ForwardCore::OnAnswer(ForwardAnswer answer, MonoTime now) {
   window_.OnAnswered(answer.batch, now);
   for (ForwardReply& reply : answer.replies) {
     const uint64_t call = reply.call;
-    if (Write* const write = Find(call, State::kUnderWay))
+    if (Write* const write = Find(call, State::kInFlight))
       TakeReply(WriteOfCall(call), *write, std::move(reply), now);
   }
 }
@@ -135,7 +135,7 @@ void ForwardCore::OnBroken(uint64_t batch, const absl::Status& why, MonoTime now
   window_.OnLost(first, batch);
   for (auto next = writes_.begin(); next != writes_.end();) {
     auto& [number, write] = *next++;
-    if (write.state == State::kUnderWay && write.batch >= first && write.batch <= batch)
+    if (write.state == State::kInFlight && write.batch >= first && write.batch <= batch)
       Lose(number, write, why, now);
   }
 }
@@ -215,7 +215,7 @@ void ForwardCore::TakeReply(uint64_t number, Write& write, ForwardReply reply, M
     case Kind::kRefused:
       write.last = std::move(reply.status);
       if (!write.in_doubt) return End(number, write.last);
-      if (IsPassing(write.last)) return Retry(number, write, now);
+      if (IsTransientRefusal(write.last)) return Retry(number, write, now);
       return EndUnknown(number, write, write.last);
   }
 }
@@ -240,7 +240,7 @@ void ForwardCore::OnTime(MonoTime now) {
       SetDeadline(number, write, write.caller_deadline);
       if (write.state == State::kCommitting) Retry(number, write, now);
     } else {
-      EndInTime(number, write);
+      EndAtDeadline(number, write);
     }
   }
   if (!route_) return;
@@ -292,7 +292,7 @@ MonoTime ForwardCore::next_time() const {
 ForwardingStatus ForwardCore::counters() const {
   ForwardingStatus counters = counters_;
   for (const auto& [number, write] : writes_) {
-    counters.in_flight += write.state == State::kUnderWay || write.state == State::kCommitting;
+    counters.in_flight += write.state == State::kInFlight || write.state == State::kCommitting;
     counters.waiting += write.state == State::kWaiting || write.state == State::kIdle;
   }
   return counters;
@@ -314,7 +314,7 @@ void ForwardCore::Flush(MonoTime now) {
       if (write.lost) break;
       ++it;
     } else if (IsTooLate(write, now)) {
-      EndInTime(number, write);
+      EndAtDeadline(number, write);
       TakeSlots(now);
       it = idle_.upper_bound(number);  // The freed slot may have added a later write to idle_.
     } else {
@@ -361,7 +361,7 @@ ForwardCore::Copy ForwardCore::MakeCopy(uint64_t number, Write& write, MonoTime 
   if (!std::exchange(write.not_sent, false))
     ++(write.first_sent ? counters_.retried : counters_.sent);
   if (!write.first_sent) write.first_sent = now;
-  write.state = State::kUnderWay;
+  write.state = State::kInFlight;
   write.lost = false;
   write.call = number << kCopyBits | ((write.call + 1) & kCopyMask);
   write.batch = window_.next_batch();
@@ -371,11 +371,11 @@ ForwardCore::Copy ForwardCore::MakeCopy(uint64_t number, Write& write, MonoTime 
           .slot = write.slot,
           .sequence = write.sequence,
           .in_doubt = write.in_doubt,
-          .time_left = ForTheMaster(write.caller_deadline - now)};
+          .time_left = TimeoutForMaster(write.caller_deadline - now)};
 }
 
 void ForwardCore::Retry(uint64_t number, Write& write, MonoTime now) {
-  assert(write.state == State::kUnderWay || write.state == State::kCommitting);
+  assert(write.state == State::kInFlight || write.state == State::kCommitting);
   const int doublings = std::min(write.tries++, kDoublingsMax);
   const absl::Duration pause = std::min(options_.retry_min * (1 << doublings), options_.retry_max);
   write.retry_at = now + random_.Between(pause / 2, pause);
@@ -399,7 +399,7 @@ void ForwardCore::Done(uint64_t number, Write& write, ForwardReply reply, MonoTi
       CatchUp{.write = number, .receipt = write.done->receipt, .deadline = write.deadline});
 }
 
-void ForwardCore::EndInTime(uint64_t number, const Write& write) {
+void ForwardCore::EndAtDeadline(uint64_t number, const Write& write) {
   if (write.may_be_applied()) {
     return EndUnknown(number, write,
                       write.last.ok() ? absl::DeadlineExceededError("no answer came") : write.last);

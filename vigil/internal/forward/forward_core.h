@@ -180,7 +180,7 @@ class ForwardCore {
   size_t batches_in_flight() const { return window_.size(); }
 
  private:
-  enum class State { kWaiting, kIdle, kUnderWay, kCommitting, kCatchingUp };
+  enum class State { kWaiting, kIdle, kInFlight, kCommitting, kCatchingUp };
   struct Write {
     State state = State::kWaiting;
     MonoTime deadline;  // The deadline of the current state.
@@ -212,7 +212,7 @@ class ForwardCore {
     std::optional<ForwardReply> popped;  // The last kUnknown reply, if it has popped elements.
     bool large_entry = false;
 
-    bool may_be_applied() const { return in_doubt || state == State::kUnderWay; }
+    bool may_be_applied() const { return in_doubt || state == State::kInFlight; }
     bool lacks_popped() const {
       return pops && may_be_applied() && !decided && state != State::kCatchingUp;
     }
@@ -232,7 +232,7 @@ class ForwardCore {
   void End(uint64_t number, absl::StatusOr<ForwardReply> result);
   void EndUnknown(uint64_t number, const Write& write, absl::Status why);
   void EndCancelled(uint64_t number, Write& write);
-  void EndInTime(uint64_t number, const Write& write);
+  void EndAtDeadline(uint64_t number, const Write& write);
   void SetDeadline(uint64_t number, Write& write, MonoTime deadline);
   void FreeSlot(Write& write);
 

@@ -78,7 +78,7 @@ void ForwardServer::ServeOne(const ForwardRequest& request, bool completes_quoru
          .status = std::move(permit)},
         request.time_left, served);
   }
-  absl::Cleanup unless_awaited = [&] { acks_.GiveBack(); };
+  absl::Cleanup unless_awaited = [&] { acks_.ReleasePermit(); };
   ForwardedAttempt attempt;
   std::optional<Written> written = attempt.Apply(request, writer_, clock_.Wall(), [&] {
     MutexLock lock(mu_);
@@ -93,7 +93,7 @@ void ForwardServer::ServeOne(const ForwardRequest& request, bool completes_quoru
     served.needs_disk = true;
   } else if (written) {
     if (attempt.reply.popped && !attempt.reply.duplicate)
-      written->deadline = clock_.Mono() + std::min(request.time_left / 2, kPopUntoldMax);
+      written->deadline = clock_.Mono() + std::min(request.time_left / 2, kPopReplyDelayMax);
     Await(std::move(attempt), *written, served);
     return std::move(unless_awaited).Cancel();
   }

@@ -58,7 +58,7 @@ class ForwardServer final : public ForwardHandler {
   // If the Ack of a pop takes longer than this, the master sends the popped element early, and the
   // sender asks again for the Ack. An answer at the deadline could arrive too late, and the element
   // would be lost.
-  static constexpr absl::Duration kPopUntoldMax = absl::Milliseconds(250);
+  static constexpr absl::Duration kPopReplyDelayMax = absl::Milliseconds(250);
 
   // The longest time that a finished reply waits for the rest of its batch.
   static constexpr absl::Duration kReplyHeldMax = absl::Milliseconds(100);

@@ -47,14 +47,14 @@ std::optional<Written> ForwardedAttempt::Apply(const ForwardRequest& request, Wr
   } else if (auto written = ApplyOnce(request, command, gate, writer, now)) {
     return written;
   }
-  if (request.in_doubt) TellPopped(request, writer);
+  if (request.in_doubt) ReplyWithPopped(request, writer);
   return std::nullopt;
 }
 
 // If this write was refused, but an earlier copy (transmission) of it has popped elements, puts
 // those elements in the reply. The sender must get them even if the master now refuses all writes,
 // or writes with this Ack.
-void ForwardedAttempt::TellPopped(const ForwardRequest& request, Writer& writer) {
+void ForwardedAttempt::ReplyWithPopped(const ForwardRequest& request, Writer& writer) {
   if (reply.kind != Kind::kRefused && reply.kind != Kind::kBackPressure) return;
   const auto stored = writer.ReadDedupEntry(SessionKey(request.session, request.slot));
   if (!stored) return;
@@ -80,10 +80,10 @@ std::optional<Written> ForwardedAttempt::ApplyOnce(const ForwardRequest& request
   // The write is a duplicate or has failed, and a log record holds its result. Delay the reply
   // until that record is as durable as the Ack requires. This applies even to an error, because a
   // failover could promote a node that has applied another copy of the write.
-  if (!found_) verdict_ = written.status();
+  if (!found_) result_status_ = written.status();
   const uint64_t decided = found_ ? Recall(request.sequence) : dedup.index;
   if (decided == 0) return std::nullopt;
-  if (command.kind == Command::Kind::kCall && verdict_.ok())
+  if (command.kind == Command::Kind::kCall && result_status_.ok())
     command.ack = ProcedureAnswer::Decode(reply.outcome).ack;
   written = writer.Rejoin(decided, command.ack, command.timeout);
   if (!written.ok()) return Refuse(written.status());
@@ -147,17 +147,17 @@ void ForwardedAttempt::Prepare(const ForwardRequest& request, const Outcome& out
              return absl::AlreadyExistsError("it has been decided");
            },
            .value =
-               [this, &outcome, sequence, in_doubt = request.in_doubt](const absl::Status& verdict,
-                                                                       bool changed) {
+               [this, &outcome, sequence, in_doubt = request.in_doubt](
+                   const absl::Status& result_status, bool changed) {
                  std::vector<uint64_t> done_again = done_again_;
                  if (in_doubt) done_again.push_back(sequence);
                  if (done_again.size() > SessionEntry::kDoneAgainMax)
                    done_again.erase(done_again.begin());
-                 reply.outcome = verdict.ok() ? outcome.tuple.view() : "";
-                 reply.popped = verdict.ok() && outcome.popped;
+                 reply.outcome = result_status.ok() ? outcome.tuple.view() : "";
+                 reply.popped = result_status.ok() && outcome.popped;
                  changed_ = changed;
                  return EncodeSessionEntry({.sequence = sequence,
-                                            .verdict = verdict,
+                                            .result_status = result_status,
                                             .changed = changed_,
                                             .outcome = reply.outcome,
                                             .done_again = std::move(done_again),
@@ -182,9 +182,9 @@ uint64_t ForwardedAttempt::Recall(uint64_t sequence) {
   reply.outcome = entry.outcome;
   reply.popped = entry.popped;
   changed_ = entry.changed;
-  verdict_ = entry.verdict;
-  if (entry.verdict.ok() && !entry.kept) {
-    verdict_ = absl::DeadlineExceededError(
+  result_status_ = entry.result_status;
+  if (entry.result_status.ok() && !entry.kept) {
+    result_status_ = absl::DeadlineExceededError(
         absl::StrCat(entry.changed ? "the write was applied, once" : "the write changed nothing",
                      "; its result was lost, and was too large to be kept"));
   }
@@ -204,7 +204,8 @@ std::nullopt_t ForwardedAttempt::Refuse(absl::Status why) {
 // - The outcome is too large for the dedup entry, so it could not be returned for a resent write.
 bool ForwardedAttempt::LeaveAckToSender(const ForwardRequest& request, const PendingAck& ack) {
   if (ack.to_disk || ack.to_group != Ack::kQuorum || ack.combined != Ack::kMemory ||
-      !ack.verdict.ok() || request.in_doubt || request.command->kind == Command::Kind::kWait ||
+      !ack.result_status.ok() || request.in_doubt ||
+      request.command->kind == Command::Kind::kWait ||
       (reply.outcome.size() > kOutcomeBytesMax && !reply.popped))
     return false;
   Complete(Receipt(ack.receipt, Ack::kQuorum));
@@ -224,9 +225,9 @@ void ForwardedAttempt::Complete(const absl::StatusOr<Receipt>& receipt) {
     reply.status = absl::UnavailableError("the new master has committed nothing yet");
   } else if (receipt.ok()) {
     reply.kind = Kind::kDone;
-    reply.status = verdict_;
+    reply.status = result_status_;
     // An error has a receipt only if the write was applied nevertheless.
-    if (verdict_.ok() || changed_) reply.receipt = *receipt;
+    if (result_status_.ok() || changed_) reply.receipt = *receipt;
   } else {
     reply.kind = Kind::kUnknown;
     reply.status = receipt.status();

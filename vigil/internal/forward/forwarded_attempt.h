@@ -50,7 +50,7 @@ class ForwardedAttempt {
  private:
   std::optional<Written> ApplyOnce(const ForwardRequest& request, Command& command, uint64_t gate,
                                    Writer& writer, WallTime now);
-  void TellPopped(const ForwardRequest& request, Writer& writer);
+  void ReplyWithPopped(const ForwardRequest& request, Writer& writer);
   std::optional<Written> ApplyWait(const Command& command, const Epoch& epoch, Writer& writer);
   std::optional<Written> ApplyIdempotent(const Command& command, Writer& writer);
   // Fills in `dedup`, with which the engine refuses a write that was decided before.
@@ -66,7 +66,7 @@ class ForwardedAttempt {
   // SessionEntry::done_again of the slot's previous entry, which is carried over to the new entry.
   std::vector<uint64_t> done_again_;
   // The status to reply with once the record has reached the Ack.
-  absl::Status verdict_;
+  absl::Status result_status_;
   bool changed_ = true;  // False if the write found nothing to change.
   // True if another copy may have been applied, and this master has not committed anything yet.
   // Another failover could then bring back the log of an earlier master that applied the write.

@@ -149,10 +149,10 @@ void Forwarder::Stop() {
     core_.CancelAll();
   });
   worker_.Stop();
-  if (TakeLeftActions()) CarryOut(SIZE_MAX);
+  if (TakeLeftActions()) ExecuteActions(SIZE_MAX);
   // Wait for any other thread that is still executing the last actions.
   MutexLock lock(mu_);
-  while (carrying_out_) changed_.Wait(mu_);
+  while (executing_) changed_.Wait(mu_);
 }
 
 ForwardingStatus Forwarder::counters() const {
@@ -169,17 +169,17 @@ void Forwarder::Step(absl::FunctionRef<void(MonoTime now)> change, Then then) {
   {
     MutexLock lock(mu_);
     if (failed_) return;
-    failed_ = !HadMemory([&]() ABSL_NO_THREAD_SAFETY_ANALYSIS {
+    failed_ = !CatchBadAlloc([&]() ABSL_NO_THREAD_SAFETY_ANALYSIS {
       // Do not read the clock after Stop(), because Cancel() may be called after the node and its
       // clock have been destroyed.
       change(stopped_ ? MonoTime{} : clock_.Mono());
-      if (!carrying_out_) TakeActions();
+      if (!executing_) TakeActions();
     });
-    if (carrying_out_ || (actions_.empty() && !failed_)) return;
-    carrying_out_ = true;
-    if (then == Then::kLeaveIt && !stopped_) return LeaveToThread();
+    if (executing_ || (actions_.empty() && !failed_)) return;
+    executing_ = true;
+    if (then == Then::kLeaveToThread && !stopped_) return LeaveToThread();
   }
-  CarryOut(kActionsMax);
+  ExecuteActions(kActionsMax);
 }
 
 bool Forwarder::TakeActions() {
@@ -204,14 +204,14 @@ bool Forwarder::TakeLeftActions() {
   return std::exchange(by_thread_, false);
 }
 
-void Forwarder::CarryOut(size_t actions_max) try {
+void Forwarder::ExecuteActions(size_t actions_max) try {
   for (size_t i = 0;; ++i) {
     std::optional<ForwardCore::Action> action;
     {
       MutexLock lock(mu_);
       if (failed_) break;
       if (actions_.empty() && !TakeActions()) {
-        carrying_out_ = false;
+        executing_ = false;
         if (stopped_) changed_.NotifyAll();
         return;
       }
@@ -237,11 +237,11 @@ void Forwarder::Fail() {
   }
   if (options_.on_out_of_memory) options_.on_out_of_memory();
   for (auto& each : ended) {
-    HadMemory([&] { each.second.done(out_of_memory_); });
+    CatchBadAlloc([&] { each.second.done(out_of_memory_); });
     worker_.Release();
   }
   MutexLock lock(mu_);
-  carrying_out_ = false;
+  executing_ = false;
   changed_.NotifyAll();
 }
 
@@ -260,7 +260,7 @@ void Forwarder::Execute(ForwardCore::Send& send) {
     return own_server_->Serve(batch, [this](ForwardAnswer answer) {
       Step([&](MonoTime now)
                ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.OnAnswer(std::move(answer), now); },
-           Then::kLeaveIt);
+           Then::kLeaveToThread);
     });
   }
   if (replica_ != nullptr) {
@@ -268,14 +268,14 @@ void Forwarder::Execute(ForwardCore::Send& send) {
     batch.completes_quorum = replica_->followed().completes_quorum;
   }
   // If sending runs out of memory, the batch is treated as lost on the network.
-  HadMemory([&] { transport_.Send(send.route.address, batch, *this); });
+  CatchBadAlloc([&] { transport_.Send(send.route.address, batch, *this); });
 }
 
 void Forwarder::Execute(ForwardCore::AwaitCommit& wait) {
   const auto then = [this, call = wait.call](bool committed) {
     Step([&](MonoTime now)
              ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.OnCommitted(call, committed, now); },
-         Then::kLeaveIt);
+         Then::kLeaveToThread);
   };
   if (replica_ == nullptr) return then(false);
   if (replica_->followed().HasCommitted(wait.epoch, wait.index)) return then(true);
@@ -298,7 +298,8 @@ void Forwarder::Execute(ForwardCore::CatchUp& wait) {
     // Mark this node as caught up, so that it serves reads. A caller that has written through this
     // node must be able to read from it, even before all data has reached the node's disk.
     if (recent && has_it) replica_->NoteCaughtUp();
-    Step([&](MonoTime) ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.OnCaughtUp(write); }, Then::kLeaveIt);
+    Step([&](MonoTime) ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.OnCaughtUp(write); },
+         Then::kLeaveToThread);
   };
   if (replica_ == nullptr || record.index == 0) return then(false);
   if (replica_->followed().Has(record)) return then(true);
@@ -324,7 +325,7 @@ void Forwarder::Execute(ForwardCore::Finish& finish) {
     if (draining_) changed_.NotifyAll();
   }
   absl::StatusOr<Outcome> outcome = out_of_memory_;
-  HadMemory([&] {
+  CatchBadAlloc([&] {
     if (ended.combined && ended.combined->write) {
       ended.command = ended.combined->write;
       finish.result = std::move(*ended.combined).Conclude(finish.result);
@@ -389,7 +390,7 @@ ForwardReply Forwarder::CombinedWait::Conclude(const absl::StatusOr<ForwardReply
 void Forwarder::Execute(ForwardCore::KeepOnly& keep) { transport_.KeepOnly(keep.address); }
 
 MonoTime Forwarder::Run() {
-  if (TakeLeftActions()) CarryOut(SIZE_MAX);
+  if (TakeLeftActions()) ExecuteActions(SIZE_MAX);
   Step([&](MonoTime now) ABSL_NO_THREAD_SAFETY_ANALYSIS {
     if (stopped_) return;
     sleeps_until_ = MonoTime{};  // The thread is awake, so TakeActions() need not wake it.

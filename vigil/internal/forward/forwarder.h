@@ -134,10 +134,10 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
   void OnAnswer(ForwardAnswer answer) override;
   void OnBroken(uint64_t batch, const absl::Status& why) override;
 
-  enum class Then { kCarryOut, kLeaveIt };
-  void Step(absl::FunctionRef<void(MonoTime now)> change, Then then = Then::kCarryOut);
+  enum class Then { kExecuteNow, kLeaveToThread };
+  void Step(absl::FunctionRef<void(MonoTime now)> change, Then then = Then::kExecuteNow);
   // Executes at most `actions_max` actions, and leaves the rest to the forwarder's thread.
-  void CarryOut(size_t actions_max);
+  void ExecuteActions(size_t actions_max);
   // Moves the core's actions to actions_. If the core has none, first lets it build the next batch.
   // Returns true if actions_ is not empty.
   bool TakeActions() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -168,7 +168,7 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
   std::unordered_map<uint64_t, Pending> pending_ ABSL_GUARDED_BY(mu_);
   std::deque<ForwardCore::Action> actions_ ABSL_GUARDED_BY(mu_);
   // True while a thread is executing actions, or is about to.
-  bool carrying_out_ ABSL_GUARDED_BY(mu_) = false;
+  bool executing_ ABSL_GUARDED_BY(mu_) = false;
   bool by_thread_ ABSL_GUARDED_BY(mu_) = false;  // True if the actions were left to worker_.
   std::optional<ForwardRoute> route_ ABSL_GUARDED_BY(mu_);
   bool route_is_new_ ABSL_GUARDED_BY(mu_) = false;

@@ -12,7 +12,7 @@
 namespace vigil {
 namespace {
 
-absl::Status Foreign() {
+absl::Status NotAForwardMessage() {
   return absl::InvalidArgumentError("not a message about a forwarded write");
 }
 
@@ -44,7 +44,7 @@ absl::StatusOr<ForwardRequest> FromProto(v1::ForwardRequest&& from) {
     return absl::UnimplementedError("the master refuses this client: " + why);
   auto command = DecodeCommand(std::move(*from.mutable_command()), from.receipt_leader());
   if (!command.ok()) return command.status();
-  if (from.slot() >= kSessionSlots || from.sequence() == 0) return Foreign();
+  if (from.slot() >= kSessionSlots || from.sequence() == 0) return NotAForwardMessage();
   ForwardRequest to;
   to.call = from.call();
   to.session = {from.session_high(), from.session_low()};
@@ -94,7 +94,7 @@ absl::StatusOr<ReceivedBatch> BatchFromProto(v1::ForwardRequest&& from,
     const std::string_view bytes = rest.String();
     if (writes == kSessionSlots ||
         !other.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
-      return Foreign();
+      return NotAForwardMessage();
     take(other);
   }
   return to;

@@ -46,11 +46,12 @@ std::string EncodeSessionEntry(const SessionEntry& entry) {
   engine::AppendVarint(entry.sequence, out);
   if (!entry.done_again.empty()) engine::AppendVarint(entry.done_again.size(), out);
   for (const uint64_t sequence : entry.done_again) engine::AppendVarint(sequence, out);
-  engine::AppendVarint(static_cast<uint64_t>(entry.verdict.code()) |
-                           static_cast<uint64_t>(engine::ReasonIn(entry.verdict)) << kReasonShift,
+  engine::AppendVarint(static_cast<uint64_t>(entry.result_status.code()) |
+                           static_cast<uint64_t>(engine::ReasonIn(entry.result_status))
+                               << kReasonShift,
                        out);
-  if (!entry.verdict.ok()) {
-    out.append(entry.verdict.message().data(), entry.verdict.message().size());
+  if (!entry.result_status.ok()) {
+    out.append(entry.result_status.message().data(), entry.result_status.message().size());
   } else if (kept) {
     out.append(entry.outcome);
   }
@@ -83,7 +84,7 @@ absl::StatusOr<SessionEntry> DecodeSessionEntry(std::string_view bytes) {
   if (code == 0) {
     entry.outcome = std::string(bytes);
   } else {
-    entry.verdict =
+    entry.result_status =
         engine::WithReason(engine::ToReason(reason),
                            absl::Status(static_cast<absl::StatusCode>(code), std::string(bytes)));
   }

@@ -66,10 +66,10 @@ struct SessionEntry {
   static constexpr size_t kDoneAgainMax = 4;
 
   uint64_t sequence = 0;
-  absl::Status verdict;  // The status that the write returned.
-  bool changed = true;   // False if the write found nothing to change.
-  bool kept = true;      // False if the outcome was too large to store.
-  std::string outcome;   // The write's Outcome::tuple.
+  absl::Status result_status;  // The status that the write returned.
+  bool changed = true;         // False if the write found nothing to change.
+  bool kept = true;            // False if the outcome was too large to store.
+  std::string outcome;         // The write's Outcome::tuple.
   // The sequence numbers of writes in this slot that were executed although an earlier master may
   // have executed them too. If a failover drops the earlier master's record, such a write is not
   // lost.

@@ -128,7 +128,7 @@ AsyncOperation CommandExecutor::Begin(const Command& command, Async::Done<Outcom
 
 AsyncOperation CommandExecutor::AnswerAtAck(const Written& written, Async::Done<Receipt> done,
                                             AckDelivery delivery) {
-  if (written.ack.to_group == Ack::kQuorum) acks_->OncePerGroup([this] { port_.AskQuorum(); });
+  if (written.ack.to_group == Ack::kQuorum) acks_->OncePerBatch([this] { port_.AskQuorum(); });
   return OperationOf(acks_,
                      acks_->Await(written.ack, written.deadline.at(), std::move(done), delivery));
 }

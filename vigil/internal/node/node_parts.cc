@@ -97,8 +97,8 @@ void AwaitQuorumBeforeClose(const engine::Engine& engine, replication::Replicato
 // Waits until `deadline` for a shortage of disk space or file descriptors to end. During a
 // shortage, acknowledged writes may exist only in memory. Does not wait for a disk that is merely
 // slow, because SyncAndMarkClean() does that later.
-void OutlastShortage(engine::Engine& engine, const engine::Shortage& shortage, const Clock& clock,
-                     MonoTime deadline) {
+void AwaitEndOfShortage(engine::Engine& engine, const engine::Shortage& shortage,
+                        const Clock& clock, MonoTime deadline) {
   // Long enough for the sync to run into a shortage, if there is one.
   constexpr absl::Duration kPollInterval = absl::Milliseconds(100);
   const uint64_t last = engine.last_index();
@@ -253,7 +253,7 @@ absl::Status NodeParts::StopOnce() {
   if (started_ && handovers) HandOver((half - drained_for_) / 2);
   if (started_) AwaitQuorumBeforeClose(*engine, *replicator, clock, halfway);
   if (shortage_ != nullptr) {
-    if (started_) OutlastShortage(*engine, *shortage_, clock, halfway);
+    if (started_) AwaitEndOfShortage(*engine, *shortage_, clock, halfway);
     // Stop waiting for disk space, to unblock the threads that are stopped below.
     shortage_->EndWaits();
   }
@@ -393,7 +393,7 @@ absl::Status NodeParts::OpenReplicator() {
       replication::DroppedOptions{
           .dir = options.data_dir.empty() ? "" : replication::DroppedDirIn(options.data_dir),
           .listener = MakeDroppedFeed(callbacks.executor, callbacks.on_dropped_writes),
-          .done_again = [this](const auto& record) { return IsDoneAgain(*engine, record); }},
+          .done_again = [this](const auto& record) { return WasReexecuted(*engine, record); }},
       [this](std::string_view attachment) { commands->forwarder().OnAttachment(attachment); });
   policy.emplace(opened.policy, options, *engine, *replicator, callbacks.logger);
   if (alone) promotion.emplace(*replicator);

@@ -35,7 +35,7 @@ struct Transactions::Call {
   bool from_source = false;
   bool manual_flush = false;
   // The status that the last run of the body returned, and the Ack that the run needs.
-  absl::Status verdict;
+  absl::Status result_status;
   Ack ack;
   bool popped = false;
   bool touches = true;
@@ -62,12 +62,12 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
                            .pending = writes && writer.Waits(handle.ack()),
                            .ack = handle.ack()});
     }
-    call.verdict = call.body(handle);
+    call.result_status = call.body(handle);
     call.ack = handle.ack();
     call.popped = transaction->popped();
     call.touches = transaction->touches();
     if (!handle.misuse().ok()) {
-      call.verdict = handle.misuse();
+      call.result_status = handle.misuse();
       call.ack = call.options.ack;
     }
     // If the body has asked for a stronger Ack, check that this master can honour it. For a dry run
@@ -76,12 +76,12 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
       const auto admitted = ports_.commands.admission().CheckAck(call.ack);
       if (!admitted.ok()) return admitted.status();
     }
-    given_up = !call.verdict.ok() && transaction->status().ok();
+    given_up = !call.result_status.ok() && transaction->status().ok();
     if (proposal != nullptr) {
       proposal->commands = transaction->EncodeProposal();
       proposal->now = absl::FromUnixMillis(transaction->now().ms);
     }
-    return call.verdict;
+    return call.result_status;
   };
   absl::StatusOr<uint64_t> index = ports_.engine.Transact({.keys = call.keys,
                                                            .all_keys = call.options.all_keys,
@@ -111,7 +111,7 @@ absl::Status Transactions::RunReadOnly(Call& call) {
   }
   // Check again, because a full sync may have freed the data while the body ran.
   if (!has_data()) return presence.NoData();
-  return std::move(call.verdict);
+  return std::move(call.result_status);
 }
 
 absl::StatusOr<Written> Transactions::RunOnMaster(Call& call, absl::Duration timeout,
@@ -146,9 +146,9 @@ absl::StatusOr<CommitResult> Transactions::Transact(absl::Span<const KeyName> ke
   }
   const absl::StatusOr<Written> written = RunOnMaster(call, absl::ZeroDuration(), OnFull::kRefuse);
   if (!written.ok()) return written.status();
-  if (!call.verdict.ok()) return call.verdict;
+  if (!call.result_status.ok()) return call.result_status;
   const PendingAck& ack = written->ack;
-  if (!ack.verdict.ok()) return ack.verdict;
+  if (!ack.result_status.ok()) return ack.result_status;
   return CommitResult{.receipt = ack.receipt,
                       .changed = ack.applied,
                       .pending = !ack.reached(),
@@ -170,7 +170,7 @@ absl::StatusOr<Receipt> Transactions::Update(absl::Span<const KeyName> keys, Tra
   if (!from_source && ports_.commands.forwarder().Takes(written.status(), options.timeout))
     return RunOnReplica(call, deadline);
   if (!written.ok()) return written.status();
-  if (!call.verdict.ok()) written->ack.verdict = call.verdict;
+  if (!call.result_status.ok()) written->ack.result_status = call.result_status;
   return ports_.commands.AwaitAck(*written);
 }
 
@@ -197,7 +197,7 @@ class Transactions::DryRunner {
     if (absl::IsFailedPrecondition(ran_)) return owner_.ports_.commands.NotMaster();
     if (!ran_.ok()) return ran_;
     proposal_.point = *point;
-    proposal_.verdict = call_.verdict;
+    proposal_.result_status = call_.result_status;
     proposal_.ack = call_.ack;
     // Force a retry if databases were swapped since the body began. The master checks only for
     // swaps after `point`, which may be later than the run of the body.
@@ -355,7 +355,7 @@ AsyncOperation Transactions::Begin(HookedAsync& async, absl::Span<const KeyName>
   } else if (options.read_only) {
     if (absl::Status s = RunReadOnly(call); !s.ok()) result = s;
   } else if (auto written = RunOnMaster(call, options.timeout, OnFull::kRefuse); written.ok()) {
-    if (!call.verdict.ok()) written->ack.verdict = call.verdict;
+    if (!call.result_status.ok()) written->ack.result_status = call.result_status;
     return commands.AnswerAtAck(*written, finish);
   } else if (commands.forwarder().Takes(written.status(), options.timeout)) {
     commands.acks()->Answer([update](const auto&) { update->Attempt(); }, result);

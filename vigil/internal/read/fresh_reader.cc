@@ -14,7 +14,7 @@ absl::Status Closing() { return absl::CancelledError("this node is being destroy
 absl::Status NoAnswer() { return absl::DeadlineExceededError("no answer came in time"); }
 
 // The queue of steps of a blocking read. The caller's thread runs the steps.
-class StepsHere {
+class CallerStepQueue {
  public:
   void Add(std::function<void()> step) {
     MutexLock lock(mu_);
@@ -43,7 +43,7 @@ class StepsHere {
 absl::StatusOr<ReadPoint> FreshReader::Read(const Freshness& freshness,
                                             const std::function<void()>& read,
                                             absl::Duration timeout) {
-  const auto steps = std::make_shared<StepsHere>();
+  const auto steps = std::make_shared<CallerStepQueue>();
   // A step may be posted after the caller has returned. The pointer is weak to avoid a reference
   // cycle, because each queued step owns the read.
   const auto run = [weak = std::weak_ptr(steps)](std::function<void()> step) {

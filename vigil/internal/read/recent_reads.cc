@@ -19,10 +19,10 @@ void RecentReads::Add(const KeyName& key) {
 
 std::shared_ptr<const Command> RecentReads::Take(bool wanted) {
   MutexLock lock(mu_);
-  if (under_way_) return nullptr;
+  if (in_flight_) return nullptr;
   open_ = wanted;
   if (!wanted || keys_.empty()) return nullptr;
-  under_way_ = true;
+  in_flight_ = true;
   count_ = 0;
   ++seed_;
   for (std::atomic<bool>& each : seen_) each.store(false, std::memory_order_relaxed);

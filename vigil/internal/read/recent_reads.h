@@ -37,7 +37,7 @@ class RecentReads {
   // Returns the kTouch command to send, or null if there is none. Call OnAnswered() when the
   // command has finished. `wanted` decides whether Note() records keys from now on.
   std::shared_ptr<const Command> Take(bool wanted);
-  void OnAnswered() { under_way_ = false; }
+  void OnAnswered() { in_flight_ = false; }
 
  private:
   void Add(const KeyName& key);
@@ -47,7 +47,7 @@ class RecentReads {
   std::atomic<uint64_t> seed_{0};
   // Marks the keys that are already in the batch. Indexed by the hash of the key.
   std::array<std::atomic<bool>, 16 * kKeysMax> seen_{};
-  std::atomic<bool> under_way_{false};
+  std::atomic<bool> in_flight_{false};
   Mutex mu_;
   std::string keys_ ABSL_GUARDED_BY(mu_);  // The batch, encoded like Command::more_keys.
   size_t count_ ABSL_GUARDED_BY(mu_) = 0;

@@ -3,7 +3,7 @@
 namespace vigil::recipes {
 namespace {
 
-constexpr absl::Duration kClosePatience = absl::Seconds(5);
+constexpr absl::Duration kCloseGracePeriod = absl::Seconds(5);
 
 }  // namespace
 
@@ -14,7 +14,7 @@ CloseGuard::CloseGuard(Store& store, const std::stop_token& cancel)
       on_closing_(HooksOf(store).closing.get_token(),
                   [this] {
                     if (const MutexLock lock(mu_); open_until_ == MonoTime{})
-                      open_until_ = SystemClock().Mono() + kClosePatience;
+                      open_until_ = SystemClock().Mono() + kCloseGracePeriod;
                     stop_.request_stop();
                   }),
       on_close_(store.OnClose([this] {

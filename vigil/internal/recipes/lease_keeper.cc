@@ -83,10 +83,10 @@ MonoTime LeaseKeeper::OnTimer() {
         if (!entry.lost.stop_requested()) lost.push_back(entry.lost);
         continue;
       }
-      const bool waits = !entry.under_way && entry.lease.renew_at() > now;
+      const bool waits = !entry.in_flight && entry.lease.renew_at() > now;
       next = std::min(
           {next, entry.limit, entry.lease.ends_at(), waits ? entry.lease.renew_at() : next});
-      if (waits || entry.under_way || sending_.contains(entry.store)) continue;
+      if (waits || entry.in_flight || sending_.contains(entry.store)) continue;
       // If TryPost() fails, the timer retries within Worker::kLinger.
       if (senders_.TryPost(std::bind_front(&LeaseKeeper::Renew, this, entry.store)).ok())
         sending_.insert(entry.store);
@@ -121,7 +121,7 @@ auto LeaseKeeper::TakeDue(HookedAsync* store, MonoTime now) -> std::vector<Renew
   std::vector<Renewals> batches;
   MutexLock lock(mu_);
   for (auto& [id, entry] : entries_) {
-    if (entry.store != store || entry.under_way || entry.lease.early_at() > now ||
+    if (entry.store != store || entry.in_flight || entry.lease.early_at() > now ||
         !entry.lease.ValidAt(now))
       continue;
     const internal::Command& renewal = *entry.renewal;
@@ -134,7 +134,7 @@ auto LeaseKeeper::TakeDue(HookedAsync* store, MonoTime now) -> std::vector<Renew
     internal::TupleWriter(batch.commands).Add(renewal);
     // Cap the timeout at two thirds of the remaining lease, to leave time for a retry.
     batch.timeout = std::min(batch.timeout, (entry.lease.ends_at() - now) * 2 / 3);
-    entry.under_way = true;
+    entry.in_flight = true;
   }
   return batches;
 }
@@ -147,7 +147,7 @@ void LeaseKeeper::OnRenewed(const std::vector<Id>& ids, MonoTime sent,
     const bool holds = internal::TupleReader(results.String()).Bool();
     if (!entries_.contains(id)) continue;
     Entry& entry = entries_.at(id);
-    entry.under_way = false;
+    entry.in_flight = false;
     if (!outcome.ok()) {
       entry.lease.OnFailed(sent);
     } else if (holds) {

@@ -33,7 +33,7 @@ class LeaseKeeper {
     SharedCommand renewal;  // The command returns true if the lease is still held.
     std::stop_source lost;
     MonoTime limit = MonoTime::InfiniteFuture();  // The lease ends at this time despite renewals.
-    bool under_way = false;
+    bool in_flight = false;
   };
   using Id = uint64_t;
 

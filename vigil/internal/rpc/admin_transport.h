@@ -29,7 +29,7 @@ struct RpcResult {
 
   // Returns true if the failure is transient, so that the same read may succeed later. That
   // includes kCancelled, which means that the node is closing.
-  bool MayPass() const {
+  bool IsTransient() const {
     const absl::Status& error = reply.status();
     if (absl::IsUnauthenticated(error) || absl::IsUnimplemented(error)) return false;
     return fate != Fate::kAnswered || absl::IsCancelled(error) || absl::IsUnavailable(error);

@@ -182,7 +182,7 @@ ChangeReader::Progress ChangeReader::Follow() {
 
 ChangeReader::Progress ChangeReader::Read(const replication::LogFacts& facts, uint64_t end) {
   const absl::StatusOr<engine::LogSlice> slice =
-      source_.engine.ReadLog(cursor_.next(), kGroupBytes);
+      source_.engine.ReadLog(cursor_.next(), kBatchLogBytes);
   const replication::LogFacts after = source_.facts();
   if (after.generation != facts.generation || after.replacing) return {};
 
@@ -194,7 +194,7 @@ ChangeReader::Progress ChangeReader::Read(const replication::LogFacts& facts, ui
       // The first time, skip to the oldest readable record. That record is the next to be trimmed,
       // so a slow subscriber could get one gap after another. The second time in a row, skip to the
       // end.
-      const uint64_t first = std::exchange(fell_out_, true)
+      const uint64_t first = std::exchange(fell_behind_, true)
                                  ? std::max(in_memory, end + 1)
                                  : source_.engine.FirstReadable(cursor_.next(), in_memory);
       return Deliver({.gap = cursor_.SkipTo(first, facts.history)});
@@ -202,7 +202,7 @@ ChangeReader::Progress ChangeReader::Read(const replication::LogFacts& facts, ui
     return {};
   }
   if (slice->first == 0) return {.moved = false};
-  fell_out_ = false;
+  fell_behind_ = false;
   const auto views = engine::FilterChanges(*slice, end, filter_, *numbers_);
   if (!views.ok()) {
     return Deliver({.gap = cursor_.SkipTo(slice->last + 1, facts.history)});

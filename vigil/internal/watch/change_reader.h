@@ -43,7 +43,7 @@ class ChangeReader {
  public:
   // Each batch is made from this many bytes of the log, or from one record if that record is
   // larger. The batch holds the changes that pass the filter.
-  static constexpr size_t kGroupBytes = 256 << 10;
+  static constexpr size_t kBatchLogBytes = 256 << 10;
   // After this many records without a matching change, a subscriber gets an empty batch. That keeps
   // the subscriber's position up to date.
   static constexpr uint64_t kSilentRecordsMax = 100'000;
@@ -84,7 +84,7 @@ class ChangeReader {
   ChangeCursor cursor_{{}};
   Now start_;
   // True if the reader has fallen behind the oldest available record, and has read nothing since.
-  bool fell_out_ = false;
+  bool fell_behind_ = false;
   uint64_t delivered_ = 0;
   // The mapping from stored to logical database numbers at the cursor, if it is known. Swaps of
   // databases change the mapping.

@@ -26,7 +26,7 @@ std::function<void(const replication::DroppedReport&)> MakeDroppedFeed(Executor&
 
 // Returns true if `record` is a forwarded write that the group has since executed again in another
 // record. Uses the session entries (write_session.h) to find out.
-bool IsDoneAgain(const engine::Engine& engine, const engine::RecordView& record);
+bool WasReexecuted(const engine::Engine& engine, const engine::RecordView& record);
 
 }  // namespace vigil
 

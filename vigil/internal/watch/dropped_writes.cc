@@ -151,21 +151,21 @@ class Delivery : public std::enable_shared_from_this<Delivery> {
 
  private:
   void Deliver(uint64_t unread) {
-    DroppedWrites piece{.file = report_.source.path, .unread_records = unread};
+    DroppedWrites chunk{.file = report_.source.path, .unread_records = unread};
     size_t bytes = 0;
-    while (piece.writes.size() < kDroppedWritesMax && bytes < kDroppedBytesMax &&
+    while (chunk.writes.size() < kDroppedWritesMax && bytes < kDroppedBytesMax &&
            writes_.HasNext()) {
-      const DroppedWrite& write = piece.writes.emplace_back(writes_.Take());
+      const DroppedWrite& write = chunk.writes.emplace_back(writes_.Take());
       bytes += SizeOf(write);
     }
-    piece.more = writes_.HasNext();
-    piece.error = writes_.error();
-    if (!piece.writes.empty() || unread > 0 || !piece.error.ok()) {
-      threw_ |= !executor_.exceptions().Run("on_dropped_writes", [&] { listener_(piece); });
+    chunk.more = writes_.HasNext();
+    chunk.error = writes_.error();
+    if (!chunk.writes.empty() || unread > 0 || !chunk.error.ok()) {
+      threw_ |= !executor_.exceptions().Run("on_dropped_writes", [&] { listener_(chunk); });
     }
-    if (piece.more) {
+    if (chunk.more) {
       executor_.Post([self = shared_from_this()] { self->Deliver(0); });
-    } else if (!threw_ && (piece.error.ok() || absl::IsDataLoss(piece.error))) {
+    } else if (!threw_ && (chunk.error.ok() || absl::IsDataLoss(chunk.error))) {
       // Mark the report as delivered even if its file is damaged, because a retry at the node's
       // next start would find the same damage.
       report_.mark_delivered();
@@ -254,7 +254,7 @@ absl::StatusOr<std::vector<DroppedFile>> ListDroppedFiles(const std::string& dat
   return std::move(*files);
 }
 
-bool IsDoneAgain(const engine::Engine& engine, const RecordView& record) {
+bool WasReexecuted(const engine::Engine& engine, const RecordView& record) {
   bool again = false;
   ForEachEffect(record, [&](const RecordView& effect) {
     if (!IsDedupEntry(effect)) return;

@@ -24,7 +24,7 @@ std::shared_ptr<GroupNow::Answer> GroupNow::AskMaster() {
   const auto answer = std::make_shared<Answer>();
   {
     MutexLock lock(mu_);
-    if (open_ >= kOpenQuestionsMax) return newest_;
+    if (open_ >= kPendingReadIndexMax) return newest_;
     if (open_++ == 0) silent_since_ = clock_.Mono();
     newest_ = answer;
   }

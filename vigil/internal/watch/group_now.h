@@ -50,7 +50,7 @@ class GroupNow {
  private:
   // The maximum number of ReadIndex requests in flight. Further calls share the newest request. The
   // replicator accepts only a limited number of such requests, and fresh reads need them too.
-  static constexpr size_t kOpenQuestionsMax = 64;
+  static constexpr size_t kPendingReadIndexMax = 64;
 
   using Answer = std::optional<Position>;  // Every Answer is guarded by mu_.
 

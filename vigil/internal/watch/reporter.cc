@@ -15,7 +15,7 @@
 namespace vigil {
 namespace {
 
-bool TakesALine(int descriptor) {
+bool IsWritableNow(int descriptor) {
   // Do not write if the descriptor is closed or has FD_CLOEXEC set. That flag indicates that the
   // application has closed standard error, and that one of the node's files has reused its number.
   if (fcntl(descriptor, F_GETFD) != 0) return false;
@@ -43,7 +43,7 @@ bool StandardErrorLog::Write(std::string_view warning, MonoTime now) {
     period_ends_ = now + kPeriod;
     lines_left_ = kLinesMax;
   }
-  if (lines_left_ == 0 || !TakesALine(descriptor_)) return false;
+  if (lines_left_ == 0 || !IsWritableNow(descriptor_)) return false;
   --lines_left_;
   // Truncate the line to PIPE_BUF bytes, which a writable pipe accepts atomically and without
   // blocking.

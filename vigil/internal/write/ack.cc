@@ -56,32 +56,32 @@ std::string ToString(const Ack& ack) {
   return {};
 }
 
-size_t MarkOf(const PendingAck& ack) {
-  if (ack.to_disk) return kDiskMark;
+size_t WatermarkOf(const PendingAck& ack) {
+  if (ack.to_disk) return kDiskWatermark;
   switch (ack.to_group.level()) {
     case Ack::kReplicas:
-      return kReplicasMark + static_cast<size_t>(ack.to_group.replicas()) - 1;
+      return kReplicasWatermark + static_cast<size_t>(ack.to_group.replicas()) - 1;
     case Ack::kQuorumDurable:
-      return kQuorumDurableMark;
+      return kQuorumDurableWatermark;
     case Ack::kMemory:
     case Ack::kDisk:
     case Ack::kQuorum:
     case Ack::kDefault:
       break;
   }
-  return kQuorumMark;
+  return kQuorumWatermark;
 }
 
 uint64_t IndexAt(size_t mark, const AckProgress& progress) {
   switch (mark) {
-    case kDiskMark:
+    case kDiskWatermark:
       return progress.durable;
-    case kQuorumMark:
+    case kQuorumWatermark:
       return progress.group.index;
-    case kQuorumDurableMark:
+    case kQuorumDurableWatermark:
       return progress.group.durable;
     default:
-      return progress.group.held_by[mark - kReplicasMark];
+      return progress.group.held_by[mark - kReplicasWatermark];
   }
 }
 
@@ -95,7 +95,7 @@ void UpdateAck(PendingAck& ack, const AckProgress& progress) {
     if (ack.reached()) return;
   }
   const bool combined = ack.combined != Ack::kMemory;
-  while (IndexAt(MarkOf(ack), progress) >= index) {
+  while (IndexAt(WatermarkOf(ack), progress) >= index) {
     ack.receipt.reached = std::exchange(ack.to_group, Ack::kMemory);
     if (!combined) return;
     if (ack.receipt.reached.level() == Ack::kReplicas) {

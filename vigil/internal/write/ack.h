@@ -51,7 +51,7 @@ struct PendingAck {
   // that the write was applied.
   bool applied = true;
   // If not OK, the caller receives this error once the Ack is reached.
-  absl::Status verdict;
+  absl::Status result_status;
 
   bool reached() const { return !to_disk && to_group == Ack::kMemory; }
 };
@@ -63,18 +63,18 @@ std::string ToString(const Ack& ack);
 
 // The watermarks that a write can wait for. The wait ends when the watermark reaches the index of
 // the write. Each watermark is the highest index that is:
-//   kDiskMark            synced by this node
-//   kQuorumMark          held by a quorum
-//   kQuorumDurableMark   synced by a quorum
-//   kReplicasMark + n    held by n + 1 replicas
-inline constexpr size_t kDiskMark = 0;
-inline constexpr size_t kQuorumMark = 1;
-inline constexpr size_t kQuorumDurableMark = 2;
-inline constexpr size_t kReplicasMark = 3;
-inline constexpr size_t kMarks =
-    kReplicasMark + std::tuple_size_v<decltype(replication::CommitPoint::held_by)>;
+//   kDiskWatermark            synced by this node
+//   kQuorumWatermark          held by a quorum
+//   kQuorumDurableWatermark   synced by a quorum
+//   kReplicasWatermark + n    held by n + 1 replicas
+inline constexpr size_t kDiskWatermark = 0;
+inline constexpr size_t kQuorumWatermark = 1;
+inline constexpr size_t kQuorumDurableWatermark = 2;
+inline constexpr size_t kReplicasWatermark = 3;
+inline constexpr size_t kWatermarks =
+    kReplicasWatermark + std::tuple_size_v<decltype(replication::CommitPoint::held_by)>;
 // Returns the watermark that the write waits for next. REQUIRES: !ack.reached().
-size_t MarkOf(const PendingAck& ack);
+size_t WatermarkOf(const PendingAck& ack);
 uint64_t IndexAt(size_t mark, const AckProgress& progress);
 
 // Updates the receipt and what the write still waits for. Does nothing if the
@@ -83,7 +83,7 @@ void UpdateAck(PendingAck& ack, const AckProgress& progress);
 
 // Returns the result of a write that has reached its Ack.
 inline absl::StatusOr<Receipt> AnswerOf(const PendingAck& ack) {
-  if (!ack.verdict.ok()) return ack.verdict;
+  if (!ack.result_status.ok()) return ack.result_status;
   return ack.receipt;
 }
 

@@ -13,12 +13,12 @@ uint64_t AckQueue::Add(const PendingAck& ack, MonoTime deadline, Done done, AckD
 
 std::vector<AckQueue::Answer> AckQueue::Advance(const AckProgress& progress, MonoTime now) {
   std::vector<Answer> answers;
-  for (const uint64_t number : Concerned(progress)) {
+  for (const uint64_t number : AffectedWaiters(progress)) {
     Waiter& waiter = waiters_.at(number);
     PendingAck ack = waiter.ack;
     if (auto result = Evaluate(ack, progress)) {
       answers.push_back(Take(number, *std::move(result)));
-    } else if (MarkOf(ack) != MarkOf(waiter.ack)) {
+    } else if (WatermarkOf(ack) != WatermarkOf(waiter.ack)) {
       OrderOf(waiter.ack).erase({ack.receipt.index, number});
       OrderOf(ack).emplace(ack.receipt.index, number);
       waiter.ack = ack;
@@ -34,7 +34,7 @@ std::vector<AckQueue::Answer> AckQueue::Advance(const AckProgress& progress, Mon
   return answers;
 }
 
-std::vector<uint64_t> AckQueue::Concerned(const AckProgress& progress) const {
+std::vector<uint64_t> AckQueue::AffectedWaiters(const AckProgress& progress) const {
   std::vector<uint64_t> numbers;
   const auto up_to = [&](const ByIndex& order, uint64_t index) {
     for (const auto& [at, number] : order) {
@@ -43,8 +43,8 @@ std::vector<uint64_t> AckQueue::Concerned(const AckProgress& progress) const {
     }
   };
   const bool all = progress.group.epoch != epoch_ || !progress.health.ok();
-  for (size_t mark = 0; mark < kMarks; ++mark) {
-    const bool every = all || (mark == kDiskMark && !progress.disk.ok());
+  for (size_t mark = 0; mark < kWatermarks; ++mark) {
+    const bool every = all || (mark == kDiskWatermark && !progress.disk.ok());
     up_to(orders_[mark], every ? UINT64_MAX : IndexAt(mark, progress));
   }
   return numbers;

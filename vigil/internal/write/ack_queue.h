@@ -58,7 +58,7 @@ class AckQueue {
 
   // Returns the earliest deadline, or the infinite future if no write is waiting.
   MonoTime next_deadline() const;
-  bool awaits_disk() const { return !orders_[kDiskMark].empty(); }
+  bool awaits_disk() const { return !orders_[kDiskWatermark].empty(); }
   bool empty() const { return waiters_.empty(); }
   size_t size() const { return waiters_.size(); }
 
@@ -72,12 +72,12 @@ class AckQueue {
   // Each pair holds the log index and the number of a waiting write.
   using ByIndex = std::set<std::pair<uint64_t, uint64_t>>;
 
-  ByIndex& OrderOf(const PendingAck& ack) { return orders_[MarkOf(ack)]; }
-  std::vector<uint64_t> Concerned(const AckProgress& progress) const;
+  ByIndex& OrderOf(const PendingAck& ack) { return orders_[WatermarkOf(ack)]; }
+  std::vector<uint64_t> AffectedWaiters(const AckProgress& progress) const;
   Answer Take(uint64_t waiter, absl::StatusOr<Receipt> result);
 
   std::unordered_map<uint64_t, Waiter> waiters_;
-  std::array<ByIndex, kMarks> orders_;
+  std::array<ByIndex, kWatermarks> orders_;
   std::set<std::pair<MonoTime, uint64_t>> deadlines_;
   uint64_t numbers_ = 0;
   // The epoch of all waiting writes, or nullopt if their epochs may differ.

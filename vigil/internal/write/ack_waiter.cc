@@ -85,9 +85,9 @@ void AckWaiter::Cancel(uint64_t waiter) {
   if (auto answer = queue_.Cancel(waiter)) Add(*answer);
 }
 
-void AckWaiter::OncePerGroup(std::function<void()> send) {
-  if (!executor_ || !executor_->IsCurrentThread() || !after_group_) return send();
-  after_group_ = std::move(send);
+void AckWaiter::OncePerBatch(std::function<void()> send) {
+  if (!executor_ || !executor_->IsCurrentThread() || !after_batch_) return send();
+  after_batch_ = std::move(send);
 }
 
 void AckWaiter::Moved() {
@@ -124,7 +124,7 @@ void AckWaiter::Wake() {
 }
 
 void AckWaiter::PostDeliver() {
-  if (HadMemory([&] { executor_->Post([this] { Deliver(); }); })) return;
+  if (CatchBadAlloc([&] { executor_->Post([this] { Deliver(); }); })) return;
   post_failed_ = true;
   Wake();
 }
@@ -178,7 +178,7 @@ void AckWaiter::Call(AckQueue::Answer& answer) {
     executor_->exceptions().Run("an asynchronous call", call);
     executor_->Release();
   } else {
-    HadMemory(call);
+    CatchBadAlloc(call);
     worker_.Release();
   }
 }
@@ -191,9 +191,9 @@ void AckWaiter::Deliver() {
     MutexLock lock(mu_);
     group.swap(answers_);
   }
-  after_group_ = [] {};
+  after_batch_ = [] {};
   for (AckQueue::Answer& each : group) Call(each);
-  HadMemory(*std::exchange(after_group_, std::nullopt));
+  CatchBadAlloc(*std::exchange(after_batch_, std::nullopt));
   MutexLock lock(mu_);
   if (!answers_.empty()) return PostDeliver();
   delivering_ = false;

@@ -68,7 +68,7 @@ class AckWaiter final : public Cancellable {
                  AckDelivery delivery = AckDelivery::kPosted);
   // Releases a permit without Answer() or Await(). Use this if the operation is answered in another
   // way, or has thrown an exception.
-  void GiveBack() {
+  void ReleasePermit() {
     Answer([](const auto&) {}, Receipt{}, AckDelivery::kInline);
   }
   // Like Answer(), but for a result of any type. `done` may be empty.
@@ -97,7 +97,7 @@ class AckWaiter final : public Cancellable {
   // Normally calls `send` at once. Inside a `done` callback, defers `send` until the whole batch of
   // callbacks has run, and then calls only the most recent `send`. The writes that those callbacks
   // begin thus share one message to the replicas.
-  void OncePerGroup(std::function<void()> send);
+  void OncePerBatch(std::function<void()> send);
 
   // Call this when the commit index or the epoch has changed. The calling thread completes the
   // affected writes, which is faster than waking the waiter's thread. Does not block, and takes no
@@ -148,9 +148,9 @@ class AckWaiter final : public Cancellable {
   std::atomic<uint64_t> polls_{0};
   // True if PostDeliver() ran out of memory. Run() then tries again.
   std::atomic<bool> post_failed_{false};
-  // The call that OncePerGroup() has deferred. Has a value while Deliver() runs a batch of
+  // The call that OncePerBatch() has deferred. Has a value while Deliver() runs a batch of
   // callbacks. Used only on the executor's thread.
-  std::optional<std::function<void()>> after_group_;
+  std::optional<std::function<void()>> after_batch_;
 
   Mutex mu_;
   CondVar settled_;  // Notified when beginning_ becomes 0 or delivering_ becomes false.

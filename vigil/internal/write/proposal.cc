@@ -29,7 +29,7 @@ absl::StatusOr<internal::Request> ProposalLoop::BatchOf(absl::StatusOr<Proposal>
     // check that always fails (no key both exists and has version 0), so that it is retried like
     // any other conflict.
     commands = EncodeCommand(internal::CheckRequest("", When::kIfPresent, 0).command());
-  } else if (!proposal->verdict.ok()) {
+  } else if (!proposal->result_status.ok()) {
     commands.resize(BytesOfChecks(commands));
   }
   internal::Request batch =
@@ -41,7 +41,7 @@ absl::StatusOr<internal::Request> ProposalLoop::BatchOf(absl::StatusOr<Proposal>
 std::optional<absl::StatusOr<Receipt>> ProposalLoop::After(const Proposal& proposal,
                                                            const absl::StatusOr<Outcome>& outcome,
                                                            absl::Duration left) {
-  if (outcome.ok() && !proposal.verdict.ok()) return proposal.verdict;
+  if (outcome.ok() && !proposal.result_status.ok()) return proposal.result_status;
   if (outcome.ok()) return outcome->receipt;
   if (!absl::IsAborted(outcome.status())) return outcome.status();
   ++losses_;

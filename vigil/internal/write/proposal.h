@@ -29,7 +29,7 @@ struct Proposal {
   // The log position at which the body read. Checking versions alone is not enough, because after a
   // failover the same version may belong to a different value.
   ReadPoint point = {};
-  absl::Status verdict = {};  // The status that the body returned.
+  absl::Status result_status = {};  // The status that the body returned.
   Ack ack = Ack::kMemory;
   bool stale = false;  // True if the sender already knows that the body must run again.
 };

@@ -32,7 +32,7 @@ bool NeedsConfirmation(const absl::Status& error, Ack ack, const WriteMode& mode
                                               Await await) {
   static constexpr WriteMode kMode{.on_full = OnFull::kWait};
   absl::StatusOr<Written> written = Apply(command, kMode, outcome);
-  if (!written.ok() || !written->ack.reached() || !written->ack.verdict.ok() ||
+  if (!written.ok() || !written->ack.reached() || !written->ack.result_status.ok() ||
       !command.names_rule())
     return await(&written);
   outcome.receipt = written->ack.receipt;
@@ -117,10 +117,10 @@ absl::Status Writer::AdmitAndWrite(const Command& command, const WriteMode& mode
 }
 
 [[gnu::noinline]] absl::Status Writer::Unchanged(const Command& command, const WriteMode& mode,
-                                                 const absl::Status& verdict,
+                                                 const absl::Status& result_status,
                                                  const Admitted& admitted, PendingAck& ack) {
-  if (!verdict.ok() && !NeedsConfirmation(verdict, command.ack, mode))
-    return Refusal(verdict, command);
+  if (!result_status.ok() && !NeedsConfirmation(result_status, command.ack, mode))
+    return Refusal(result_status, command);
   const absl::StatusOr<uint64_t> upto = IndexIfUnchanged(command, mode, admitted.deadline);
   if (!upto.ok()) return Refusal(upto.status(), command);
   // Report an unknown outcome if this node lost and regained the master role during the write.
@@ -129,14 +129,14 @@ absl::Status Writer::AdmitAndWrite(const Command& command, const WriteMode& mode
   // changes it. For a write that appends its own record, the engine does this check.
   if (mode.dedup == nullptr && engine_.gate() != admitted.gate &&
       master_epoch() != admitted.epoch) {
-    ack = {.verdict =
+    ack = {.result_status =
                absl::DeadlineExceededError("this node lost its role during the write, and became "
                                            "master again: the outcome of the write is unknown")};
     return absl::OkStatus();
   }
   RequestAck(command.ack, *upto, mode.defer_send, ack);
   ack.applied = false;
-  ack.verdict = verdict;
+  ack.result_status = result_status;
   return absl::OkStatus();
 }
 

@@ -154,8 +154,9 @@ class Writer {
     return {.read_at = read_at, .lost = read_at != 0 && !Has(command.receipt), .gate = gate};
   }
   // Finishes AdmitAndWrite() for a write that has changed nothing.
-  absl::Status Unchanged(const Command& command, const WriteMode& mode, const absl::Status& verdict,
-                         const Admitted& admitted, PendingAck& ack);
+  absl::Status Unchanged(const Command& command, const WriteMode& mode,
+                         const absl::Status& result_status, const Admitted& admitted,
+                         PendingAck& ack);
   // Returns the index of the record whose Ack a write that has changed nothing must wait for.
   absl::StatusOr<uint64_t> IndexIfUnchanged(const Command& command, const WriteMode& mode,
                                             const Deadline& engine_deadline);

@@ -10,7 +10,7 @@ from ._arguments import to_ms
 from ._errors import ClosedError, UnavailableError
 from ._local_copy import LocalCopy
 from ._outbox import OF_KEY, Invalidation, Outbox
-from ._port import HOST_AWAY, NoHostError, Port
+from ._port import HOST_DOWN, NoHostError, Port
 from ._waiting import POLL_SECONDS, When, now
 
 
@@ -38,7 +38,7 @@ class CacheClient:
     def may_ask(self, cache: bytes, key: bytes) -> bool:
         if self.port.is_closed:
             raise ClosedError("the node is closed")
-        return not self.outbox.is_host_away and not self.outbox.hides(cache, key)
+        return not self.outbox.is_host_down and not self.outbox.hides(cache, key)
 
     def read(self, cache: bytes, key: bytes, *, waits: bool = True, counts_miss: bool = False) -> bytes | None:
         """Returns a fresh value, or None. If `waits` is false, reads only this process' local copy."""
@@ -57,9 +57,9 @@ class CacheClient:
                     value = copy.fetch(cache, key, self.host_seconds)
                     copy.misses[cache] += counts_miss and value is None
                 return value
-            except HOST_AWAY as error:
+            except HOST_DOWN as error:
                 copy.disconnect()
-                self.outbox.note_host_away(error)
+                self.outbox.note_host_down(error)
                 return None
             finally:
                 self._is_reading = False
@@ -74,7 +74,7 @@ class CacheClient:
         """Sends the command `words`. If that fails, keeps `invalidation` for later delivery. The command must
         invalidate at least what `invalidation` does."""
         try:
-            if self.outbox.is_host_away:
+            if self.outbox.is_host_down:
                 raise NoHostError("the node's host is away")
             return self._call(invalidation, words, seconds, ack)
         except BaseException as error:
@@ -106,10 +106,10 @@ class CacheClient:
             try:
                 port = self.port if ack is None else self.port.with_ack(ack)
                 connection = port.take(self.host_seconds)
-                cleanup.callback(port.give_back, connection)
+                cleanup.callback(port.release, connection)
                 return connection.call(*words, "TIMEOUT", to_ms(seconds), seconds=seconds + self.host_seconds)
-            except HOST_AWAY as error:
-                self.outbox.note_host_away(error)
+            except HOST_DOWN as error:
+                self.outbox.note_host_down(error)
                 raise
 
     def _drop(self, invalidation):

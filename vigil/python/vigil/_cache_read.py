@@ -12,7 +12,7 @@ import typing
 from ._arguments import Bytes, Time, to_bytes, to_ms
 from ._cache_client import CacheClient
 from ._errors import DeadlineExceededError, Error, FailedPreconditionError, OutcomeUnknownError, UnavailableError
-from ._port import HOST_AWAY, Connection, fields
+from ._port import HOST_DOWN, Connection, fields
 from ._waiting import refuse_coroutine
 
 # The reads whose loaders this thread or task is running.
@@ -99,7 +99,7 @@ class CacheRead:
             self._loading = ()
             _outer_reads.reset(before)
         if self._connection is not None:
-            self.client.port.give_back(self._connection)
+            self.client.port.release(self._connection)
 
     def _reply_seconds(self, words):
         may_wait_for_others = words != ("PING",) and len(self._values) < len(self.keys)
@@ -129,8 +129,8 @@ class CacheRead:
             if verb == "MGET":
                 yield ("PING",)  # Distinguishes a hung host from another caller's slow load.
             return fields((yield ("CACHE." + verb, self.cache, *words)))
-        except HOST_AWAY as error:
-            self.client.outbox.note_host_away(error)
+        except HOST_DOWN as error:
+            self.client.outbox.note_host_down(error)
         except UnavailableError:
             pass
         except OutcomeUnknownError as error:

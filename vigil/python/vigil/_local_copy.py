@@ -34,7 +34,7 @@ class LocalCopy:
     def find(self, cache: bytes, key: bytes) -> bytes | None:
         """Returns the local value without blocking, or None if it is missing, expired or possibly invalidated."""
         entry, connection = self._entries.get(cache + b"\0" + key), self._connection
-        if entry is None or connection is None or not connection.is_in_step:
+        if entry is None or connection is None or not connection.is_reusable:
             return None
         if connection.has_input() or now() >= entry[1]:
             return None
@@ -71,7 +71,7 @@ class LocalCopy:
             self._connection.close()
 
     def _connect(self, seconds):
-        if self._connection is None or not self._connection.is_in_step or self._connection.has_ended():
+        if self._connection is None or not self._connection.is_reusable or self._connection.has_ended():
             self.disconnect()
             connection = self._port.take(seconds)
             connection.on_push = self._on_push

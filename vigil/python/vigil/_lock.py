@@ -75,7 +75,7 @@ class Lock:
                 time.sleep(BACK_OFF_SECONDS)
             return False
         except BaseException:  # Includes exceptions from signal handlers, and gevent's Timeout.
-            self._give_up()
+            self._release()
             raise
         finally:
             if self._lease is None:
@@ -96,11 +96,11 @@ class Lock:
                             lambda: block() and self._node._port.call("LOCK.RENEW", self._name, grant["ticket"]))
         self._lease.start()
         if not self.held:
-            self._give_up()
+            self._release()
             raise DeadlineExceededError("the lock was lost before the master's answer came; raise its ttl")
         return True
 
-    def _give_up(self):
+    def _release(self):
         """Releases the lock, and returns whether it was still held. The renewals end even if this is interrupted."""
         if (lease := self._lease) is None:
             return False
@@ -119,7 +119,7 @@ class Lock:
         if self._lease is None:
             return False
         try:
-            return self._give_up()
+            return self._release()
         finally:
             self._in_use.release()
 

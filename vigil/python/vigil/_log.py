@@ -21,10 +21,10 @@ class Log:
         # closes.
         self.descriptor = writer.detach()
         self._process = os.getpid()
-        self._thread = threading.Thread(target=self._pass_on, name="vigil-log", daemon=True)
+        self._thread = threading.Thread(target=self._forward, name="vigil-log", daemon=True)
         self._thread.start()
 
-    def _pass_on(self):
+    def _forward(self):
         with self._reader, self._reader.makefile(encoding="utf-8", errors="replace") as lines:
             for line in lines:
                 severity, _, text = line.rstrip("\n").partition(" ")

@@ -11,7 +11,7 @@ import typing
 
 from ._errors import ClosedError, Error, UnavailableError, is_transient
 from ._journal import Journal
-from ._port import HOST_AWAY, REPLY_SECONDS, Port
+from ._port import HOST_DOWN, REPLY_SECONDS, Port
 from ._waiting import BACK_OFF_SECONDS, POLL_SECONDS, When
 
 # Beyond this many invalidations, the affected caches are cleared instead, because delivery would take seconds.
@@ -32,7 +32,7 @@ class Outbox:
 
     def __init__(self, port: Port, directory: str | None):
         self._journal = Journal(directory)
-        self.is_host_away = False  # While true, calls do not wait for the host.
+        self.is_host_down = False  # While true, calls do not wait for the host.
         self._port, self._mutex = port, threading.RLock()
         # Each value is a unique marker, which reveals whether the invalidation was repeated while it was being
         # sent.
@@ -47,10 +47,10 @@ class Outbox:
         # A tag's invalidation hides the whole cache, because this process does not know which entries have the tag.
         return any(name == cache and (kind != OF_KEY or rest == [key]) for kind, name, *rest in self._unsent.copy())
 
-    def note_host_away(self, error: Error) -> None:
+    def note_host_down(self, error: Error) -> None:
         with self._mutex:
-            self.is_host_away = True
-            self._take_back()
+            self.is_host_down = True
+            self._mark_all_unsent()
             self._start(error)
 
     def keep(self, invalidation: Invalidation, error: BaseException) -> None:
@@ -59,7 +59,7 @@ class Outbox:
                 self._journal.append(invalidation)
             self._unsent[invalidation] = object()
             if len(self._unsent) + len(self._at_host) > _KEPT_MAX:
-                self._take_back()
+                self._mark_all_unsent()
                 self._unsent = {(OF_CACHE, each[1]): object() for each in self._unsent}
                 self._journal.replace(self._unsent)
             self._start(error)
@@ -73,7 +73,7 @@ class Outbox:
         with self._mutex:
             self._journal.leave_to_host()
 
-    def _take_back(self):
+    def _mark_all_unsent(self):
         while self._at_host:
             self._unsent[self._at_host.pop()] = object()
 
@@ -93,7 +93,7 @@ class Outbox:
                 return None
             except Error:
                 with self._mutex:
-                    self._take_back()
+                    self._mark_all_unsent()
                 time.sleep(BACK_OFF_SECONDS)
 
     def _deliver(self, connection):
@@ -104,7 +104,7 @@ class Outbox:
                 self._send(connection, invalidation, version)
             status = connection.call("INFO", "caches", seconds=REPLY_SECONDS)
             with self._mutex:
-                self.is_host_away = False
+                self.is_host_down = False
                 if not re.search(rb"undelivered_invalidations=[1-9]", status):
                     self._at_host.clear()
                     self._journal.replace(self._unsent)
@@ -117,7 +117,7 @@ class Outbox:
         is_pending = False
         try:
             connection.call(*invalidation, "TIMEOUT", 1 if self._at_host else _ACK_MS, seconds=REPLY_SECONDS)
-        except HOST_AWAY:
+        except HOST_DOWN:
             raise
         except Error as error:
             is_pending = is_transient(error)

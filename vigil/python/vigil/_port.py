@@ -47,7 +47,7 @@ class NoReplyError(errors.OutcomeUnknownError):
     """The host process received the command, and then exited or hung."""
 
 
-HOST_AWAY = NoHostError, NoReplyError
+HOST_DOWN = NoHostError, NoReplyError
 _connections: weakref.WeakSet[Connection] = weakref.WeakSet()
 
 
@@ -94,10 +94,10 @@ class Connection:
         self._readable = poll()
         self._readable.register(connected, select.POLLIN)
         self.on_push: typing.Callable[[list], None] = lambda _: None
-        self.is_in_step = True  # False if the next command could receive the previous command's reply.
+        self.is_reusable = True  # False if the next command could receive the previous command's reply.
 
     def close(self) -> None:
-        self.is_in_step = False
+        self.is_reusable = False
         self._socket.close()
 
     __del__ = close
@@ -127,12 +127,12 @@ class Connection:
                         self._socket.shutdown(socket.SHUT_WR)
         except StopIteration as done:
             return done.value
-        except HOST_AWAY:
+        except HOST_DOWN:
             if not has_stopped:
                 raise
             return None
         finally:
-            self.is_in_step &= not has_stopped
+            self.is_reusable &= not has_stopped
 
     async def call_async(self, *words: object, seconds: float) -> typing.Any:
         loop, steps, end = asyncio.get_running_loop(), self._exchange(words), now() + seconds
@@ -156,7 +156,7 @@ class Connection:
 
     def _exchange(self, words):
         rest = memoryview(_encode(words))
-        self.is_in_step = False
+        self.is_reusable = False
         while rest:
             try:
                 rest = rest[self._socket.send(rest, socket.MSG_NOSIGNAL):]
@@ -166,7 +166,7 @@ class Connection:
                 raise NoHostError("the node has closed the connection; nothing was applied") from None
         yield select.POLLIN
         reply = yield from self._read()
-        self.is_in_step = True
+        self.is_reusable = True
         if isinstance(reply, errors.Error):
             raise reply
         return reply
@@ -250,8 +250,8 @@ class Port:
                 connection.close()
             return connection
 
-    def give_back(self, connection: Connection) -> None:
-        if connection.is_in_step and not self.is_closed:
+    def release(self, connection: Connection) -> None:
+        if connection.is_reusable and not self.is_closed:
             self._idle.append(connection)
         else:
             connection.close()
@@ -271,7 +271,7 @@ class Port:
         try:
             reply = connection.call(*words, seconds=wait + REPLY_SECONDS, stop=stop)
         finally:
-            self.give_back(connection)
+            self.release(connection)
         if reply is None and self.is_closed:
             raise errors.ClosedError("the node is closed")
         return reply

@@ -55,7 +55,7 @@ class _Backend(BaseCache):
             try:
                 opened.connect(_OPEN_SECONDS).close()
             except UnavailableError as error:
-                opened._caches.outbox.note_host_away(error)
+                opened._caches.outbox.note_host_down(error)
             except Error:
                 pass  # Later calls raise the same error.
             if _nodes.setdefault(self._node_key, opened) is not opened:
@@ -147,7 +147,7 @@ class Cache(_Backend):
 
     def _get_or_add(self, key, value, timeout, version):
         try:
-            if not self.node._caches.outbox.is_host_away:
+            if not self.node._caches.outbox.is_host_down:
                 self._update(self._key(key, version), "ADD", self._ttl_ms(timeout), _dumps(value),
                              seconds=self.node._caches.host_seconds, retries=False)
         except Error as error:

@@ -56,7 +56,7 @@ struct Denial {
   enum Reason : uint8_t { kCommand = 0, kKey = 1, kChannel = 2 };
 
   Reason reason;
-  size_t position;          // The index of the denied key or channel in the request.
+  size_t index;             // The index of the denied key or channel in the request.
   std::string_view object;  // The name of the denied command, key or channel.
 };
 

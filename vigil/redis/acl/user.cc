@@ -84,7 +84,7 @@ std::optional<Denial> User::Check(const AccessRequest& request) const {
     const std::optional<Denial> denial = selector.Check(request);
     if (!denial) return std::nullopt;
     if (!closest ||
-        std::tie(denial->reason, denial->position) > std::tie(closest->reason, closest->position))
+        std::tie(denial->reason, denial->index) > std::tie(closest->reason, closest->index))
       closest = denial;
   }
   return closest;
@@ -97,8 +97,8 @@ bool User::AllowsChannel(std::string_view name, bool is_pattern) const {
 
 bool User::HasPassword(std::string_view password) const {
   const std::string guess = HashPassword(password);
-  return std::ranges::any_of(hashes_,
-                             [&](const std::string& hash) { return IsSecret(guess, hash); });
+  return std::ranges::any_of(
+      hashes_, [&](const std::string& hash) { return ConstantTimeEquals(guess, hash); });
 }
 
 std::vector<std::string_view> User::Flags() const {

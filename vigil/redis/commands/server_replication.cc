@@ -347,7 +347,7 @@ void ReplConf(State& state, Call& call) {
     return call.reply.Ok();
   }
   constexpr size_t kSentinelsMax = 64;
-  constexpr absl::Duration kSilenceMax = absl::Seconds(10);
+  constexpr absl::Duration kHeartbeatAgeMax = absl::Seconds(10);
   const auto address =
       call.size() == 5 && Is(call[1], "sentinel") && call[2].size() == 40 && call[3].size() < 256
           ? Endpoint::Of(call[3], call[4])
@@ -356,7 +356,7 @@ void ReplConf(State& state, Call& call) {
   const absl::Time now = call.session().now();
   const MutexLock lock(state.mutex);
   std::erase_if(state.sentinels, [&](const auto& each) {
-    return each.first == call[2] || now - each.second.second > kSilenceMax;
+    return each.first == call[2] || now - each.second.second > kHeartbeatAgeMax;
   });
   std::string lines;
   for (const auto& [id, last] : state.sentinels) {

@@ -31,7 +31,7 @@ void Clients::ReserveId(uint64_t id) {
 
 void Clients::Remove(Mailbox& mailbox) {
   SetMonitor(mailbox, false);
-  RemoveStranger(mailbox);
+  RemoveUnauthenticated(mailbox);
   const MutexLock lock(mutex_);
   by_id_.erase(mailbox.id());
   evicted_.erase(mailbox.id());
@@ -55,41 +55,41 @@ std::vector<std::shared_ptr<Mailbox>> Clients::List() const {
   return list;
 }
 
-void Clients::AddStranger(const Mailbox& mailbox) {
+void Clients::AddUnauthenticated(const Mailbox& mailbox) {
   const MutexLock lock(mutex_);
-  strangers_[HostOfClient(mailbox)].insert(mailbox.id());
+  unauthenticated_[HostOfClient(mailbox)].insert(mailbox.id());
 }
 
-void Clients::RemoveStranger(const Mailbox& mailbox) {
+void Clients::RemoveUnauthenticated(const Mailbox& mailbox) {
   const MutexLock lock(mutex_);
-  const auto host = strangers_.find(HostOfClient(mailbox));
-  if (host == strangers_.end()) return;
+  const auto host = unauthenticated_.find(HostOfClient(mailbox));
+  if (host == unauthenticated_.end()) return;
   host->second.erase(mailbox.id());
-  if (host->second.empty()) strangers_.erase(host);
+  if (host->second.empty()) unauthenticated_.erase(host);
 }
 
-bool Clients::EvictStranger(size_t spared) {
+bool Clients::EvictUnauthenticated(size_t spared) {
   const MutexLock lock(mutex_);
   size_t count = 0;
-  for (const auto& [host, ids] : strangers_) count += ids.size();
+  for (const auto& [host, ids] : unauthenticated_) count += ids.size();
   if (count <= spared) return false;
-  const auto host = std::ranges::min_element(strangers_, [](const auto& a, const auto& b) {
+  const auto host = std::ranges::min_element(unauthenticated_, [](const auto& a, const auto& b) {
     if (a.second.size() != b.second.size()) return a.second.size() > b.second.size();
     return *a.second.begin() < *b.second.begin();
   });
   const uint64_t oldest = *host->second.begin();
   evicted_.insert(oldest);
   host->second.erase(oldest);
-  if (host->second.empty()) strangers_.erase(host);
+  if (host->second.empty()) unauthenticated_.erase(host);
   by_id_.at(oldest)->Kill();
   return true;
 }
 
 absl::Time Clients::OldestPendingLogin() const {
   const MutexLock lock(mutex_);
-  if (strangers_.empty()) return absl::InfiniteFuture();
+  if (unauthenticated_.empty()) return absl::InfiniteFuture();
   uint64_t oldest = UINT64_MAX;
-  for (const auto& [host, ids] : strangers_) oldest = std::min(oldest, *ids.begin());
+  for (const auto& [host, ids] : unauthenticated_) oldest = std::min(oldest, *ids.begin());
   return by_id_.at(oldest)->info().connected_at;
 }
 
@@ -112,7 +112,7 @@ void Clients::SetMonitor(Mailbox& mailbox, bool on) {
   monitored_ = !monitors_.empty();
 }
 
-void Clients::TellMonitors(std::string_view lines, size_t max_output_bytes) {
+void Clients::NotifyMonitors(std::string_view lines, size_t max_output_bytes) {
   const MutexLock lock(mutex_);
   for (Mailbox* monitor : monitors_) monitor->Push(lines, max_output_bytes);
 }

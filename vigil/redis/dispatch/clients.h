@@ -43,12 +43,12 @@ class Clients {
 
   // These two functions maintain the set of unauthenticated clients. A client stays in the set
   // until it has sent a command as an authenticated client.
-  void AddStranger(const Mailbox& mailbox);
-  void RemoveStranger(const Mailbox& mailbox);
+  void AddUnauthenticated(const Mailbox& mailbox);
+  void RemoveUnauthenticated(const Mailbox& mailbox);
   // Disconnects the oldest unauthenticated client of the host that has the most such clients. So a
   // flood from one host only displaces that host's connections. Does nothing and returns false if
   // there are at most `spared` unauthenticated clients.
-  bool EvictStranger(size_t spared = 0);
+  bool EvictUnauthenticated(size_t spared = 0);
   // Returns when the oldest unauthenticated client connected, or InfiniteFuture if there is none.
   absl::Time OldestPendingLogin() const;
   // Returns the number of evicted clients whose connection is still open.
@@ -59,7 +59,7 @@ class Clients {
 
   void SetMonitor(Mailbox& mailbox, bool on);
   bool monitored() const { return monitored_; }
-  void TellMonitors(std::string_view lines, size_t max_output_bytes);
+  void NotifyMonitors(std::string_view lines, size_t max_output_bytes);
 
   // Pauses writes, or all commands if `all` is true. A call can make an existing pause longer or
   // stricter, but never shorter or weaker.
@@ -85,7 +85,7 @@ class Clients {
   std::map<uint64_t, std::shared_ptr<Mailbox>> by_id_ ABSL_GUARDED_BY(mutex_);
   std::set<Mailbox*> monitors_ ABSL_GUARDED_BY(mutex_);
   // The ids of the unauthenticated clients, by host. No set is empty.
-  std::map<std::string, std::set<uint64_t>> strangers_ ABSL_GUARDED_BY(mutex_);
+  std::map<std::string, std::set<uint64_t>> unauthenticated_ ABSL_GUARDED_BY(mutex_);
   std::set<uint64_t> evicted_ ABSL_GUARDED_BY(mutex_);
   uint64_t last_id_ ABSL_GUARDED_BY(mutex_) = 0;
 };

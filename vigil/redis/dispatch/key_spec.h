@@ -57,8 +57,8 @@ struct KeySpec {
   constexpr KeySpec() = default;
   constexpr KeySpec(int first, int last, int step) : fixed{first, last, step} {}
   constexpr KeySpec(KeyRange range, Search how = Search::kNone,  // NOLINT
-                    int position = 0)
-      : fixed(range), search(how), from(position) {}
+                    int search_from = 0)
+      : fixed(range), search(how), from(search_from) {}
 
   static constexpr KeySpec Counted(int numkeys_at) {
     return {KeyRange{}, Search::kCounted, numkeys_at};

@@ -110,7 +110,7 @@ class Functions {
     // needs the node's status, which must be fetched outside the transaction. A later restart would
     // run the function twice, and changes to the library's Lua variables cannot be rolled back.
     const auto is_info = [](std::string_view word) { return Is(word, "info"); };
-    if ((found->library->names_info || std::ranges::any_of(call.arguments, is_info)) &&
+    if ((found->library->mentions_info || std::ranges::any_of(call.arguments, is_info)) &&
         call.AbortToShowNode())
       return;
     call.ForbidRepeat();

@@ -21,7 +21,7 @@ struct Library {
   // again, which resets the library's Lua variables.
   std::string id;
   std::string source;
-  bool names_info = false;  // True if the source mentions the INFO command.
+  bool mentions_info = false;  // True if the source mentions the INFO command.
   std::vector<Function> functions = {};
 };
 

@@ -6,7 +6,7 @@
 namespace vigil::redis {
 namespace {
 
-std::string_view InScriptWords(const Unresolved& why) {
+std::string_view ScriptErrorOf(const Unresolved& why) {
   switch (why.kind) {
     case Unresolved::Kind::kWrongArity:
       return "ERR Wrong number of args calling Redis command from script";
@@ -68,7 +68,7 @@ void TransactionHost::Call(lua::Words words, Reply& reply) {
 void TransactionHost::Dispatch(Arguments arguments, Reply& reply) {
   Unresolved why;
   const RedisCommand* command = eval_.service().commands().Resolve(arguments, why);
-  if (command == nullptr) return reply.Error(InScriptWords(why));
+  if (command == nullptr) return reply.Error(ScriptErrorOf(why));
   if (read_only_ && command->has(kWrite | kMayWrite) && !command->has(kNoScript))
     return reply.Error(kReadOnlyScriptError);
   if (eval_.stale() && !command->has(kStale))

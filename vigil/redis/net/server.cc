@@ -101,15 +101,15 @@ bool MakeRoom(Clients& clients) {
   const size_t reserve = DescriptorReserve();
   // While the reserve is intact, spare this many unauthenticated clients. They may be a connection
   // pool that is just connecting.
-  constexpr size_t kFewStrangers = 64;
+  constexpr size_t kUnauthenticatedSpared = 64;
   const size_t free = FreeDescriptors(2 * reserve);
   if (free < reserve) {
-    if (!clients.EvictStranger()) return false;
+    if (!clients.EvictUnauthenticated()) return false;
     // Evict a second client, so that the number of free descriptors grows back towards the reserve.
-    clients.EvictStranger();
+    clients.EvictUnauthenticated();
     return true;
   }
-  if (free < 2 * reserve) clients.EvictStranger(kFewStrangers);
+  if (free < 2 * reserve) clients.EvictUnauthenticated(kUnauthenticatedSpared);
   return true;
 }
 
@@ -244,7 +244,7 @@ class AsioServer {
     const absl::Time now = SteadyNow();
     if (now - service_->clients().OldestPendingLogin() > kPromptLogin)
       flooded_until_ = now + 5 * kPromptLogin;
-    return now < flooded_until_ && service_->clients().EvictStranger();
+    return now < flooded_until_ && service_->clients().EvictUnauthenticated();
   }
 
   // Refuses a client without creating a session, which would keep the descriptor open. There is no

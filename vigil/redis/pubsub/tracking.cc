@@ -17,8 +17,8 @@ constexpr size_t kTrackedKeyOverhead = 192;
 
 // Sends an invalidation of `keys`. An empty set invalidates all keys.
 void Invalidate(const Tracking::Tracker& tracker, const std::set<std::string>& keys) {
-  const std::shared_ptr<Mailbox> told = tracker.told.lock();
-  Mailbox& receiver = told ? *told : *tracker.client;
+  const std::shared_ptr<Mailbox> recipient = tracker.recipient.lock();
+  Mailbox& receiver = recipient ? *recipient : *tracker.client;
   const ClientInfo info = receiver.info();
   // In RESP2, send the invalidation only to a REDIRECT target that is subscribed. Any other
   // connection would mistake it for a reply.
@@ -26,9 +26,9 @@ void Invalidate(const Tracking::Tracker& tracker, const std::set<std::string>& k
   std::string encoded;
   Reply reply(encoded, info.protocol);
   reply.Push(info.protocol == 2 ? 3 : 2);
-  if (!told) {
+  if (!recipient) {
     reply.Bulk("tracking-redir-broken");
-    reply.Integer(tracker.told_id);
+    reply.Integer(tracker.recipient_id);
     return receiver.Push(encoded, tracker.max_output_bytes);
   }
   if (info.protocol == 2) reply.Bulk("message");
@@ -107,8 +107,8 @@ void Tracking::Forget(Keys::iterator key, uint64_t except) {
 void Tracking::ForgetAll() {
   // Invalidate all keys only once per transaction, unless keys were read in between. FLUSHALL would
   // otherwise send one invalidation for each database.
-  if (flush_ == Flush::kTold && keys_.empty()) return;
-  if (flush_ == Flush::kNotYet) flush_ = Flush::kTold;
+  if (flush_ == Flush::kNotified && keys_.empty()) return;
+  if (flush_ == Flush::kNotYet) flush_ = Flush::kNotified;
   for (const auto& [id, tracker] : trackers_) Invalidate(tracker, {});
   keys_.clear();
   key_bytes_ = 0;
@@ -146,8 +146,8 @@ void Tracking::Broadcast(std::string_view key, uint64_t except) {
       if (!batch || batch->empty()) {
         open = batch = std::make_shared<Batch>();
         const Tracker& tracker = trackers_.at(client);
-        const std::shared_ptr<Mailbox> told = tracker.told.lock();
-        (told ? told : tracker.client)->Post([this, id = client, batch](Session&) {
+        const std::shared_ptr<Mailbox> recipient = tracker.recipient.lock();
+        (recipient ? recipient : tracker.client)->Post([this, id = client, batch](Session&) {
           SendBatch(id, *batch);
         });
       }

@@ -44,8 +44,8 @@ class Tracking {
   struct Tracker {
     std::shared_ptr<Mailbox> client;
     // Receives the invalidations. This is `client`, unless the client uses REDIRECT.
-    std::weak_ptr<Mailbox> told;
-    int64_t told_id = 0;
+    std::weak_ptr<Mailbox> recipient;
+    int64_t recipient_id = 0;
     std::set<std::string> prefixes;
     size_t max_output_bytes = 0;
   };
@@ -88,7 +88,7 @@ class Tracking {
 
   // Records whether this thread's current transaction has already invalidated all keys of all
   // clients.
-  enum class Flush { kOutside, kNotYet, kTold };
+  enum class Flush { kOutside, kNotYet, kNotified };
   static inline constinit thread_local Flush flush_ = Flush::kOutside;
   static inline constinit thread_local uint64_t writer_ = 0;
 

@@ -18,7 +18,7 @@ namespace vigil::redis::rdb {
 absl::Status KeyBuilder::OnPiece(const Key& key, const Piece& piece) {
   if (pieces_++ == 0) {
     key_ = key;
-    lasting_ = 0;
+    non_expiring_ = 0;
     if (absl::Status s = Delete(); !s.ok()) return s;
   }
   return std::visit([this](const auto& part) { return Write(part); }, piece);
@@ -56,7 +56,7 @@ absl::Status KeyBuilder::CheckSize() {
                                           : key_.type == kHash   ? in.Hash(name()).Size()
                                           : key_.type == kStream ? in.Stream(name()).Size()
                                                                  : in.SortedSet(name()).Size();
-    if (!size.ok() || *size >= lasting_) return size.status();
+    if (!size.ok() || *size >= non_expiring_) return size.status();
     return absl::AbortedError(
         "it was evicted or changed while it was loaded, or has an element twice");
   });
@@ -76,7 +76,8 @@ absl::Status KeyBuilder::Write(absl::Span<const PieceElement> elements) {
     const absl::Status first = Write(elements.first(half));
     return first.ok() ? Write(elements.subspan(half)) : first;
   }
-  for (const PieceElement& each : elements) lasting_ += each.expires_at == absl::InfiniteFuture();
+  for (const PieceElement& each : elements)
+    non_expiring_ += each.expires_at == absl::InfiniteFuture();
   return status;
 }
 
@@ -108,7 +109,7 @@ absl::Status KeyBuilder::Add(WriteCommands& to, absl::Span<const PieceElement> e
 }
 
 absl::Status KeyBuilder::Write(const StreamEntry& entry) {
-  ++lasting_;
+  ++non_expiring_;
   return run_(name(), [&](WriteCommands& to) {
     return to.Stream(name()).Add(entry.fields, With(StreamAddOptions{.id = entry.id})).status();
   });
@@ -117,7 +118,7 @@ absl::Status KeyBuilder::Write(const StreamEntry& entry) {
 absl::Status KeyBuilder::Write(const StreamCounters& counters) {
   return run_(name(), [&](WriteCommands& to) -> absl::Status {
     const auto stream = to.Stream(name());
-    if (lasting_ == 0) {
+    if (non_expiring_ == 0) {
       // Create an empty stream by adding an entry and trimming it, as Redis' append-only file does.
       const auto made =
           stream.Add({{"", ""}}, With(StreamAddOptions{.trim = StreamTrim{.max_size = 0}}));
@@ -129,9 +130,9 @@ absl::Status KeyBuilder::Write(const StreamCounters& counters) {
 }
 
 absl::Status KeyBuilder::Write(const StreamGroup& group) {
-  const GroupSeekOptions position{group.last_id, group.entries_read};
+  const GroupSeekOptions seek{group.last_id, group.entries_read};
   return run_(name(), [&](WriteCommands& to) {
-    return to.Stream(name()).Group(group.name).Create(With(position)).status();
+    return to.Stream(name()).Group(group.name).Create(With(seek)).status();
   });
 }
 

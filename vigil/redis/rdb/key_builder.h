@@ -55,8 +55,8 @@ class KeyBuilder final : public Visitor {
   const Run run_;
   const AckOptions options_;
   Key key_;
-  uint64_t pieces_ = 0;   // The number of chunks received for the unfinished key.
-  uint64_t lasting_ = 0;  // The number of non-expiring elements written to the unfinished key.
+  uint64_t pieces_ = 0;        // The number of chunks received for the unfinished key.
+  uint64_t non_expiring_ = 0;  // The number of non-expiring elements written to the unfinished key.
 };
 
 }  // namespace vigil::redis::rdb

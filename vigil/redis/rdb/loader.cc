@@ -45,12 +45,12 @@ class FileLoader final : public Visitor {
     if (absl::Status s = ReportProgress(); !s.ok()) return s;
     if (plan_.options.dry_run || HasExpired(key)) return absl::OkStatus();
     if (const auto* value = std::get_if<std::string>(&piece)) return AddString(key, *value);
-    return Naming(key, builder_.OnPiece(key, piece));
+    return WithKeyName(key, builder_.OnPiece(key, piece));
   }
 
   absl::Status OnKeyEnd(const Key& key) override {
     ++(HasExpired(key) ? progress_.expired_keys : progress_.keys);
-    return Naming(key, builder_.OnKeyEnd(key));
+    return WithKeyName(key, builder_.OnKeyEnd(key));
   }
 
   absl::Status OnUnsupported(const RdbUnsupported& part) override {

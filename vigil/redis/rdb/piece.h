@@ -30,7 +30,7 @@ struct Key {
 };
 
 // Returns `status` with the key's name added to the message.
-inline absl::Status Naming(const Key& key, const absl::Status& status) {
+inline absl::Status WithKeyName(const Key& key, const absl::Status& status) {
   if (status.ok()) return status;
   const RdbUnsupported text{key.database, key.name, std::string(status.message())};
   return engine::WithReason(engine::ReasonIn(status), {status.code(), text.ToString()});

@@ -98,7 +98,7 @@ void ValueReader::ReadValue(Encoding encoding) {
 void ValueReader::FailAsUnknown(Encoding encoding) {
   const std::string reason =
       absl::StrCat("unknown encoding ", static_cast<int>(encoding), " at offset ", in_.offset());
-  in_.Fail(Naming(key_, absl::UnimplementedError(reason)));
+  in_.Fail(WithKeyName(key_, absl::UnimplementedError(reason)));
 }
 
 void ValueReader::ReadPlain(ValueType type, Encoding encoding) {

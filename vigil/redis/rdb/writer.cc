@@ -46,7 +46,7 @@ absl::StatusOr<RdbProgress> WriteFileAs(RdbVersion version, WriteCommands& store
     const auto encoded =
         EncodeValue(store, key, value, options.version.value_or(RdbVersion::kRedis88));
     if (absl::IsNotFound(encoded.status())) return absl::OkStatus();
-    if (!encoded.ok()) return Naming({std::string(key.name), key.database}, encoded.status());
+    if (!encoded.ok()) return WithKeyName({std::string(key.name), key.database}, encoded.status());
     needed = encoded->oldest;
     if (needed > version) return absl::AbortedError("the version is too old");
     if (std::exchange(database, key.database) != key.database)

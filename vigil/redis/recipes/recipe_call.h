@@ -79,20 +79,20 @@ std::function<bool()> RightsCheckOf(Call& call);
 
 // Starts `deferred`, which waits to acquire something, such as a lock or a job. The call is
 // cancelled if the client disconnects or is unblocked. Anything that was acquired but not sent to
-// the client is passed to `give_back`. The status code `nothing` produces a null reply.
-template <typename T, typename Write, typename GiveBack>
+// the client is passed to `release`. The status code `nothing` produces a null reply.
+template <typename T, typename Write, typename Releaser>
 void AwaitTaking(Call& call, const Deferred<T>& deferred, absl::StatusCode nothing, Write write,
-                 GiveBack give_back) {
+                 Releaser release) {
   const std::function<bool()> is_still_allowed = RightsCheckOf(call);
   const auto done = [=, answer = call.session().Defer(absl::InfiniteFuture(), &Reply::NullArray)](
                         absl::StatusOr<T> taken) {
     if (taken.status().code() == nothing) return answer(&Reply::NullArray);
     if (!taken.ok()) return answer(ReplyTo(std::move(taken), write));
-    // Wrap the result so that `give_back` releases it unless it is sent. If the client has stopped
+    // Wrap the result so that `release` releases it unless it is sent. If the client has stopped
     // waiting, the lambda passed to `answer` is destroyed without being called.
     const std::shared_ptr<std::optional<T>> unsent(new std::optional(*std::move(taken)),
-                                                   [give_back](std::optional<T>* left) {
-                                                     if (*left) give_back(**left);
+                                                   [release](std::optional<T>* left) {
+                                                     if (*left) release(**left);
                                                      delete left;
                                                    });
     answer([unsent, write, is_still_allowed](Reply& reply) {

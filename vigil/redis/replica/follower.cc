@@ -62,7 +62,7 @@ class MasterLink {
  public:
   // Called with a log message when the link enters a new phase. `linked` is true if Redis' writes
   // are now arriving.
-  using Report = std::function<void(const std::string& news, bool linked)>;
+  using Report = std::function<void(const std::string& message, bool linked)>;
   using OnUnsupported = std::function<void(const RdbUnsupported&)>;
 
   MasterLink(RespClient& redis, ExternalReplica& external_replica,
@@ -78,13 +78,14 @@ class MasterLink {
   //   kOutOfRange     the command stream cannot be applied any further, but a full sync would help
   //   kUnimplemented  the store cannot load the snapshot, so no further attempt would help
   absl::Status Run() {
-    constexpr absl::Duration kSilenceMax = absl::Minutes(1);  // The default of Redis' repl-timeout.
+    constexpr absl::Duration kReplicationTimeout =
+        absl::Minutes(1);  // The default of Redis' repl-timeout.
     absl::Status status = redis_.Send(psync_.FirstRequest());
-    for (absl::Duration silence; status.ok();) {
+    for (absl::Duration idle_time; status.ok();) {
       const absl::StatusOr<std::string_view> bytes = redis_.ReadBytes();
       if (!bytes.ok()) return bytes.status();
-      silence = bytes->empty() ? silence + redis_.timeout() : absl::ZeroDuration();
-      if (silence >= kSilenceMax)
+      idle_time = bytes->empty() ? idle_time + redis_.timeout() : absl::ZeroDuration();
+      if (idle_time >= kReplicationTimeout)
         return absl::UnavailableError("Redis has been silent for a minute");
       status = Take(psync_.Receive(*bytes));
     }
@@ -256,7 +257,8 @@ class Follower final : public RedisFollower {
   // Restarts the link when the node's role changes. The first call only reports the initial role.
   // That call may come late, and must then not interrupt a link that was started in the same role.
   void OnRole(const RoleView& role) {
-    if (const MutexLock lock(mutex_); !std::exchange(told_role_, true) && role == role_of_run_)
+    if (const MutexLock lock(mutex_);
+        !std::exchange(has_initial_role_, true) && role == role_of_run_)
       return;
     Restart().IgnoreError();
   }
@@ -307,8 +309,8 @@ class Follower final : public RedisFollower {
     if (!source.ok()) return source.status();
     const std::stop_callback interrupt(run, [&] { source->Interrupt(); });
     ExternalReplica external_replica(node_, source_offset, run);
-    const auto report = [&](const std::string& news, bool linked) {
-      Report(run, source_offset.source + ": " + news, linked, absl::OkStatus());
+    const auto report = [&](const std::string& message, bool linked) {
+      Report(run, source_offset.source + ": " + message, linked, absl::OkStatus());
     };
     const auto warn = [this](const RdbUnsupported& part) {
       Log(LogSeverity::kWarning, "not supported: " + part.ToString());
@@ -324,19 +326,19 @@ class Follower final : public RedisFollower {
     return absl::ResourceExhaustedError("out of memory");
   }
 
-  void Report(const std::stop_token& run, const std::string& news, bool linked,
+  void Report(const std::stop_token& run, const std::string& message, bool linked,
               const absl::Status& error) {
     {
       const MutexLock lock(mutex_);
       if (run != run_.get_token() || (!error.ok() && error == error_)) return;
       SetLink(linked, error);
     }
-    Log(error.ok() ? LogSeverity::kNotice : LogSeverity::kWarning, news);
+    Log(error.ok() ? LogSeverity::kNotice : LogSeverity::kWarning, message);
   }
 
-  void Log(LogSeverity severity, const std::string& news) const {
+  void Log(LogSeverity severity, const std::string& message) const {
     try {
-      if (const auto logger = GetOptions().logger) logger(severity, "Following Redis: " + news);
+      if (const auto logger = GetOptions().logger) logger(severity, "Following Redis: " + message);
     } catch (...) {
       // If the logger throws, the line is dropped, as with Options::logger.
     }
@@ -358,7 +360,7 @@ class Follower final : public RedisFollower {
   RedisFollowerOptions options_ ABSL_GUARDED_BY(mutex_);
   std::stop_source run_ ABSL_GUARDED_BY(mutex_);
   std::optional<RoleView> role_of_run_ ABSL_GUARDED_BY(mutex_);
-  bool told_role_ ABSL_GUARDED_BY(mutex_) = false;
+  bool has_initial_role_ ABSL_GUARDED_BY(mutex_) = false;
   std::optional<MonoTime> unlinked_at_ ABSL_GUARDED_BY(mutex_) = clock_.Mono();
   absl::Status error_ ABSL_GUARDED_BY(mutex_);
   Signal cancelled_;

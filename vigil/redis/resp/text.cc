@@ -97,7 +97,7 @@ bool Is(std::string_view word, std::string_view keyword) {
   });
 }
 
-bool IsSecret(std::string_view guess, std::string_view secret) {
+bool ConstantTimeEquals(std::string_view guess, std::string_view secret) {
   size_t difference = guess.size() ^ secret.size();
   for (size_t i = 0; i < guess.size(); ++i)
     difference |= static_cast<unsigned char>(guess[i] ^ secret[i % secret.size()]);

@@ -32,7 +32,7 @@ bool Is(std::string_view word, std::string_view keyword);
 
 // Returns true if `guess` equals `secret`. The running time reveals nothing about `secret`.
 // REQUIRES: `secret` is not empty.
-bool IsSecret(std::string_view guess, std::string_view secret);
+bool ConstantTimeEquals(std::string_view guess, std::string_view secret);
 
 // Splits an inline command or a line of redis.conf into words. A word may be in 'single quotes', or
 // in "double quotes" with escapes such as \n and \xff. Returns nullopt if a quote is not closed, or

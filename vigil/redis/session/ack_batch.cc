@@ -12,11 +12,11 @@ namespace vigil::redis {
 struct AckBatch::SharedWait {
   // Returns true if `write` can share this wait, which requires the same durability level and
   // epoch. A shared wait watches only its latest write, so a failure says nothing about the earlier
-  // writes. A write whose reply needs the exact outcome (kWaitOn) therefore never shares.
+  // writes. A write whose reply needs the exact outcome (kKeepWaiting) therefore never shares.
   bool Covers(const OutputBuffer::Write& write) const {
     using enum OutputBuffer::IfMissed;
     return write.ack == last.ack && write.receipt.epoch == last.receipt.epoch &&
-           write.if_missed != kWaitOn && last.if_missed != kWaitOn;
+           write.if_missed != kKeepWaiting && last.if_missed != kKeepWaiting;
   }
   void End(const absl::Status& status) const {
     for (const Done& done : waiters) done(status);

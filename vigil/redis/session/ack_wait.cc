@@ -3,9 +3,9 @@
 namespace vigil::redis {
 namespace {
 
-// A reply marked IfMissed::kWaitOn waits until the outcome of its write is known. If the client has
+// A reply marked IfMissed::kKeepWaiting waits until the outcome of its write is known. If the client has
 // stopped sending, and so may be gone, that wait is abandoned after this time.
-constexpr absl::Duration kAckOvertime = absl::Minutes(10);
+constexpr absl::Duration kAckWaitAfterEofMax = absl::Minutes(10);
 constexpr absl::Duration kAckRetryPause = absl::Milliseconds(100);
 
 }  // namespace
@@ -22,8 +22,8 @@ void AckWait::OnAnswer(const absl::Status& status, absl::Time now, bool input_en
   if (output_.last().receipt != asked_) return Ask(now);
   const bool undecided = absl::IsDeadlineExceeded(status) || absl::IsUnavailable(status) ||
                          absl::IsResourceExhausted(status);
-  if (undecided && output_.last().if_missed == OutputBuffer::IfMissed::kWaitOn &&
-      (!input_ended || now < since_ + kAckOvertime)) {
+  if (undecided && output_.last().if_missed == OutputBuffer::IfMissed::kKeepWaiting &&
+      (!input_ended || now < since_ + kAckWaitAfterEofMax)) {
     ask_again_at_ = now + kAckRetryPause;
     return;
   }

@@ -33,7 +33,7 @@ WriteReply BlockedClient::Retry() {
   const bool paused = pause_end > client_.now();
   suspension_.WakeAt(paused ? pause_end : absl::InfiniteFuture());
   client_.TakeChanges(/*of_users=*/true);
-  if (command_->has_news()) {
+  if (command_->needs_session()) {
     if (WriteReply served = Recall()) return served;
     if (!paused && MayRun() && command_->TakeTurn(client_.options().forward_writes))
       return [this](Reply& reply) { RunAgain(reply); };

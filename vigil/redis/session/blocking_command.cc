@@ -63,7 +63,7 @@ bool BlockingCommand::Serve() {
     // is running on this thread.
   }
   if (served_) place_.Cancel();
-  has_news_ = true;
+  needs_session_ = true;
   mailbox_.Post([](Session&) {});
   return served_.has_value();
 }
@@ -78,7 +78,7 @@ bool BlockingCommand::RunByProxy() {
   // Leave a read under CLIENT TRACKING to its own session. If it ran here, an invalidation of the
   // key could reach the client before the reply.
   if (proxy_->job.context.tracker != 0 && command_.has(kReadOnly)) return false;
-  if (!IsWorthARun(proxy_->mode.forward)) return true;
+  if (!ShouldRetry(proxy_->mode.forward)) return true;
   OwnedRun job = proxy_->job;
   job.queue.Add(command_, arguments_);
   std::optional<RunResult> result = RunNow(job.context, job.MakePlan(), proxy_->mode,
@@ -89,10 +89,10 @@ bool BlockingCommand::RunByProxy() {
 }
 
 bool BlockingCommand::TakeTurn(bool forwards) {
-  return has_news_.exchange(false) && IsWorthARun(forwards);
+  return needs_session_.exchange(false) && ShouldRetry(forwards);
 }
 
-bool BlockingCommand::IsWorthARun(bool forwards) const {
+bool BlockingCommand::ShouldRetry(bool forwards) const {
   const bool demoted = command_.has(kWrite) && !forwards && node_.role().role != NodeRole::kMaster;
   // Run again if the node can no longer write (to report the error), or if an awaited key exists
   // with the right type. Always run XREADGROUP: as in Redis, it fails when its key is deleted or

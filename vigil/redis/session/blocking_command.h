@@ -65,7 +65,7 @@ class BlockingCommand final : private ReadyClients::Waiter {
   // If `proxy` is set, allows other threads to run the command until Recall() is called.
   void Delegate(std::optional<Proxy> proxy);
   // Returns true if another thread has run the command, or has found that the session must run it.
-  bool has_news() const { return has_news_; }
+  bool needs_session() const { return needs_session_; }
   // Stops other threads from running the command. Returns the result if one of them has completed
   // it.
   std::optional<Served> Recall();
@@ -79,7 +79,7 @@ class BlockingCommand final : private ReadyClients::Waiter {
   bool Serve() override;
   bool RunByProxy();
   void SetProxy(std::optional<Proxy> proxy);
-  bool IsWorthARun(bool forwards) const;
+  bool ShouldRetry(bool forwards) const;
   ValueType type() const;
   bool reads_group() const { return command_.name == "xreadgroup"; }
   std::vector<KeyName> AwaitedKeys() const;
@@ -97,7 +97,7 @@ class BlockingCommand final : private ReadyClients::Waiter {
   std::optional<Proxy> proxy_;
   std::optional<Served> served_;
   std::atomic<bool> woken_{false};  // True while the command is queued in ReadyClients.
-  std::atomic<bool> has_news_{false};
+  std::atomic<bool> needs_session_{false};
   Subscription place_;
 };
 

@@ -29,7 +29,7 @@ std::string_view ConnectionRefusal(const ClientConnection& client) {
   // At max_clients, evict an unauthenticated client only if the port uses passwords or TLS.
   // Otherwise a client that has sent nothing yet is as legitimate as the new client.
   const bool may_evict = client.needs_auth() || options.tls_port;
-  if (clients.size() > options.max_clients && !(may_evict && clients.EvictStranger()))
+  if (clients.size() > options.max_clients && !(may_evict && clients.EvictUnauthenticated()))
     return kMaxClientsError;
   if (options.protected_mode && client.user().nopass() && !client.mailbox().peer().is_local)
     return kProtectedModeError;
@@ -60,7 +60,7 @@ ClientConnection::ClientConnection(Service& service, Peer peer, std::function<vo
   info_.connected_at = info_.active_at = now;
   PublishInfo();
   if (from) {
-    TakeOver(*from);
+    RestoreFromHandoff(*from);
   } else {
     Admit();
   }
@@ -80,7 +80,7 @@ void ClientConnection::Admit() {
     CloseAfterReply();
     return service_.statistics().Add(Counter::kRejectedConnections);
   }
-  service_.clients().AddStranger(*mailbox_);
+  service_.clients().AddUnauthenticated(*mailbox_);
   service_.statistics().Add(Counter::kConnections);
 }
 
@@ -104,8 +104,8 @@ Handoff ClientConnection::HandOff() {
   return next;
 }
 
-void ClientConnection::TakeOver(const Handoff& from) {
-  stranger_ = false;
+void ClientConnection::RestoreFromHandoff(const Handoff& from) {
+  never_authenticated_ = false;
   Login login = service_.users().Find(from.user);
   login.authenticated = from.state.login.authenticated;
   if (login.user == nullptr || login.needs_auth() ||
@@ -228,14 +228,14 @@ void ClientConnection::EnforceLimits(size_t parser_bytes, Waits waits) {
   const auto& soft_limit = state_.has_subscriber_limits() ? options_->subscriber_output_soft_limit
                                                           : options_->output_soft_limit;
   if (output_.WatchSoftLimit(soft_limit, now_) < now_) OutputOverflowed();
-  if (silence_deadline(waits) <= now_) Close();
+  if (idle_deadline(waits) <= now_) Close();
 }
 
-absl::Time ClientConnection::silence_deadline(Waits waits) const {
+absl::Time ClientConnection::idle_deadline(Waits waits) const {
   absl::Time deadline = absl::InfiniteFuture();
   // No timeout applies while a command waits, not even auth_timeout: CLIENT PAUSE also delays AUTH.
   if (waits.for_command) return deadline;
-  if (stranger_ && needs_auth()) deadline = info_.connected_at + options_->auth_timeout;
+  if (never_authenticated_ && needs_auth()) deadline = info_.connected_at + options_->auth_timeout;
   if (options_->idle_timeout == absl::ZeroDuration() || waits.for_ack ||
       state_.has_subscriber_limits())
     return deadline;

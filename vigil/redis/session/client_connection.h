@@ -68,9 +68,9 @@ class ClientConnection {
   // Must be called after each command. Once the client has authenticated, removes it from the
   // unauthenticated clients that may be evicted (see Clients).
   void NoteLogin() {
-    if (!stranger_ || needs_auth()) return;
-    stranger_ = false;
-    service_.clients().RemoveStranger(*mailbox_);
+    if (!never_authenticated_ || needs_auth()) return;
+    never_authenticated_ = false;
+    service_.clients().RemoveUnauthenticated(*mailbox_);
   }
   // Ends subscriptions, MONITOR and tracking, and restores the state of a new connection.
   void Reset();
@@ -110,7 +110,7 @@ class ClientConnection {
   void EnforceLimits(size_t parser_bytes, Waits waits);
   // Returns when EnforceLimits() must be called next.
   absl::Time deadline(Waits waits) const {
-    return std::min(silence_deadline(waits), output_.soft_deadline());
+    return std::min(idle_deadline(waits), output_.soft_deadline());
   }
 
   // --- Closing.
@@ -139,11 +139,11 @@ class ClientConnection {
   enum class Phase { kOpen, kClosing, kClosed };
 
   void Admit();
-  void TakeOver(const Handoff& from);
+  void RestoreFromHandoff(const Handoff& from);
   void RenewOptions();
   void RenewLogin();
   void Overflowed(Counter counter, std::string_view why);
-  absl::Time silence_deadline(Waits waits) const;
+  absl::Time idle_deadline(Waits waits) const;
 
   Service& service_;
   const std::shared_ptr<Mailbox> mailbox_;
@@ -156,7 +156,7 @@ class ClientConnection {
   absl::Time now_;
   Phase phase_ = Phase::kOpen;
   bool input_ended_ = false;
-  bool stranger_ = true;
+  bool never_authenticated_ = true;
 };
 
 }  // namespace vigil::redis

@@ -17,7 +17,7 @@ void Completion::Commit(const Context& context, const RunResult& result, const R
   if (effects.published) channels.Published(applied.receipt);
   for (const auto& [channel, message] : effects.local_messages)
     channels.PublishLocally(channel, message);
-  if (!effects.monitor_lines.empty()) TellMonitors(effects.monitor_lines);
+  if (!effects.monitor_lines.empty()) NotifyMonitors(effects.monitor_lines);
 }
 
 void Completion::NoteWrite(const CommitResult& applied, bool one_write, const RunMode& mode) {
@@ -27,7 +27,7 @@ void Completion::NoteWrite(const CommitResult& applied, bool one_write, const Ru
     unacknowledged_ = {applied.receipt, mode.ack,
                        !applied.popped ? IfMissed::kFail
                        : one_write     ? IfMissed::kSend
-                                       : IfMissed::kWaitOn};
+                                       : IfMissed::kKeepWaiting};
 }
 
 void Completion::Record(const RedisCommand& command, Arguments arguments, int database,
@@ -46,12 +46,12 @@ void Completion::Record(const RedisCommand& command, Arguments arguments, int da
     const Peer& peer = client.mailbox().peer();
     const std::string source =
         peer.is_unix ? "unix:" + peer.address.substr(0, peer.address.rfind(':')) : peer.address;
-    TellMonitors(MonitorLine(database, source, command, arguments));
+    NotifyMonitors(MonitorLine(database, source, command, arguments));
   }
 }
 
-void Completion::TellMonitors(std::string_view lines) {
-  client_.service().clients().TellMonitors(lines, client_.options().max_subscriber_output_bytes);
+void Completion::NotifyMonitors(std::string_view lines) {
+  client_.service().clients().NotifyMonitors(lines, client_.options().max_subscriber_output_bytes);
 }
 
 std::optional<Context::Effects::Block> Completion::TakeBack() {

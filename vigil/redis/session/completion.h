@@ -44,7 +44,7 @@ class Completion {
   void End();
 
  private:
-  void TellMonitors(std::string_view lines);
+  void NotifyMonitors(std::string_view lines);
 
   ClientConnection& client_;
   size_t begin_ = 0;  // The offset of the command's reply in OutputBuffer::tail().

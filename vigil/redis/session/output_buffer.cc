@@ -33,7 +33,7 @@ void OutputBuffer::Release(bool reached) {
       if (!failed(reply)) continue;
       replaced.append(tail_, copied, reply.begin - copied);
       replaced.append(kUnacknowledgedReply);
-      if (reply.if_missed == IfMissed::kWaitOn) {
+      if (reply.if_missed == IfMissed::kKeepWaiting) {
         replaced += ". Its reply was: " +
                     absl::CHexEscape(tail_.substr(reply.begin, reply.end - reply.begin));
       }

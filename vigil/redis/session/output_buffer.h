@@ -30,7 +30,7 @@ class OutputBuffer {
     // The reply waits until the outcome of the write is known. This is for a transaction that has
     // popped and also written. An error would lose the element, and the normal reply would falsely
     // confirm the writes. If the write finally fails, the error quotes the reply.
-    kWaitOn,
+    kKeepWaiting,
   };
   struct Write {
     Receipt receipt;
@@ -48,7 +48,7 @@ class OutputBuffer {
   void Hold(size_t begin, const Write& write);
   // Returns true if a further write with `ack` can share the wait of the replies already held.
   bool CanHold(Ack ack) const {
-    return !held() || (last_.ack == ack && last_.if_missed != IfMissed::kWaitOn);
+    return !held() || (last_.ack == ack && last_.if_missed != IfMissed::kKeepWaiting);
   }
   bool held() const { return !holds_.empty(); }
   // Returns the last held write, which is the write to wait for.

@@ -59,7 +59,7 @@ void Pipeline::ExecuteRun() {
     if (is_repeated) reply.Truncate(completion_.begin());
     while (!yields) {
       Call(context, run_.command(), run_.arguments(), reply).Run();
-      if (is_repeated || !GoesOn(context, mode, reply)) break;
+      if (is_repeated || !TryContinueRun(context, mode, reply)) break;
       yields = service.ready_clients().any();
     }
     is_repeated = true;
@@ -90,7 +90,7 @@ void Pipeline::ExecuteRun() {
 
 // Tries to commit the current command and advance to the next one without releasing the locks.
 // Returns false if the run must end with the current command.
-bool Pipeline::GoesOn(const Context& context, const RunMode& mode, Reply& reply) {
+bool Pipeline::TryContinueRun(const Context& context, const RunMode& mode, Reply& reply) {
   ClientConnection& client = client_;
   Completion& completion = completion_;
   const RedisCommand& command = run_.command();

@@ -57,7 +57,7 @@ class Pipeline {
   Result Parse();
   bool MayShareLocks() const;
   void ExecuteRun();
-  bool GoesOn(const Context& context, const RunMode& mode, Reply& reply);
+  bool TryContinueRun(const Context& context, const RunMode& mode, Reply& reply);
 
   Session& session_;
   ClientConnection& client_;

@@ -119,7 +119,7 @@ class GeoSearchCommand {
 
  private:
   bool is_search() const { return syntax_ == GeoSyntax::kSearch; }
-  size_t details() const { return size_t{with_distance_} + with_hash_ + with_position_; }
+  size_t details() const { return size_t{with_distance_} + with_hash_ + with_coordinates_; }
 
   bool Take(std::string_view keyword, size_t operands = 0) {
     const bool found = next_ + operands < call_.size() && Is(call_[next_], keyword);
@@ -141,7 +141,7 @@ class GeoSearchCommand {
       next_ = ParseFlags(call_, next_,
                          {{"withdist", &with_distance_},
                           {"withhash", &with_hash_},
-                          {"withcoord", &with_position_},
+                          {"withcoord", &with_coordinates_},
                           {"any", &query_.any}});
       if (next_ == call_.size()) return true;
       if (!ParseOption()) return false;
@@ -240,7 +240,7 @@ class GeoSearchCommand {
       call_.reply.Bulk(match.member);
       if (with_distance_) GeoReplyDistance(call_, match.distance);
       if (with_hash_) call_.reply.Integer(static_cast<int64_t>(match.score));
-      if (with_position_) GeoReplyPoint(call_, match.position);
+      if (with_coordinates_) GeoReplyPoint(call_, match.position);
     }
   }
 
@@ -252,7 +252,7 @@ class GeoSearchCommand {
   GeoQuery query_{.order = GeoOrder::kUnsorted};
   std::optional<std::string_view> destination_;
   GeoStoreOptions store_;
-  bool with_distance_ = false, with_hash_ = false, with_position_ = false;
+  bool with_distance_ = false, with_hash_ = false, with_coordinates_ = false;
 };
 
 template <GeoSyntax syntax>

@@ -9,7 +9,7 @@
 namespace vigil::redis {
 namespace {
 
-const std::string& NobodysSecret() {
+const std::string& UnguessableSecret() {
   static const std::string secret = acl::NewPassword(64);
   return secret;
 }
@@ -19,7 +19,7 @@ bool MayAdminister(const acl::User& user, std::string_view command) {
                                    acl::CategoryNamed("slow")});
 }
 
-bool MayGuardTheGroup(const Config& config, const std::string& password, bool as_replica) {
+bool MayBeGroupSecret(const Config& config, const std::string& password, bool as_replica) {
   const bool is_masterauth = !password.empty() && password == config.Text("masterauth");
   bool is_local = password == config.Text("requirepass");
   for (const auto& [name, user] : config.users) {
@@ -68,7 +68,7 @@ Config WithLogin(Config config, const ServerCredentials& login) {
 std::string WhyLocked(const Config& config, bool as_replica) {
   if (!config.Text("group-secret").empty()) return "";
   const std::string& password = config.GroupPassword(as_replica);
-  if (MayGuardTheGroup(config, password, as_replica)) return "";
+  if (MayBeGroupSecret(config, password, as_replica)) return "";
   return "the servers need a password that no restricted user has. Give all of them, also the "
          "master, masteruser and masterauth of a user with +psync; or a group-secret";
 }
@@ -76,7 +76,7 @@ std::string WhyLocked(const Config& config, bool as_replica) {
 SecurityOptions GroupSecurityOf(const Config& config, bool as_replica) {
   std::string secret = config.Text("group-secret");
   if (secret.empty()) secret = SecretOf(config.GroupPassword(as_replica));
-  if (!WhyLocked(config, as_replica).empty()) secret = NobodysSecret();
+  if (!WhyLocked(config, as_replica).empty()) secret = UnguessableSecret();
   SecurityOptions security = OpenSecurityOf(config);
   if (!secret.empty()) security.secrets = {secret};
   if (IsOpen(security) || IsLocked(security) || !config.Text("group-secret").empty())
@@ -84,7 +84,7 @@ SecurityOptions GroupSecurityOf(const Config& config, bool as_replica) {
   // Also accept the password that the server would use in the other role (master or replica), so
   // that an operator can change requirepass and masterauth one after the other.
   const std::string& other = config.GroupPassword(!as_replica);
-  if (SecretOf(other) != secret && MayGuardTheGroup(config, other, !as_replica))
+  if (SecretOf(other) != secret && MayBeGroupSecret(config, other, !as_replica))
     security.secrets.push_back(SecretOf(other));
   return security;
 }
@@ -92,7 +92,7 @@ SecurityOptions GroupSecurityOf(const Config& config, bool as_replica) {
 std::string ForeignSecretOf(const Config& config) {
   const std::string& password = config.Text("masterauth");
   const bool is_foreign = GroupSecurityOf(config, /*as_replica=*/true).secrets.size() > 1 &&
-                          !MayGuardTheGroup(config, password, /*as_replica=*/false);
+                          !MayBeGroupSecret(config, password, /*as_replica=*/false);
   return is_foreign ? SecretOf(password) : "";
 }
 
@@ -113,7 +113,7 @@ std::optional<TlsOptions> OptionalTlsOf(const Config& config, const Process& pro
 }
 
 bool IsLocked(const SecurityOptions& security) {
-  return std::ranges::count(security.secrets, NobodysSecret()) > 0;
+  return std::ranges::count(security.secrets, UnguessableSecret()) > 0;
 }
 
 bool IsOpen(const SecurityOptions& security) {

@@ -6,13 +6,13 @@ namespace vigil::redis {
 namespace {
 
 // The timeout is short, because the caller also has other servers to check, and retries later.
-constexpr absl::Duration kPatience = absl::Milliseconds(800);
+constexpr absl::Duration kServerCallTimeout = absl::Milliseconds(800);
 
 }  // namespace
 
 absl::StatusOr<ServerConnection> ServerConnection::Open(const Endpoint& server,
                                                         const ServerCredentials& credentials) {
-  auto client = RespClient::Open(server, credentials, {kPatience});
+  auto client = RespClient::Open(server, credentials, {kServerCallTimeout});
   if (!client.ok()) return client.status();
   return ServerConnection(*std::move(client));
 }

@@ -93,8 +93,9 @@ bool SecretChange::GetsFirstPassword() const {
   return !IsOpen(wanted_) && IsOpen(InForce(wanted_));
 }
 
-bool SecretChange::LetsIn(const MemberStatus& voter, const std::vector<std::string>& secrets,
-                          absl::Duration wait) const {
+bool SecretChange::AcceptsAnySecret(const MemberStatus& voter,
+                                    const std::vector<std::string>& secrets,
+                                    absl::Duration wait) const {
   ClientOptions client = ClientOf(wanted_);
   client.addresses = {voter.address};
   client.timeout = wait;
@@ -111,7 +112,7 @@ absl::Status SecretChange::Start(Node& node, bool awaits_password) {
   if (!gets_first && !IsLocked(wanted_)) return absl::OkStatus();
   if (awaits_password && WithoutPublic(shared_) == shared_) return absl::OkStatus();
   for (const MemberStatus& voter : OtherVoters(status)) {
-    if (Votes(status.kind) && LetsIn(voter, shared_, absl::Seconds(5)))
+    if (Votes(status.kind) && AcceptsAnySecret(voter, shared_, absl::Seconds(5)))
       return gets_first ? absl::OkStatus() : SplitBySecretError();
   }
   // Stop accepting peers without a password. Either this node has no vote, or no running voter uses
@@ -146,7 +147,7 @@ absl::Status SecretChange::Finish(Node& node, const NodeStatus& status) {
   for (const MemberStatus& voter : voters) {
     if (IsPeerDown(status, voter.name)) {
       down.push_back(voter);
-    } else if (!LetsIn(voter, SecretsOrPublic(wanted_), absl::Seconds(1))) {
+    } else if (!AcceptsAnySecret(voter, SecretsOrPublic(wanted_), absl::Seconds(1))) {
       return awaits(voter, gets_first);
     }
   }

@@ -59,8 +59,8 @@ class SecretChange {
  private:
   SecurityOptions InForce(SecurityOptions wanted) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool GetsFirstPassword() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  bool LetsIn(const MemberStatus& voter, const std::vector<std::string>& secrets,
-              absl::Duration wait) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool AcceptsAnySecret(const MemberStatus& voter, const std::vector<std::string>& secrets,
+                        absl::Duration wait) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Drops all former secrets except `former`.
   absl::Status Keep(Node& node, const std::vector<std::string>& former)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);

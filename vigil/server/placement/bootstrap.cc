@@ -62,7 +62,7 @@ struct Bootstrap {
   }
 
   // Returns the address of a server that has not answered. Empty if all servers have answered.
-  std::string FindSilent() const {
+  std::string FindUnreachable() const {
     for (const auto& [address, server] : probes) {
       // Also wait for known servers outside initial-members, because the group may have grown. Do
       // not wait for them when restoring a backup, because the operator has then abandoned the old
@@ -78,7 +78,7 @@ struct Bootstrap {
     if (settings.strict || !settings.initial_members.empty())
       return IsInitial(state.address) && (!state.follows_operator() || IsInitial(state.master));
     return !state.follows_operator() &&
-           (state.master.empty() || settings.dump != Origin::kEmpty || FindSilent().empty());
+           (state.master.empty() || settings.dump != Origin::kEmpty || FindUnreachable().empty());
   }
 
   std::string WaitingFor(const std::string& silent) const {
@@ -118,7 +118,7 @@ BootstrapPlan PlanBootstrap(const PlacementSettings& settings, const PlacementSt
                                      "with its address")};
     }
   }
-  const std::string silent = own.FindSilent();
+  const std::string silent = own.FindUnreachable();
   if (!own.MayFound()) {
     if (state.follows_operator()) return {};
     if (!settings.strict && !has_list) return {kWait, own.WaitingFor(silent)};
@@ -127,14 +127,14 @@ BootstrapPlan PlanBootstrap(const PlacementSettings& settings, const PlacementSt
             "begin a new group, give each server the line `initial-members " +
                 state.address + " HOST:PORT ...`, with the addresses of all of them"};
   }
-  const bool gives_way = absl::c_any_of(
+  const bool has_better_founder = absl::c_any_of(
       probes, [&](const auto& each) { return each.second && own.IsBetterFounder(*each.second); });
   for (const auto& [address, server] : probes) {
     if (server && (server->loading || server->may_found))
       return {kDefer,
               has_list && !silent.empty() ? own.WaitingFor(silent)
                                           : "this server has no data, and waits for " + address,
-              !gives_way};
+              !has_better_founder};
   }
   if (!silent.empty() && (has_list || waited < kGracePeriod))
     return {kWait, own.WaitingFor(silent), true};

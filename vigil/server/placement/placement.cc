@@ -344,9 +344,9 @@ Step Placement::FollowRequest(const Turn& turn) {
   if (!own.has_group())
     return bootstrap_.kind < BootstrapPlan::kJoin ? Join(state_.master) : Step{};
   const absl::Duration waited = turn.now - requested_at_.value_or(node_.waiting_since);
-  const bool is_kin = target && target->lineage == own.lineage && target->id != own.id;
-  const bool is_together =
-      is_kin && own.has_master() && (target->master == own.master || target->name == own.master);
+  const bool shares_lineage = target && target->lineage == own.lineage && target->id != own.id;
+  const bool is_together = shares_lineage && own.has_master() &&
+                           (target->master == own.master || target->name == own.master);
   if (is_together && !own.is_master()) {
     state_.requested = false;
     return {};
@@ -355,12 +355,12 @@ Step Placement::FollowRequest(const Turn& turn) {
     // If both servers have the same replication ID (lineage), give their nodes time to connect by
     // themselves, which preserves this server's data.
     const bool may_link =
-        is_kin && !AreForks(own, *target) && (own.shares_votes() || !own.is_master());
+        shares_lineage && !AreForks(own, *target) && (own.shares_votes() || !own.is_master());
     if (may_link && (own.syncing || waited < kGracePeriod ||
                      (!own.has_master() && turn.now - node_.waiting_since < kGracePeriod)))
       return {};
     if (!requested_at_ && own.has_writes && !target->has_writes) return {};
-    const bool is_left_out = is_kin && !own.has_master() && !target->Find(own.name);
+    const bool is_left_out = shares_lineage && !own.has_master() && !target->Find(own.name);
     if (own.strict && own.shares_votes() && !is_left_out && !node_.outranked_since)
       return Reject(turn,
                     "this server votes in another group; remove it there first, with vigil-cli "
@@ -419,13 +419,14 @@ std::optional<Step> Placement::ResolveSplitBrain(const Turn& turn) {
     if (server->has_master() && !server->is_master())
       server = ProvenAnswerOf(turn.probes, server->master_address);
     if (server == nullptr || server->has_master() != server->is_master()) continue;
-    const bool is_kin = server->lineage == own.lineage;
+    const bool shares_lineage = server->lineage == own.lineage;
     // Rejoin with an empty node if the group was recovered without this node, which then does not
     // follow the new master by itself.
-    if (own.retired && !own.has_master() && is_kin && server->is_master() &&
+    if (own.retired && !own.has_master() && shares_lineage && server->is_master() &&
         server->recovery > own.recovery)
       return Join(server->address);
-    if (claimed && own.is_master() && !is_kin && server->has_writes && !server->has_master())
+    if (claimed && own.is_master() && !shares_lineage && server->has_writes &&
+        !server->has_master())
       node_.alarm = AlarmAboutOlderData(server->address);
     const bool has_members_address =
         std::ranges::count(own.members, server->address, &NodeFacts::Member::address) > 0;
@@ -541,8 +542,8 @@ Step Placement::FollowReplicaOf(const Turn& turn) {
     return {};
   // True if an operator has moved the target to another group. As in Redis, the target's replicas
   // move with it.
-  const bool is_led_away = !target->is_master() && !own.Find(target->master);
-  const bool is_chosen = is_fork || is_led_away || target->origin == Origin::kBackup ||
+  const bool target_has_moved = !target->is_master() && !own.Find(target->master);
+  const bool is_chosen = is_fork || target_has_moved || target->origin == Origin::kBackup ||
                          StartedEmptyBeside(own, *target) ||
                          (target->witnessed && !StartedEmptyBeside(*target, own));
   if (!own.has_writes || (target->has_writes && is_chosen)) return Join(state_.master);

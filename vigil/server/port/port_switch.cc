@@ -75,7 +75,7 @@ std::vector<int> PortSwitch::Accept() {
   epoll_event events[kSwitchedAtOnce];
   for (int i = epoll_wait(epoll_.get(), events, kSwitchedAtOnce, 0); i-- > 0;) {
     for (Undecided& each : undecided_)
-      each.has_news |= each.socket.descriptor.get() == events[i].data.fd;
+      each.is_readable |= each.socket.descriptor.get() == events[i].data.fd;
   }
   const MonoTime now = SystemClock().Mono();
   absl::Duration next = AcceptSome(now) ? absl::InfiniteDuration() : kSwitchPause;
@@ -83,7 +83,7 @@ std::vector<int> PortSwitch::Accept() {
   std::vector<int> to_node;
   for (auto it = undecided_.begin(); it != undecided_.end();) {
     const bool may_wait = now < it->deadline && undecided_.size() <= undecided_max;
-    const bool due = std::exchange(it->has_news, false) || !may_wait;
+    const bool due = std::exchange(it->is_readable, false) || !may_wait;
     it = due && Route(*it, may_wait, to_node) ? undecided_.erase(it) : std::next(it);
   }
   if (!undecided_.empty()) next = std::min(next, undecided_.front().deadline - now);

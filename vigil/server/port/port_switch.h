@@ -87,7 +87,7 @@ class PortSwitch final : public SharedPort {
     AcceptedSocket socket;
     MonoTime deadline;
     bool tls;
-    bool has_news = true;
+    bool is_readable = true;
   };
 
   // Returns false if too few file descriptors are free.

@@ -72,7 +72,7 @@ void MasterMonitor::OnReport(const WitnessReport& report) {
     view.OnReport(report, SteadyNow());
   });
   // Poll the servers now, except during a failover, which polling would slow down.
-  if (!is_failover) OnNews();
+  if (!is_failover) WakeForUpdate();
 }
 
 absl::StatusOr<ServerConnection> MasterMonitor::ConnectTo(const Endpoint& server,
@@ -102,12 +102,12 @@ absl::Status MasterMonitor::Failover() {
 
 void MasterMonitor::Reset() {
   resetting_ = true;
-  OnNews();
+  WakeForUpdate();
 }
 
 // Removes unreachable servers from the group. Sentinels that do this concurrently choose the same
 // servers, so at least min_members voters remain.
-void MasterMonitor::RemoveTheDead(const MasterView& seen) {
+void MasterMonitor::RemoveDeadServers(const MasterView& seen) {
   const std::shared_ptr<Client> client = link_.client();
   if (!client || !seen.master()) return;
   int spare_voters = seen.voters() - AutopilotOptions().min_members;
@@ -136,21 +136,21 @@ bool MasterMonitor::ListsASecondMaster(const MasterView& seen) const {
 
 // --- The rounds
 
-void MasterMonitor::OnNews() {
-  has_news_ = true;
+void MasterMonitor::WakeForUpdate() {
+  has_update_ = true;
   job_.Wake();
 }
 
 MonoTime MasterMonitor::Step() {
   absl::Duration& pause = own_.pause;
-  pause = has_news_.exchange(false) ? kRoundPauseMin : std::min(2 * pause, kRoundPauseMax);
+  pause = has_update_.exchange(false) ? kRoundPauseMin : std::min(2 * pause, kRoundPauseMax);
   const MonoTime now = SystemClock().Mono();
   if (resetting_.exchange(false)) own_.reset_by = now + kResetDelayMax;
   // Delay the reset while the group still lists a detached server, because the sentinel would learn
   // of that server again right after the reset.
   if (own_.reset_by && (now >= *own_.reset_by || !ListsASecondMaster(Snapshot()))) {
     own_.reset_by.reset();
-    RemoveTheDead(Snapshot());
+    RemoveDeadServers(Snapshot());
     link_.Reset();
     WithView([](MasterView& view) { view.Reset(SteadyNow()); });
     Link(Snapshot());
@@ -181,7 +181,7 @@ void MasterMonitor::Round() {
     if (!LearnSecret(master->second, seen.config())) own_.connections.erase(master);
     Link(Snapshot());
   }
-  PassOnTimes(Snapshot());
+  SendTimeouts(Snapshot());
   // Try only one missing server per round, because each dead host costs a timeout.
   if (const std::vector<Endpoint> missing = seen.MissingServers(); !missing.empty())
     Identify(missing[own_.turn++ % missing.size()], seen);
@@ -193,7 +193,7 @@ void MasterMonitor::SurveyRedis(const MonitorConfig& config) {
   WithView([&](MasterView& view) { view.OnSurvey(survey, SteadyNow()); });
   if (Snapshot().watches_redis()) return;
   own_.surveyor = {};
-  OnNews();
+  WakeForUpdate();
 }
 
 // Asks a server's Redis port for its node's address, and for the group's name and secret.
@@ -310,7 +310,7 @@ void MasterMonitor::Ask(const std::string& name, const Endpoint& address,
 
 // Sends the timeouts from sentinel.conf to the nodes. The same values are sent only once for each
 // run of a node, so that sentinels with different files do not keep overwriting each other.
-void MasterMonitor::PassOnTimes(const MasterView& seen) {
+void MasterMonitor::SendTimeouts(const MasterView& seen) {
   const std::shared_ptr<Client> client = link_.client();
   const OptionChanges times = TimesOf(seen.config());
   const OptionTexts texts = {{"down_after", absl::FormatDuration(*times.down_after)},
@@ -318,10 +318,10 @@ void MasterMonitor::PassOnTimes(const MasterView& seen) {
   const std::string given = absl::StrJoin(texts, ",", absl::PairFormatter("="));
   for (const auto& [name, server] : seen.servers()) {
     if (!client || stopping_ || server.down || !server.answered ||
-        own_.passed_on[name] == server.run_id + given)
+        own_.sent_timeouts[name] == server.run_id + given)
       continue;
     const absl::Status set = client->admin(name).ConfigSet(texts);
-    if (set.ok()) own_.passed_on[name] = server.run_id + given;
+    if (set.ok()) own_.sent_timeouts[name] = server.run_id + given;
     WarnOnce("Cannot give " + name + " " + given, set);
   }
 }

@@ -62,7 +62,7 @@ class MasterMonitor {
  private:
   MasterView Snapshot();
   void OnReport(const WitnessReport& report);
-  void OnNews();
+  void WakeForUpdate();
   MonoTime Step();
   void Round();
   void SurveyRedis(const MonitorConfig& config);
@@ -74,9 +74,9 @@ class MasterMonitor {
   bool LearnSecret(ServerConnection& server, const MonitorConfig& config);
   void Link(const MasterView& seen);
   void Ask(const std::string& name, const Endpoint& address, const MonitorConfig& config);
-  void PassOnTimes(const MasterView& seen);
+  void SendTimeouts(const MasterView& seen);
   bool ListsASecondMaster(const MasterView& seen) const;
-  void RemoveTheDead(const MasterView& seen);
+  void RemoveDeadServers(const MasterView& seen);
   void WarnOnce(const std::string& what, const absl::Status& status) {
     owner_.process.WarnOnce(what, status, own_.errors[what]);
   }
@@ -88,7 +88,7 @@ class MasterMonitor {
   std::atomic<bool> stopping_ = false;
   std::atomic<bool> resetting_ = false;
   // True if a witness report or a reset followed the last round.
-  std::atomic<bool> has_news_ = true;
+  std::atomic<bool> has_update_ = true;
 
   struct {              // Used only by job_.
     std::string group;  // Empty until a server has answered.
@@ -97,7 +97,7 @@ class MasterMonitor {
     size_t turn = 0;       // The round-robin counter for choosing a missing server.
     std::map<std::string, ServerConnection> connections;  // Indexed by address.
     // For each node, its run ID and the timeouts that were last sent to it.
-    std::map<std::string, std::string> passed_on;
+    std::map<std::string, std::string> sent_timeouts;
     std::map<std::string, absl::Status> errors;  // The last error of each kind.
     std::optional<MonoTime> reset_by;            // The deadline of a pending SENTINEL RESET.
     RedisSurveyor surveyor;

@@ -19,7 +19,7 @@ constexpr size_t kKnownServersMax = 16;
 constexpr int64_t kClaimSecondsMax = 3;
 // Another sentinel counts as down only after at least this time. Sentinels contact each server
 // every second, or every two seconds while a host is dead.
-constexpr absl::Duration kSentinelSilenceMin = absl::Seconds(5);
+constexpr absl::Duration kSentinelDownAfterMin = absl::Seconds(5);
 
 // The prefixes of the servers' events that are republished to clients. Only the node that leads a
 // failover reports them, so they arrive without duplicates.
@@ -208,7 +208,7 @@ void MasterView::OnSurvey(const RedisSurvey& survey, absl::Time now) {
   // A hello message that names a new master overrides the INFO replies, which may predate the
   // promotion.
   for (const std::string& hello : survey.hellos) {
-    if (ObeyHello(hello, now)) has_resigned = false;
+    if (HandleHello(hello, now)) has_resigned = false;
   }
   // Detect a promotion whose hello message was missed: exactly one replica has become master, and
   // the old master is down, demoted or restarted. A replica that is promoted while the master keeps
@@ -260,7 +260,7 @@ bool MasterView::NoteAnswers(const RedisSurvey& survey, absl::Time now) {
 
 // Handles a hello message of a Redis sentinel: "ip,port,id,epoch,master name,master ip,master
 // port,master epoch". Returns true if the message names a new master.
-bool MasterView::ObeyHello(const std::string& hello, absl::Time now) {
+bool MasterView::HandleHello(const std::string& hello, absl::Time now) {
   const std::vector<std::string> words = absl::StrSplit(hello, ',');
   if (words.size() != 8 || words[4] != config_.name) return false;
   const std::optional<Endpoint> named = Endpoint::Of(words[5], words[6]);
@@ -330,7 +330,7 @@ void MasterView::Tick(absl::Time now) {
     JudgeMaster();
     ListServers();
   }
-  const absl::Duration most = std::max(config_.down_after, kSentinelSilenceMin);
+  const absl::Duration most = std::max(config_.down_after, kSentinelDownAfterMin);
   for (auto& [id, sentinel] : sentinels_) {
     SetDown(sentinel, now - *sentinel.answered > most,
             Describe("sentinel", sentinel.run_id, sentinel.address));

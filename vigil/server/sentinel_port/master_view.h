@@ -130,7 +130,7 @@ class MasterView {
   void AnnounceSwitch(const Endpoint& to);
   void Remember(const Endpoint& server);
   bool NoteAnswers(const RedisSurvey& survey, absl::Time now);
-  bool ObeyHello(const std::string& hello, absl::Time now);
+  bool HandleHello(const std::string& hello, absl::Time now);
   void Adopt(const Endpoint& promoted, absl::Time now);
   void SetObjectivelyDown(bool odown);
   void SetDown(RedisInstance& instance, bool down, const std::string& description);

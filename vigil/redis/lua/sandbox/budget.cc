@@ -87,7 +87,7 @@ int Budget::Uninterrupted(lua_State* L, lua_CFunction function) {
   return function(L);
 }
 
-bool Budget::WorksInVain(lua_State* L) {
+bool Budget::IsResultDiscarded(lua_State* L) {
   if (lua_getallocf(L, nullptr) != Allocate) return false;
   Budget& self = Of(L);
   if (!self.uninterrupted_) return false;

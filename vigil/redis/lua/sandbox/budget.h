@@ -44,7 +44,7 @@ class Budget {
   int Uninterrupted(lua_State* L, lua_CFunction function);
   // Returns true if an Uninterrupted() call is running after an overrun, so that its result will be
   // discarded. `L` may be a state that the application created without a Budget.
-  static bool WorksInVain(lua_State* L);
+  static bool IsResultDiscarded(lua_State* L);
 
   size_t limit_bytes() const { return limit_bytes_; }
   Overrun overrun() const { return overrun_; }

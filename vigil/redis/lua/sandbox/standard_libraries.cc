@@ -44,7 +44,7 @@ int LoadString(lua_State* L) {
 
 // Implements `load`. Reads all chunks before parsing, because Lua code that runs during parsing can
 // make the collector free the parser's objects (CVE-2025-49844).
-int LoadPieces(lua_State* L) {
+int LoadFromReader(lua_State* L) {
   const char* name = luaL_optstring(L, 2, "=(load)");
   luaL_checktype(L, 1, LUA_TFUNCTION);
   lua_settop(L, 2);
@@ -115,18 +115,18 @@ int TableInsert(lua_State* L) {
   const int64_t end = CheckLength(L) + 1;
   if (lua_gettop(L) != 2 && lua_gettop(L) != 3)
     return luaL_error(L, "wrong number of arguments to 'insert'");
-  const int64_t position = lua_gettop(L) == 2 ? end : luaL_checkint(L, 2);
-  for (int64_t i = end; i > position; --i) MoveElement(L, i - 1, i);
-  lua_rawseti(L, 1, static_cast<int>(position));
+  const int64_t index = lua_gettop(L) == 2 ? end : luaL_checkint(L, 2);
+  for (int64_t i = end; i > index; --i) MoveElement(L, i - 1, i);
+  lua_rawseti(L, 1, static_cast<int>(index));
   return 0;
 }
 
 int TableRemove(lua_State* L) {
   const int64_t last = CheckLength(L);
-  const int position = luaL_optint(L, 2, last);
-  if (position < 1 || position > last) return 0;
-  lua_rawgeti(L, 1, position);
-  for (int64_t i = position; i < last; ++i) MoveElement(L, i + 1, i);
+  const int index = luaL_optint(L, 2, last);
+  if (index < 1 || index > last) return 0;
+  lua_rawgeti(L, 1, index);
+  for (int64_t i = index; i < last; ++i) MoveElement(L, i + 1, i);
   lua_pushnil(L);
   lua_rawseti(L, 1, static_cast<int>(last));
   return 1;
@@ -186,7 +186,7 @@ void OpenBase(lua_State* L) {
     lua_pushnil(L);
     lua_setfield(L, -2, name);
   }
-  Define(L, "load", LoadPieces);
+  Define(L, "load", LoadFromReader);
   Define(L, "loadstring", LoadString);
   Wrap(L, "collectgarbage", CollectGarbage);
   Wrap(L, "next", Reading);

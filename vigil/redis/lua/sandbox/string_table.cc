@@ -100,7 +100,7 @@ InternedString* Intern(lua_State* L, const char* bytes, size_t size) {
   // to finish quickly. The real hash has no seed, so an attacker could slow it down with colliding
   // strings.
   unsigned hash = global.strings * 2654435761u;
-  if (!Budget::WorksInVain(L)) {
+  if (!Budget::IsResultDiscarded(L)) {
     hash = HashAllBytes(text);
     if (InternedString* found = FindString(global, text, hash)) return found;
   }

@@ -141,10 +141,10 @@ void PushStructField(lua_State* L, const StructField& field, std::string_view by
 int UnpackStruct(lua_State* L) {
   StructFormat format(L);
   const std::string_view data = CheckString(L, 2);
-  const auto position = static_cast<size_t>(luaL_optinteger(L, 3, 1));
-  luaL_argcheck(L, position != 0, 3, "offset must be 1 or greater");
+  const auto start = static_cast<size_t>(luaL_optinteger(L, 3, 1));
+  luaL_argcheck(L, start != 0, 3, "offset must be 1 or greater");
   const int arguments = lua_gettop(L);
-  size_t offset = position - 1;
+  size_t offset = start - 1;
   const auto require = [&](size_t size) {
     luaL_argcheck(L, offset <= data.size() && size <= data.size() - offset, 2,
                   "data string too short");

@@ -52,7 +52,7 @@ std::optional<StreamInfo> FindXInfoStream(Call& call, const StreamHandle<>& stre
   return std::nullopt;
 }
 
-void AddGroupPosition(Reply& reply, const ConsumerGroupInfo& group) {
+void AddGroupProgress(Reply& reply, const ConsumerGroupInfo& group) {
   reply.Field("last-delivered-id", group.last_delivered_id.ToString());
   reply.Field("entries-read", group.entries_read);
   reply.Field("lag", group.lag);
@@ -79,7 +79,7 @@ void AddFullStream(XInfoReply& out, const StreamHandle<>& stream, uint64_t count
     const auto group = stream.Group(info.name);
     out.reply.Map(7);
     out.reply.Field("name", info.name);
-    AddGroupPosition(out.reply, info);
+    AddGroupProgress(out.reply, info);
     AddPendingEntries(out, group, info.pending, {.count = count});
     out.reply.Bulk("consumers");
     for (const ConsumerInfo& consumer : out.ArrayOf(group.Consumers())) {
@@ -140,7 +140,7 @@ void XInfoGroups(Call& call) {
     out.reply.Field("name", group.name);
     out.reply.Field("consumers", group.consumers);
     out.reply.Field("pending", group.pending);
-    AddGroupPosition(out.reply, group);
+    AddGroupProgress(out.reply, group);
   }
 }
 

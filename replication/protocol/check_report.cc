@@ -1,4 +1,4 @@
-#include "replication/protocol/verdict.h"
+#include "replication/protocol/check_report.h"
 
 #include <algorithm>
 #include <optional>
@@ -121,13 +121,13 @@ std::map<uint64_t, engine::Digest::Bucket> DifferingBuckets(const Digests& diges
   return buckets;
 }
 
-std::string EncodeVerdict(const CheckReport& report) {
+std::string EncodeCheckReport(const CheckReport& report) {
   std::string bytes;
   internal::TupleWriter(bytes).Add(report);
   return bytes;
 }
 
-CheckReport DecodeVerdict(std::string_view bytes) {
+CheckReport DecodeCheckReport(std::string_view bytes) {
   internal::TupleReader in(bytes);
   auto report = in.Read<CheckReport>();
   if (!in.read_all()) report.majority.reset();

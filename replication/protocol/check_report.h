@@ -1,8 +1,8 @@
 // Computes the result of a consistency check: which nodes' data differ, and whether a majority
 // agrees on another digest. The master records the result in the log as a CheckReport. All
 // functions are pure.
-#ifndef VIGIL_REPLICATION_PROTOCOL_VERDICT_H_
-#define VIGIL_REPLICATION_PROTOCOL_VERDICT_H_
+#ifndef VIGIL_REPLICATION_PROTOCOL_CHECK_REPORT_H_
+#define VIGIL_REPLICATION_PROTOCOL_CHECK_REPORT_H_
 
 #include <cstdint>
 #include <map>
@@ -30,11 +30,11 @@ CheckReport Judge(const Configuration& group, uint64_t index, const Digests& dig
 // versions of a bucket, the one with the most keys is returned.
 std::map<uint64_t, engine::Digest::Bucket> DifferingBuckets(const Digests& digests);
 
-std::string EncodeVerdict(const CheckReport& report);
+std::string EncodeCheckReport(const CheckReport& report);
 // Decodes a report, and never fails. If `bytes` has unknown fields, the report has no majority, so
 // it cannot trigger a repair.
-CheckReport DecodeVerdict(std::string_view bytes);
+CheckReport DecodeCheckReport(std::string_view bytes);
 
 }  // namespace vigil::replication
 
-#endif  // VIGIL_REPLICATION_PROTOCOL_VERDICT_H_
+#endif  // VIGIL_REPLICATION_PROTOCOL_CHECK_REPORT_H_
