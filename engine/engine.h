@@ -1,7 +1,7 @@
 // Engine holds the data set of one node: the keys in memory, the log, and the storage.
 //
-// It is a facade. Each group of methods names the class that does the work, and that
-// class's header has the contracts.
+// It is a facade. Each group of methods names the class that does the work, and that class's header
+// has the contracts.
 //
 // The engine knows log indexes but not epochs. Replication decides whether this node may write, and
 // opens or closes the *write gate* accordingly. Writes are refused while the gate is closed. The
@@ -10,8 +10,8 @@
 // Time: keys expire by the wall clock; waits use the monotonic clock.
 // Thread-safety: any thread may read and write. The replica's methods (Apply, staging) and the
 // gate's methods have one caller at a time, which is the replicator's thread.
-// Lifetime: the engine outlives everything that holds a pointer to it. Its
-// destructor syncs the log and stops the threads.
+// Lifetime: the engine outlives everything that holds a pointer to it. Its destructor syncs the log
+// and stops the threads.
 // Memory: a full sync builds a second data set beside the current one. An engine with a storage
 // frees the current data set as soon as the two together exceed max_memory.
 // Errors: once the storage has failed, the persisted and durable indexes never advance again, but
@@ -187,11 +187,9 @@ class Engine {
     std::string value;
   };
   uint64_t OpenGate(const std::vector<Marker>& markers);
-  // Appends `marker` between the records of writers. Returns its index, or 0 if
-  // the gate is closed.
+  // Appends `marker` between the records of writers. Returns its index, or 0 if the gate is closed.
   uint64_t AppendMarker(const Marker& marker);
-  // When this returns, no writer can append a record any more. Returns the last
-  // index of the log.
+  // When this returns, no writer can append a record any more. Returns the last index of the log.
   uint64_t CloseGate();
   // Returns the gate's generation, which increases whenever the gate opens. It is never 0.
   uint64_t gate() const;
@@ -227,8 +225,8 @@ class Engine {
   void RunDigests();
 
   // --- Snapshots, for the full sync of a replica.
-  // Begins a snapshot, or resumes one. Iterators that run at the same time
-  // share the chunks that they encode.
+  // Begins a snapshot, or resumes one. Iterators that run at the same time share the chunks that
+  // they encode.
   std::unique_ptr<SnapshotIterator> NewSnapshotIterator(
       const std::optional<SnapshotResume>& resume = std::nullopt) const;
   uint64_t shared_snapshot_chunks() const;  // Counts the reused chunks since the start.

@@ -1,5 +1,5 @@
-// EngineOptions: the options of one node's engine. Each is explained, with its
-// range, in vigil/options.h. Node::Open() has validated them.
+// EngineOptions: the options of one node's engine. Each is explained, with its range, in
+// vigil/options.h. Node::Open() has validated them.
 #ifndef VIGIL_ENGINE_OPTIONS_H_
 #define VIGIL_ENGINE_OPTIONS_H_
 
@@ -18,8 +18,8 @@ struct LogSlice;  // engine/storage/storage.h
 struct EngineOptions {
   Fsync fsync = Fsync::kEverySecond;
   // A power of two. With 64 shards, two writers need different locks in
-  // 98 of 100 cases. A flush locks them all, and ThreadSanitizer ends a process in
-  // which a thread holds more than 64 locks.
+  // 98 of 100 cases. A flush locks them all, and ThreadSanitizer ends a process in which a thread
+  // holds more than 64 locks.
   int shards = kThreadSanitizer ? 16 : 64;
   int databases = 16;
   size_t max_key_bytes = 64 << 10;

@@ -38,7 +38,8 @@ constexpr int kProducts = 300;
 struct Scoreboard {
   std::atomic<int> ready, master;
   std::atomic<int> requests, failed, stale, stale_own, queries, slowest_ms;
-  // For each product, the last price that was committed, and the last whose Invalidate has returned.
+  // For each product, the last price that was committed, and the last whose Invalidate has
+  // returned.
   std::atomic<int> committed[kProducts], invalidated[kProducts];
 };
 

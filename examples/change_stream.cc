@@ -1,5 +1,5 @@
-// Follows the keys with a prefix: prints who logs in, who logs out, and whose
-// session expires. In a larger group the same callback works on every node.
+// Follows the keys with a prefix: prints who logs in, who logs out, and whose session expires. In a
+// larger group the same callback works on every node.
 #include <vigil/vigil.h>
 
 #include <iostream>

@@ -14,8 +14,8 @@
 
 using namespace std::chrono_literals;
 
-// Serves a cached page, twice an hour at most. After each call the coroutine goes on in its
-// own loop, not on the node's callback thread.
+// Serves a cached page, twice an hour at most. After each call the coroutine goes on in its own
+// loop, not on the node's callback thread.
 asio::awaitable<std::string> Serve(vigil::Store& store) {
   const vigil::RateLimiter visits(store, "visits", {.limit = 2, .window = 1h});
   const auto visit = co_await vigil::Await(visits.async().Take("ann"), asio::use_awaitable);

@@ -1,6 +1,5 @@
-// Three processes draw numbers from one replicated counter. Start each in a
-// terminal of its own, then kill and restart any of them: the other two go on,
-// and no number is printed twice.
+// Three processes draw numbers from one replicated counter. Start each in a terminal of its own,
+// then kill and restart any of them: the other two go on, and no number is printed twice.
 //
 //   counter a|b|c [ADDRESS_A ADDRESS_B ADDRESS_C]
 //

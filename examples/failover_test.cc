@@ -1,5 +1,5 @@
-// A test of an application: its tickets stay unique when the master crashes, and when
-// it is cut off. Link vigil::testing. Any test framework would do; this uses none.
+// A test of an application: its tickets stay unique when the master crashes, and when it is cut
+// off. Link vigil::testing. Any test framework would do; this uses none.
 #include <vigil/testing.h>
 
 #include <cstdint>

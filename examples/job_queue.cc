@@ -1,5 +1,5 @@
-// A job queue with two workers. If a worker dies, another gets its job. In a group
-// (see counter.cc) the producer and the workers can be on any nodes or clients.
+// A job queue with two workers. If a worker dies, another gets its job. In a group (see counter.cc)
+// the producer and the workers can be on any nodes or clients.
 #include <vigil/vigil.h>
 
 #include <iostream>

@@ -1,5 +1,5 @@
-// A job for the leader alone. If every process of a group (see counter.cc) runs
-// this, one of them ticks. When it ends or dies, the next one takes over.
+// A job for the leader alone. If every process of a group (see counter.cc) runs this, one of them
+// ticks. When it ends or dies, the next one takes over.
 #include <vigil/vigil.h>
 
 #include <iostream>

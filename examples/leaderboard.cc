@@ -1,5 +1,5 @@
-// A leaderboard: adds up the points of each player, and prints the best three
-// and the place of one more.
+// A leaderboard: adds up the points of each player, and prints the best three and the place of one
+// more.
 #include <vigil/vigil.h>
 
 #include <iostream>

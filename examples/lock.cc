@@ -1,5 +1,5 @@
-// Two workers take turns with a lock. In a group (see counter.cc) they can be on
-// any nodes or clients.
+// Two workers take turns with a lock. In a group (see counter.cc) they can be on any nodes or
+// clients.
 #include <vigil/vigil.h>
 
 #include <future>

@@ -1,10 +1,10 @@
-// A service that embeds Vigil, as vigil/package/kubernetes/statefulset.yaml runs it. At
-// SIGTERM it closes its node, so a master hands over before the process ends.
+// A service that embeds Vigil, as vigil/package/kubernetes/statefulset.yaml runs it. At SIGTERM it
+// closes its node, so a master hands over before the process ends.
 //
 //   pod NAME=ADDRESS LISTEN_ADDRESS FOUNDER=ADDRESS...
 //
-// The founders form the group when all of them run, so no pod can form one alone. Any other
-// pod joins them, and gets its vote from the autopilot. The data are in ./NAME.
+// The founders form the group when all of them run, so no pod can form one alone. Any other pod
+// joins them, and gets its vote from the autopilot. The data are in ./NAME.
 //
 //   VIGIL_SECRET  the members' secret
 //   READ_ONLY_SECRET  if it is set, a secret for monitoring

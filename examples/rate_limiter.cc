@@ -1,5 +1,5 @@
-// Each user may try to log in twice an hour. In a group (see counter.cc) the
-// limit holds for all nodes together.
+// Each user may try to log in twice an hour. In a group (see counter.cc) the limit holds for all
+// nodes together.
 #include <vigil/vigil.h>
 
 #include <iostream>

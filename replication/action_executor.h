@@ -1,5 +1,5 @@
-// Executes the actions of the replication core (action.h), in order, on the
-// engine, the links and the pending requests.
+// Executes the actions of the replication core (action.h), in order, on the engine, the links and
+// the pending requests.
 //
 // This code has no thread and never waits for a peer, so the simulation can run it unchanged.
 // Errors: a failed action becomes an event for the core, and the remaining actions of that step are
@@ -47,8 +47,8 @@ struct ActionPorts {
   bool crashed() const { return observer != nullptr && observer->crashed(); }
 };
 
-// Executes the actions of one step. Returns their outcomes, which the core
-// must get before any other event.
+// Executes the actions of one step. Returns their outcomes, which the core must get before any
+// other event.
 [[nodiscard]] std::vector<Event> ExecuteActions(Actions& actions, const ActionPorts& ports,
                                                 ReplicationCore& core, DroppedFiles& dropped,
                                                 LogRateLimiter& log_limiter);

@@ -13,8 +13,8 @@
 namespace vigil::replication {
 namespace {
 
-// A network thread must soon read from its link again, so after this many
-// events it leaves the rest to the loop's own thread.
+// A network thread must soon read from its link again, so after this many events it leaves the rest
+// to the loop's own thread.
 constexpr int kEventsPerTurnMax = 16;
 
 constexpr std::chrono::milliseconds kRetryWithoutMemory{10};

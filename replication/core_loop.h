@@ -39,8 +39,8 @@ namespace vigil::replication {
 
 class CoreLoop {
  public:
-  // The thread sleeps on engine.progress(), so that progress on disk and a new
-  // event wake it alike. REQUIRES: `inbox` notifies that signal.
+  // The thread sleeps on engine.progress(), so that progress on disk and a new event wake it alike.
+  // REQUIRES: `inbox` notifies that signal.
   CoreLoop(engine::Engine& engine, const Clock& clock, Inbox& inbox, CoreDriver& driver,
            LinkTable& links)
       : engine_(engine), clock_(clock), inbox_(inbox), driver_(driver), links_(links) {}
@@ -73,8 +73,8 @@ class CoreLoop {
   engine::Engine& engine_;
   const Clock& clock_;
   Inbox& inbox_;
-  // Guards driver_, and links_ except for its thread-safe methods. It is held
-  // during disk writes, so only the loop's own thread may wait for it.
+  // Guards driver_, and links_ except for its thread-safe methods. It is held during disk writes,
+  // so only the loop's own thread may wait for it.
   Mutex turn_;
   CoreDriver& driver_;
   LinkTable& links_;

@@ -26,8 +26,8 @@ struct Identity {
   bool may_move = false;        // True if the autopilot records new addresses.
   std::string data_dir;         // Used only in error messages.
   Configuration members;        // The members from the options, with version 0.
-  // Identifies the current boot of the machine; "-" if every record is synced
-  // before it is acknowledged.
+  // Identifies the current boot of the machine; "-" if every record is synced before it is
+  // acknowledged.
   std::string boot;
   uint32_t protocol = OwnProtocol();  // The newest protocol that this build supports.
   WallTime now = {};

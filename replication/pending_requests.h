@@ -1,5 +1,5 @@
-// PendingRequests: the callers who wait for an answer from the core. A request
-// enters the inbox as an event with a token; the answer names the token.
+// PendingRequests: the callers who wait for an answer from the core. A request enters the inbox as
+// an event with a token; the answer names the token.
 // replicator.h documents each request.
 //
 // Each caller is answered at most once, by the thread that takes the token out.

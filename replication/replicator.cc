@@ -13,8 +13,8 @@
 namespace vigil::replication {
 namespace {
 
-// The most data that may wait in the inbox: a few messages, so that a Fence
-// never waits for more than some milliseconds of work.
+// The most data that may wait in the inbox: a few messages, so that a Fence never waits for more
+// than some milliseconds of work.
 constexpr size_t kInboxBytes = 1 << 20;
 
 size_t DataBytes(const Message& message) {

@@ -8,8 +8,7 @@
 //
 // A "turn" is the time in which one thread runs the core (core_loop.h).
 //
-// Time: from `clock`. Thread-safety: all public methods may be called from any
-// thread.
+// Time: from `clock`. Thread-safety: all public methods may be called from any thread.
 // Lifetime: `engine`, `transport` and `clock` must outlive the Replicator. Stop() ends all links
 // and threads. Later calls of OnMessage and OnClosed are allowed and do nothing.
 // Errors: when the engine's storage fails, the member steps down, makes no more promises, and
@@ -114,9 +113,9 @@ class Replicator final : public MemberPort, public LinkAcceptor {
     if (terms.replicas_needed > 0) DiscountIfHanging(terms);
     return terms;
   }
-  // How far the group has replicated the log of this master's epoch. A record
-  // written in that epoch is committed if its index is not above `index`. The
-  // outcome of a record of another epoch is unknown.
+  // How far the group has replicated the log of this master's epoch. A record written in that epoch
+  // is committed if its index is not above `index`. The outcome of a record of another epoch is
+  // unknown.
   CommitPoint commit_point() const { return snapshot().commit_point(); }
   // Returns the final commit point of the last epoch in which this node was master.
   EndedEpoch ended_epoch() const { return snapshot().ended_epoch(); }
@@ -141,9 +140,9 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   }
   // Identifies this start of the node. Never 0.
   uint64_t nonce() const { return nonce_; }
-  // Notified when the epoch or the index of commit_point() has changed, or a
-  // value that AskHeld or AskDurable asked for. If only the index has changed,
-  // only the waiters whose records are now committed wake up.
+  // Notified when the epoch or the index of commit_point() has changed, or a value that AskHeld or
+  // AskDurable asked for. If only the index has changed, only the waiters whose records are now
+  // committed wake up.
   IndexSignal& commit_moved() const { return publisher_.waiters().moved(); }
 
   // --- For readers.
@@ -174,8 +173,7 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   // progress. If too many requests are queued, it is called immediately on the caller's thread,
   // with kBusy. It must not block or call the Replicator.
   using ReadAnswered = std::function<void(const ReadAnswer&)>;
-  // Answered when this node has every write that was acknowledged before the
-  // call.
+  // Answered when this node has every write that was acknowledged before the call.
   Token AskRead(MonoTime deadline, ReadAnswered answer);
   // Answered when the log up to `index` is committed in `epoch`.
   Token AskCommit(const Epoch& epoch, uint64_t index, MonoTime deadline, ReadAnswered answer);

@@ -3,8 +3,8 @@
 //   core ─▶ commit point ─▶ snapshot, waiting writers, FeedMarks, on_log
 //        └▶ status       ─▶ snapshot, on_role, on_log
 //
-// Thread-safety: snapshot() and waiters() are thread-safe. The rest is for the
-// thread that runs the core.
+// Thread-safety: snapshot() and waiters() are thread-safe. The rest is for the thread that runs the
+// core.
 // Lifetime: the references given to the constructor must outlive it.
 #ifndef VIGIL_REPLICATION_STATUS_PUBLISHER_H_
 #define VIGIL_REPLICATION_STATUS_PUBLISHER_H_

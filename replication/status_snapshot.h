@@ -1,5 +1,5 @@
-// StatusSnapshot: the state of the member, for the rest of the node to read at
-// any moment. StatusPublisher writes it.
+// StatusSnapshot: the state of the member, for the rest of the node to read at any moment.
+// StatusPublisher writes it.
 //
 // Thread-safe. The snapshot uses only its own lock, so readers are never blocked by a busy or
 // hanging replicator.

@@ -99,9 +99,8 @@ void Gossip::OnPing(const Question& question, MonoTime now) {
     topology_.RecordJoinerPromise(ping.awaited, now);
     election_.Saw(ping.awaited.number);
   }
-  // A node that is not monitored gets an answer, but its opinion is ignored. It
-  // may be joining the group. Or it was removed while it was away, and only
-  // this answer tells it so.
+  // A node that is not monitored gets an answer, but its opinion is ignored. It may be joining the
+  // group. Or it was removed while it was away, and only this answer tells it so.
   if (Instance* peer = topology_.Find(question.from); peer != nullptr) {
     if (IsMember(topology_.configuration(), peer->name, question.id))
       LearnOpinion(*peer, ping.epoch, ping.opinion, now);
@@ -259,8 +258,8 @@ void Gossip::OnPingFailed(const AskFailed& failed, MonoTime now) {
   }
 }
 
-// Records why a peer rejects this node. Any other failure clears the reason: it
-// is then unknown whether the peer still rejects this node.
+// Records why a peer rejects this node. Any other failure clears the reason: it is then unknown
+// whether the peer still rejects this node.
 void Gossip::LearnRefusal(Instance& instance, const AskFailed& failed) {
   if (failed.failure != Failure::kRejected) return instance.refusal.clear();
   // Go back to the peer's announced address. If it was dialled at a seed address, another node may

@@ -1,7 +1,6 @@
-// Gossip: the pings between sentinels. They are the heartbeat, and they spread
-// each member's view, each sentinel's opinion, the highest epoch and the report
-// of the last failover. This class sends and answers them, and enters what they
-// say into the Topology.
+// Gossip: the pings between sentinels. They are the heartbeat, and they spread each member's view,
+// each sentinel's opinion, the highest epoch and the report of the last failover. This class sends
+// and answers them, and enters what they say into the Topology.
 //
 // Members ping each other in every period. But no election waits for a read replica or a joining
 // node, and such a node's replication stream already shows that its master is alive. So all other

@@ -1,14 +1,13 @@
-// Monitor: the shell around the sentinel's core. One thread owns the core. It
-// steps the core for every event and whenever the core's timer is due, and
-// executes the actions that the core returns.
+// Monitor: the shell around the sentinel's core. One thread owns the core. It steps the core for
+// every event and whenever the core's timer is due, and executes the actions that the core returns.
 //
 //   Answer(question) ─▶ queue ─▶ thread: Sentinel::Step ─▶ transport, own member,
 //   transport's answers ─▶                              └▶ saved state, events
 //
 // Time: that of Ports::clock.
 // Thread-safety: all public methods may be called from any thread.
-// Lifetime: the ports must outlive it. After Stop() it calls no port any more,
-// and answers every question with kUnavailable.
+// Lifetime: the ports must outlive it. After Stop() it calls no port any more, and answers every
+// question with kUnavailable.
 #ifndef VIGIL_SENTINEL_MONITOR_H_
 #define VIGIL_SENTINEL_MONITOR_H_
 

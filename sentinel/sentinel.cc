@@ -207,8 +207,7 @@ void Sentinel::EvaluatePeers(MonoTime now) {
   for (Instance& instance : topology_.instances()) {
     if (instance.own) continue;
     const bool down = instance.detector.Down(now) || arbitration_.Suspects(instance, now);
-    // An answer ends a suspicion at once. Only a new suspicion has to wait for
-    // the end of TILT.
+    // An answer ends a suspicion at once. Only a new suspicion has to wait for the end of TILT.
     if (down == instance.sdown || (down && tilt_.active())) continue;
     instance.sdown = down;
     if (!down) {
@@ -349,8 +348,8 @@ std::optional<ReplicaOfRequest> Sentinel::DueMaster(MonoTime now) {
   return std::nullopt;
 }
 
-// Every sentinel looks after its own member. This is how a master that returns,
-// and a member that missed the leader's ReplicaOf, find the current master.
+// Every sentinel looks after its own member. This is how a master that returns, and a member that
+// missed the leader's ReplicaOf, find the current master.
 void Sentinel::RepointOwnMember(MonoTime now) {
   if (const Instance* expelling = topology_.ExpellingMaster())
     return RetireOwnMember(*expelling, now);

@@ -1,6 +1,5 @@
-// Sentinel: the core. Monitors the members of one group, agrees with the other
-// sentinels that the master is down, and, if elected, promotes the best
-// replica.
+// Sentinel: the core. Monitors the members of one group, agrees with the other sentinels that the
+// master is down, and, if elected, promotes the best replica.
 //
 //    Event ──▶ ┌ monitor (always) ─────────────────────────────┐
 //              │ Gossip   Topology   Tilt   MasterHealth       │ ──▶ Actions
@@ -11,13 +10,11 @@
 //
 // This class only calls the parts in order.
 //
-// Pure: no thread, lock, socket or clock. The same options, state and calls
-// give the same actions.
+// Pure: no thread, lock, socket or clock. The same options, state and calls give the same actions.
 //
-// Invariants: it votes once per epoch number. It sends Promote only in an epoch
-// that it won, and to one member only. It does both only after its vote is
-// saved. Any other mistake costs time but no data, because the members check
-// every request (protocol.md).
+// Invariants: it votes once per epoch number. It sends Promote only in an epoch that it won, and to
+// one member only. It does both only after its vote is saved. Any other mistake costs time but no
+// data, because the members check every request (protocol.md).
 //
 // Time: an argument of Step; the caller steps at wake() at the latest.
 // Thread-safety: thread-compatible.
@@ -52,8 +49,7 @@ namespace vigil::sentinel {
 
 class Sentinel {
  public:
-  // `state` is what the last SaveState of this identity saved; {} at the first
-  // start.
+  // `state` is what the last SaveState of this identity saved; {} at the first start.
   Sentinel(const Options& options, const PersistentState& state, MonoTime now);
   Sentinel(const Sentinel&) = delete;
   Sentinel& operator=(const Sentinel&) = delete;

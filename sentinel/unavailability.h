@@ -1,5 +1,5 @@
-// Why the group has no master that can commit writes, as one sentinel sees it, in
-// words for the operator. Pure.
+// Why the group has no master that can commit writes, as one sentinel sees it, in words for the
+// operator. Pure.
 #ifndef VIGIL_SENTINEL_UNAVAILABILITY_H_
 #define VIGIL_SENTINEL_UNAVAILABILITY_H_
 

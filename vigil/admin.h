@@ -4,8 +4,8 @@
 //   client->admin().AddMember("d");                // from outside: the master
 //   client->admin("b").Backup("/var/backups/b");   // from outside: node b
 //
-// "This node" is the node that the Admin stands for. Through a Client each call may
-// also fail as client.h says.
+// "This node" is the node that the Admin stands for. Through a Client each call may also fail as
+// client.h says.
 //
 // Thread-safety: all methods may be called from any thread.
 #ifndef VIGIL_ADMIN_H_
@@ -258,10 +258,10 @@ class NodeAdmin : public Admin {
   // reflect UpdateSecurity or membership changes.
   virtual Options GetOptions() const = 0;
 
-  // Replaces Options::security. New connections use the new certificates and
-  // secrets. A peer that was authenticated under the old ones must be authenticated again
-  // before its next call. If a secret or an authority is removed, or a client's access is lowered,
-  // the streams that peers have opened end, and the peers that still have access reconnect.
+  // Replaces Options::security. New connections use the new certificates and secrets. A peer that
+  // was authenticated under the old ones must be authenticated again before its next call. If a
+  // secret or an authority is removed, or a client's access is lowered, the streams that peers have
+  // opened end, and the peers that still have access reconnect.
   //   kInvalidArgument     an option is out of range, or the certificates and
   //                        keys cannot be read or do not fit together; nothing
   //                        was changed

@@ -16,31 +16,29 @@
 // kResourceExhausted and nothing was applied. Only the wait for the Ack continues after the return,
 // until the time-out.
 //
-// AsyncOperation::status says whether the call was accepted. If it was not,
-// nothing was done, and `done` is destroyed without being called. If it was,
-// `done` is called exactly once, with the result or with any error, on the
-// node's callback thread. The node holds no lock then, and the caller may hold
-// one that `done` takes. Results may arrive in another order than the calls,
-// and even before Then has returned. `done` may be empty, or move-only.
+// AsyncOperation::status says whether the call was accepted. If it was not, nothing was done, and
+// `done` is destroyed without being called. If it was, `done` is called exactly once, with the
+// result or with any error, on the node's callback thread. The node holds no lock then, and the
+// caller may hold one that `done` takes. Results may arrive in another order than the calls, and
+// even before Then has returned. `done` may be empty, or move-only.
 //
-// Arguments, options, results and errors are those of the method of the same
-// name in write_commands.h or node.h, with one more error:
+// Arguments, options, results and errors are those of the method of the same name in
+// write_commands.h or node.h, with one more error:
 //   kCancelled  the write was applied here, or forwarded, before Cancel() was
 //               called or the node was destroyed: the outcome is unknown,
 //               unless the message says that nothing was applied.
 //               ReceiptOf(status), if it was applied here
 //
-// When the node is destroyed, or at exit(), the writes that it has accepted are
-// still sent to the master, for up to half of Options::close_timeout. Then the
-// calls that still wait end with kCancelled, before the destructor returns.
+// When the node is destroyed, or at exit(), the writes that it has accepted are still sent to the
+// master, for up to half of Options::close_timeout. Then the calls that still wait end with
+// kCancelled, before the destructor returns.
 //
 // A Client behaves like a replica, except that its writes wait while the master applies
 // back-pressure. A client runs its reads and Update calls on a pool of up to eight threads, and
 // Cancel() does not stop them once they have begun. A client does not support Read
 // (kUnimplemented). The destructor of a client waits up to a second for outstanding writes.
 //
-// Thread-safety: all methods may be called from any thread, including from
-// callbacks.
+// Thread-safety: all methods may be called from any thread, including from callbacks.
 // Lifetime: valid as long as the node or client.
 #ifndef VIGIL_ASYNC_H_
 #define VIGIL_ASYNC_H_
@@ -74,15 +72,14 @@ class HookedAsync;
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// A handle to an asynchronous call. Copies refer to the same call; destroying a
-// handle does not end the call.
+// A handle to an asynchronous call. Copies refer to the same call; destroying a handle does not end
+// the call.
 // Thread-safety: thread-compatible. Lifetime: may outlive the node.
 class [[nodiscard]] AsyncOperation {
  public:
   AsyncOperation() = default;
 
-  // OK if the call was accepted. Otherwise nothing was applied, and `done` is
-  // not called:
+  // OK if the call was accepted. Otherwise nothing was applied, and `done` is not called:
   //   kResourceExhausted  Options::max_async_operations operations are
   //                       outstanding, or wait for their callback; wait for
   //                       some to end. Or no thread could be started.

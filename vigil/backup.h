@@ -35,12 +35,12 @@ struct BackupInfo {
   uint64_t keys = 0;  // The number of keys in all databases when the backup began.
 };
 
-// Called with the progress about ten times a second, on a thread other than the
-// caller's, until the call returns.
+// Called with the progress about ten times a second, on a thread other than the caller's, until the
+// call returns.
 using OnProgress = std::function<void(const TaskStatus&)>;
 
-// Reads every byte of the backup in `dir`, and changes nothing. OK means that
-// all of them are as they were written.
+// Reads every byte of the backup in `dir`, and changes nothing. OK means that all of them are as
+// they were written.
 //   kFailedPrecondition  `dir` is not a backup, or is unfinished, or has
 //                        another format
 //   kDataLoss            the backup is damaged; the message names the file

@@ -84,9 +84,9 @@ class Batch {
   Batch& Persist(std::string_view key, const KeyOptions& options = {});
   Batch& Publish(std::string_view channel, std::string_view message);
 
-  // These change nothing, but the batch fails unless the key has this version
-  // (0: does not exist), exists, or does not exist. A key that the batch itself
-  // has changed before has the version UINT64_MAX, as in a transaction.
+  // These change nothing, but the batch fails unless the key has this version (0: does not exist),
+  // exists, or does not exist. A key that the batch itself has changed before has the version
+  // UINT64_MAX, as in a transaction.
   Batch& Check(std::string_view key, uint64_t version, const KeyOptions& options = {});
   Batch& CheckExists(std::string_view key, const KeyOptions& options = {});
   Batch& CheckAbsent(std::string_view key, const KeyOptions& options = {});

@@ -13,17 +13,17 @@
 // group, unless once_per_group is set. A Client reads from the master. If the master does not
 // answer within a second, the client behaves like a node that is cut off.
 //
-// The promise: once a node has applied an invalidation, no call that begins on that node returns
-// a value whose load began before the source changed. This holds for stale values, too. The node
-// on which Invalidate is called applies it at once. Other nodes serve the old value until the log
+// The promise: once a node has applied an invalidation, no call that begins on that node returns a
+// value whose load began before the source changed. This holds for stale values, too. The node on
+// which Invalidate is called applies it at once. Other nodes serve the old value until the log
 // reaches them, and a node that is cut off serves it until it expires. docs/caching.md has more.
 //
 // T is a Protocol Buffers message, a number or a std::string; other types need a codec (codec.h).
 // A stored value that the codec cannot parse is a miss.
 //
 // A Cache is a handle, which is cheap to copy. Handles with the same name on one store share their
-// entries, loads and statistics. A name has 1 to 128 bytes, and no control characters. A store
-// has at most 1,024 names in use. If the name or an option is out of range, each call is
+// entries, loads and statistics. A name has 1 to 128 bytes, and no control characters. A store has
+// at most 1,024 names in use. If the name or an option is out of range, each call is
 // kInvalidArgument. Entries are not keys: no Get, Scan or Watch of the store finds them.
 //
 // Thread-safety: thread-safe. Lifetime: the store outlives every call.
@@ -106,10 +106,10 @@ class Cache {
 
   // Returns the value of `key`. After a miss it calls loader() or loader(CacheEntryOptions&), which
   // returns a T or an absl::StatusOr<T>. The loader runs on this thread, under no lock, and may
-  // call the store and the cache. Callers of this process that miss the key meanwhile wait for
-  // that load, and share its value or its error. An error is not cached, except for kNotFound
-  // with CacheOptions::not_found_ttl. A value above Options::max_value_bytes is returned, but it
-  // is not cached.
+  // call the store and the cache. Callers of this process that miss the key meanwhile wait for that
+  // load, and share its value or its error. An error is not cached, except for kNotFound with
+  // CacheOptions::not_found_ttl. A value above Options::max_value_bytes is returned, but it is not
+  // cached.
   //   kDeadlineExceeded    the load of another caller did not end within CacheOptions::timeout
   //   kUnknown             the loader threw an exception
   //   kFailedPrecondition  the caller is the loader of this key, or the body of a transaction
@@ -169,9 +169,9 @@ class Cache {
   // whatever it returns, and then waits for CacheOptions::ack.
   //
   // An error of the group (kUnavailable, kDeadlineExceeded and the others of a write) means that
-  // other nodes may still serve the old value. The store then keeps the invalidation in memory,
-  // and delivers it when it can. The call does not wait if the store knows that too few members
-  // are in reach. A Set that fails is kept as an invalidation of its key.
+  // other nodes may still serve the old value. The store then keeps the invalidation in memory, and
+  // delivers it when it can. The call does not wait if the store knows that too few members are in
+  // reach. A Set that fails is kept as an invalidation of its key.
 
   // Replaces the value, and discards the loads of the key that have begun on any node. If another
   // write begins before this Set has returned OK, the two may be applied in either order. So use

@@ -41,8 +41,8 @@ struct CacheOptions {
   // failure, up to 10 s. Range: 0 or more.
   Duration stale_if_error = absl::ZeroDuration();
 
-  // How long a kNotFound of the loader is cached. It is never served stale. Range: 0 (not at
-  // all) or more.
+  // How long a kNotFound of the loader is cached. It is never served stale. Range: 0 (not at all)
+  // or more.
   Duration not_found_ttl = absl::ZeroDuration();
 
   // How long a call waits for the load of another caller, and a write for its Ack. A loader is

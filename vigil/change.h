@@ -1,9 +1,8 @@
 // Change streams: Store::Watch reports every change, in the order of the log.
 //
-// A subscription is a position in the log. The node never waits for a
-// subscriber, and keeps nothing else for it. A slow one falls behind in the
-// log, first in memory, then on disk. When the log no longer holds the next
-// changes, the subscriber gets a gap, and continues after it.
+// A subscription is a position in the log. The node never waits for a subscriber, and keeps nothing
+// else for it. A slow one falls behind in the log, first in memory, then on disk. When the log no
+// longer holds the next changes, the subscriber gets a gap, and continues after it.
 //
 //   const auto on_changes = [](const ChangeBatch& batch) {
 //     if (batch.gap) Reload();   // Scan, or drop what was derived
@@ -93,8 +92,8 @@ struct ElementChange {
 struct Change {
   uint64_t index = 0;  // The index of the log record, which is also the key's new version.
   ChangeKind kind = ChangeKind::kSet;
-  // The number that the database had at the time of the change. A swap of two
-  // databases is one kSwapped for each.
+  // The number that the database had at the time of the change. A swap of two databases is one
+  // kSwapped for each.
   int database = 0;
   std::string key;
   std::string value;  // The new value, if the kind has one and WatchOptions::values is true.
@@ -158,8 +157,8 @@ struct ChangeBatch {
 };
 
 struct WatchOptions {
-  // Report only keys and channels that begin with this. kFlushed and kSwapped are
-  // reported whatever the prefix is.
+  // Report only keys and channels that begin with this. kFlushed and kSwapped are reported whatever
+  // the prefix is.
   std::string prefix = {};
 
   // If true, the stream begins with a snapshot of the existing keys. The first batch lists all
@@ -196,10 +195,9 @@ struct WatchOptions {
   // that only invalidates a cache. Published messages always carry their text.
   bool values = true;
 
-  // Report a change as soon as it is in the memory of this node. That is
-  // sooner, but a failover may take the change back, which is reported as a
-  // gap. Default: report it when a quorum holds it, so that it is never taken
-  // back.
+  // Report a change as soon as it is in the memory of this node. That is sooner, but a failover may
+  // take the change back, which is reported as a gap. Default: report it when a quorum holds it, so
+  // that it is never taken back.
   bool uncommitted = false;
 
   // An alternative to `after`. If true, the stream begins with the first change that this node has

@@ -34,14 +34,14 @@
 //   kDeadlineExceeded  the node stopped answering during a call that changes
 //                      something; the outcome is unknown
 //
-// Thread-safety: all methods may be called from any thread, including from
-// callbacks. Share one client: it has three threads, and a connection to each node
-// and one more to the master. A node takes 120 connections of clients.
-// Callbacks: a thread of the client runs them, one at a time, under no lock. They
-// may begin before Connect returns. What they throw is caught, logged and counted.
-// Lifetime: stop your own threads before you destroy the client, and never destroy
-// it in one of its callbacks. At exit() its calls are cancelled, and in the child
-// of a fork() they return kFailedPrecondition.
+// Thread-safety: all methods may be called from any thread, including from callbacks. Share one
+// client: it has three threads, and a connection to each node and one more to the master. A node
+// takes 120 connections of clients.
+// Callbacks: a thread of the client runs them, one at a time, under no lock. They may begin before
+// Connect returns. What they throw is caught, logged and counted.
+// Lifetime: stop your own threads before you destroy the client, and never destroy it in one of its
+// callbacks. At exit() its calls are cancelled, and in the child of a fork() they return
+// kFailedPrecondition.
 #ifndef VIGIL_CLIENT_H_
 #define VIGIL_CLIENT_H_
 
@@ -130,8 +130,8 @@ struct ClientOptions {
 
 class Client : public Store {
  public:
-  // Returns when a node has answered; the group need not have a master. With a
-  // `wait` of zero it returns at once, and calls wait for the group instead.
+  // Returns when a node has answered; the group need not have a master. With a `wait` of zero it
+  // returns at once, and calls wait for the group instead.
   //   kInvalidArgument     an option is out of range, or a file cannot be read
   //   kUnavailable         every address has failed once, or none answered in time
   //   kUnauthenticated     the secret or a certificate was refused

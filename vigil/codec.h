@@ -1,7 +1,7 @@
 // Codecs: how a Table<T> or a Cache<T> converts its values to bytes and back.
 //
-// Protocol Buffers messages, numbers and std::string have a codec. For another type, write a
-// struct with the two functions of MessageCodec.
+// Protocol Buffers messages, numbers and std::string have a codec. For another type, write a struct
+// with the two functions of MessageCodec.
 #ifndef VIGIL_CODEC_H_
 #define VIGIL_CODEC_H_
 

@@ -36,8 +36,8 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// Hands a coroutine to the event loop that is to resume it. It is called on the store's
-// callback thread.
+// Hands a coroutine to the event loop that is to resume it. It is called on the store's callback
+// thread.
 using ResumeOn = std::function<void(std::coroutine_handle<>)>;
 
 template <typename T>

@@ -1,24 +1,21 @@
-// Dropped writes: writes that a master accepted, but that its group lost in a
-// failover, because they did not wait for a quorum. They are handed back to the
-// application.
+// Dropped writes: writes that a master accepted, but that its group lost in a failover, because
+// they did not wait for a quorum. They are handed back to the application.
 //
-// A master that dies or is cut off may hold writes that reached no other member
-// in time. When it returns, another node is master. The old master then removes
-// these writes from its data, because no other node has them. It passes them to
-// Options::on_dropped_writes and, if it has a data_dir, writes them to a file
-// in <data_dir>/dropped, which stays until the application removes it. Replicas
-// that were cut off together with it do the same with their copies, so a write
-// may be reported by several nodes, each time with the same position.
+// A master that dies or is cut off may hold writes that reached no other member in time. When it
+// returns, another node is master. The old master then removes these writes from its data, because
+// no other node has them. It passes them to Options::on_dropped_writes and, if it has a data_dir,
+// writes them to a file in <data_dir>/dropped, which stays until the application removes it.
+// Replicas that were cut off together with it do the same with their copies, so a write may be
+// reported by several nodes, each time with the same position.
 //
 //   options.on_dropped_writes = [](const DroppedWrites& dropped) {
 //     for (const DroppedWrite& write : dropped.writes) Reconsider(write);
 //   };
 //
-// They are reported once it is certain that they are lost, that is, when the
-// new master has committed a record. Writes that waited for Ack::kQuorum are
-// never among them, unless a majority of the members lost power at once. Nor
-// are writes that another node had forwarded, if the new master has applied
-// them again (but see DroppedWrite::forwarded).
+// They are reported once it is certain that they are lost, that is, when the new master has
+// committed a record. Writes that waited for Ack::kQuorum are never among them, unless a majority
+// of the members lost power at once. Nor are writes that another node had forwarded, if the new
+// master has applied them again (but see DroppedWrite::forwarded).
 #ifndef VIGIL_DROPPED_WRITES_H_
 #define VIGIL_DROPPED_WRITES_H_
 
@@ -37,8 +34,7 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// One key of one write. A batch gives one DroppedWrite for each key, all with
-// the same position.
+// One key of one write. A batch gives one DroppedWrite for each key, all with the same position.
 struct DroppedWrite {
   enum class Kind {
     kSet = 0,      // The key was set to this value and expiry.
@@ -70,24 +66,23 @@ struct DroppedWrite {
   bool forwarded = false;
 };
 
-// What one call of on_dropped_writes delivers: writes from one tail of the log
-// that was lost, in log order.
+// What one call of on_dropped_writes delivers: writes from one tail of the log that was lost, in
+// log order.
 struct DroppedWrites {
   std::string file;  // The file that holds the whole tail. Empty if there is no data_dir.
   std::vector<DroppedWrite> writes;
   bool more = false;  // True if the next call continues the same tail.
-  // Records of this tail that cannot be reported, because the log no longer
-  // held them.
+  // Records of this tail that cannot be reported, because the log no longer held them.
   uint64_t unread_records = 0;
   // If not OK, the rest of `file` could not be read, and this is the last call.
-  // Codes as for ReadDroppedWrites. Except after kDataLoss, the whole tail is
-  // reported again when the node is opened the next time, if it can be read then.
+  // Codes as for ReadDroppedWrites. Except after kDataLoss, the whole tail is reported again when
+  // the node is opened the next time, if it can be read then.
   absl::Status error;
 };
 
-// Calls visit(write) for each write in a file of dropped writes, in log order,
-// on another thread, and returns after the last call. It needs no node. Thread-
-// safe. The writes that were visited before an error are valid.
+// Calls visit(write) for each write in a file of dropped writes, in log order, on another thread,
+// and returns after the last call. It needs no node. Thread- safe. The writes that were visited
+// before an error are valid.
 //   kNotFound          the file does not exist, or cannot be opened
 //   kUnavailable       a read error; try again
 //   kDataLoss          the file is damaged, or holds no dropped writes
@@ -103,8 +98,8 @@ struct DroppedFile {
   uint64_t writes = 0;
   uint64_t bytes = 0;           // The total size of the keys and values.
   uint64_t unread_records = 0;  // See DroppedWrites::unread_records.
-  // If not OK, the rest of the file could not be read, and is not counted. Codes as
-  // for ReadDroppedWrites.
+  // If not OK, the rest of the file could not be read, and is not counted. Codes as for
+  // ReadDroppedWrites.
   absl::Status error = {};
 };
 

@@ -30,9 +30,9 @@ struct FreshValue : Value {
 
 struct Freshness {
   enum class Level {
-    // The data of this node as they are. They may be older than the master's,
-    // and may for a moment include a write that no quorum holds yet (whatever
-    // its Ack is), and that a failover takes back.
+    // The data of this node as they are. They may be older than the master's, and may for a moment
+    // include a write that no quorum holds yet (whatever its Ack is), and that a failover takes
+    // back.
     kLocal = 0,
     // Like kLocal, but the data are no older than `max_staleness` when the read begins. The node
     // confirms its freshness with the master, which asks a quorum, only if the last confirmation is
@@ -41,10 +41,10 @@ struct Freshness {
     // Like kLocal, but the data include everything up to a receipt, or up to what another read has
     // seen. This gives read-your-writes and monotonic reads on any node.
     kAtLeast = 2,
-    // The read sees every write that was acknowledged before it began, anywhere
-    // in the group, except those below kQuorum that a failover loses. It sees
-    // nothing that a failover could take back. Works on the master and on every
-    // replica. Costs a round trip to a quorum, which all waiting reads share.
+    // The read sees every write that was acknowledged before it began, anywhere in the group,
+    // except those below kQuorum that a failover loses. It sees nothing that a failover could take
+    // back. Works on the master and on every replica. Costs a round trip to a quorum, which all
+    // waiting reads share.
     kLinearizable = 3,
   };
   // These constants allow writing Freshness::kLocal, while Level remains a scoped enum.

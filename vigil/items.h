@@ -60,9 +60,9 @@ class Items : public absl::Span<const T> {
 // Wraps a std::string, std::vector or std::optional that is a member of an options struct. Use it
 // like a T.
 //
-// Within a co_await expression, g++ 12 copies the members of a temporary aggregate bit by bit,
-// and then destroys both copies (GCC bug 99576). An Owned knows its own address, so the second
-// copy frees nothing. For the same reason it is copied, and never moved.
+// Within a co_await expression, g++ 12 copies the members of a temporary aggregate bit by bit, and
+// then destroys both copies (GCC bug 99576). An Owned knows its own address, so the second copy
+// frees nothing. For the same reason it is copied, and never moved.
 template <typename T>
 class Owned : public T {
  public:

@@ -31,15 +31,14 @@ std::string Metrics(const NodeStatus& status);
 //   role:master
 //   master_repl_offset:120
 //
-// A field with the same meaning as in Redis has Redis' name, "slave" included,
-// so that existing tools can read it. But an offset is an index of the log, not
-// a number of bytes. Fields of Redis that do not apply here are left out, not
-// zero. Lines end with '\n'. Keys are quoted and escaped.
+// A field with the same meaning as in Redis has Redis' name, "slave" included, so that existing
+// tools can read it. But an offset is an index of the log, not a number of bytes. Fields of Redis
+// that do not apply here are left out, not zero. Lines end with '\n'. Keys are quoted and escaped.
 //
 // Returns all sections, or the one of this name, in upper or lower case:
-// Server, Memory, Persistence, Stats, Replication, Forwarding, Sentinel,
-// Watchers (subscribers to changes), Errorstats (refused writes), Commandstats,
-// Latencystats, Latencyhistogram, Keyspace, Caches, Slowlog, Hotkeys, Bigkeys.
+// Server, Memory, Persistence, Stats, Replication, Forwarding, Sentinel, Watchers (subscribers to
+// changes), Errorstats (refused writes), Commandstats, Latencystats, Latencyhistogram, Keyspace,
+// Caches, Slowlog, Hotkeys, Bigkeys.
 // Empty if there is no such section.
 std::string InfoText(const NodeStatus& status, std::string_view section = {});
 

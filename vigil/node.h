@@ -1,21 +1,19 @@
 // Node: a private store, or one member of a group, in this process. Store (store.h) declares the
 // everyday calls. This header adds the calls that only a node offers.
 //
-// Every node serves reads from its own memory. Writes go to the master; a
-// replica forwards them to it (Options::forward_writes). The nodes also watch
-// each other, and together they promote a replica when the master dies.
+// Every node serves reads from its own memory. Writes go to the master; a replica forwards them to
+// it (Options::forward_writes). The nodes also watch each other, and together they promote a
+// replica when the master dies.
 //
-// Thread-safety: all methods may be called from any thread, including from
-// callbacks. Plain reads and status() do not wait. Writes, and reads that ask
-// for freshness, wait no longer than their time-out, with two exceptions: such
-// a read may take half a second more, and a write that back-pressure holds up while
-// this node loses its role may take its time-out twice.
+// Thread-safety: all methods may be called from any thread, including from callbacks. Plain reads
+// and status() do not wait. Writes, and reads that ask for freshness, wait no longer than their
+// time-out, with two exceptions: such a read may take half a second more, and a write that
+// back-pressure holds up while this node loses its role may take its time-out twice.
 //
-// Callbacks: the node's callback thread runs them, one at a time. So a
-// callback must never wait for something that another callback delivers, such
-// as the result of a call of async(). Only Options::logger and on_progress run
-// on other threads; they must not call the node. These threads end when they
-// are idle, so thread_local objects may not last from one call to the next.
+// Callbacks: the node's callback thread runs them, one at a time. So a callback must never wait for
+// something that another callback delivers, such as the result of a call of async(). Only
+// Options::logger and on_progress run on other threads; they must not call the node. These threads
+// end when they are idle, so thread_local objects may not last from one call to the next.
 // If a callback throws on one of these threads, the exception is caught, logged, and counted in
 // NodeStatus::callback_exceptions. The call counts as delivered, and a subscription continues. A
 // function that runs on the caller's thread, such as the body of a transaction, throws to the
@@ -37,13 +35,13 @@
 // If the disk hangs, the node's threads, its directory and perhaps its port stay in use until the
 // disk responds. Unsynced data are then left as a crash would leave them.
 //
-// exit(), or the return from main, closes a node that is still open in the same
-// way, before the static objects that are older than the node are destroyed.
+// exit(), or the return from main, closes a node that is still open in the same way, before the
+// static objects that are older than the node are destroyed.
 // From then on reads still work, and writes return kCancelled.
 //
-// fork(): the node belongs to the parent. In the child every call returns
-// kFailedPrecondition ("opened before fork"), or does nothing if it returns no
-// status. The child may destroy the node and its handles, exit, or exec.
+// fork(): the node belongs to the parent. In the child every call returns kFailedPrecondition
+// ("opened before fork"), or does nothing if it returns no status. The child may destroy the node
+// and its handles, exit, or exec.
 #ifndef VIGIL_NODE_H_
 #define VIGIL_NODE_H_
 
@@ -71,13 +69,12 @@ namespace vigil {
 
 class Node : public Store {
  public:
-  // Open({}) makes a private store (options.h). It is master when Open returns,
-  // and so is any node that is alone in its group.
+  // Open({}) makes a private store (options.h). It is master when Open returns, and so is any node
+  // that is alone in its group.
   //
-  // Loads the data and joins the group. Returns as soon as the node serves
-  // reads and the other nodes can reach it. A master may not be known yet, and
-  // the reads of a node without data are kUnavailable until it has caught up
-  // with one. Blocks while the data are loaded.
+  // Loads the data and joins the group. Returns as soon as the node serves reads and the other
+  // nodes can reach it. A master may not be known yet, and the reads of a node without data are
+  // kUnavailable until it has caught up with one. Blocks while the data are loaded.
   //   kInvalidArgument     an option is out of range, or the certificates and
   //                        keys cannot be read or do not fit together
   //   kUnavailable         the address cannot be listened on
@@ -140,23 +137,22 @@ class Node : public Store {
   // Returns one page of a scan, and a cursor for the next call. A cursor is valid only on this
   // node, until the node is destroyed. On another node it points to an arbitrary place.
   absl::StatusOr<ScanPage> Scan(const ScanOptions& options = {}) const;
-  // Returns any key, each with about the same probability. kNotFound: the
-  // database is empty. For a small database in a store with millions of keys it
-  // takes up to milliseconds, and returns some keys far more often than others.
+  // Returns any key, each with about the same probability. kNotFound: the database is empty. For a
+  // small database in a store with millions of keys it takes up to milliseconds, and returns some
+  // keys far more often than others.
   absl::StatusOr<std::string> RandomKey(const ReadOptions& options = {}) const;
 
-  // Calls `visit`, under no lock, for every key that exists during the whole
-  // call, in no order. Keys written meanwhile may or may not be visited, also
-  // those of one batch: like Scan, this is no snapshot.
+  // Calls `visit`, under no lock, for every key that exists during the whole call, in no order.
+  // Keys written meanwhile may or may not be visited, also those of one batch: like Scan, this is
+  // no snapshot.
   absl::Status ForEach(const std::function<void(std::string_view key, const Value&)>& visit,
                        const ReadOptions& options = {}) const;
 
-  // Waits until this node's data are as fresh as `freshness` asks for, and
-  // calls `read`, which may read anything on this node. Returns what `read`
-  // saw, as a token for Freshness::AtLeast on any node. With Linearizable()
-  // each read inside `read` is linearizable. If the master changes meanwhile,
-  // or a sync replaces the data, `read` may run again; what it saw counts only
-  // if this returns OK. It runs on the caller's thread, under no lock.
+  // Waits until this node's data are as fresh as `freshness` asks for, and calls `read`, which may
+  // read anything on this node. Returns what `read` saw, as a token for Freshness::AtLeast on any
+  // node. With Linearizable() each read inside `read` is linearizable. If the master changes
+  // meanwhile, or a sync replaces the data, `read` may run again; what it saw counts only if this
+  // returns OK. It runs on the caller's thread, under no lock.
   //   kUnavailable        no master is in reach, or it cannot reach a quorum,
   //                       or this node has freed its data for a full sync
   //   kDeadlineExceeded   the data were not as fresh within `timeout`
@@ -179,8 +175,8 @@ class Node : public Store {
 
   // --- The node and its group.
 
-  // Waits until this node is the master, or is linked to the master and has all that the master
-  // had when they connected. So its reads see every write that was acknowledged before Open.
+  // Waits until this node is the master, or is linked to the master and has all that the master had
+  // when they connected. So its reads see every write that was acknowledged before Open.
   //   kDeadlineExceeded  the message says what is missing
   //   kCancelled         the node is closed
   absl::Status WaitUntilReady(Duration timeout = absl::Seconds(30));
@@ -214,10 +210,9 @@ class Node : public Store {
   // call. The call reads every shard and every histogram, so make it at most a few times a second.
   NodeStatus status() const;
 
-  // Calls `listener` with the present view at once and with the latest view
-  // after each change, one call at a time, on the node's callback thread, under
-  // no lock. Level-triggered: a slow listener misses views in between, never
-  // the last one.
+  // Calls `listener` with the present view at once and with the latest view after each change, one
+  // call at a time, on the node's callback thread, under no lock. Level-triggered: a slow listener
+  // misses views in between, never the last one.
   [[nodiscard]] Subscription OnRole(std::function<void(const RoleView&)> listener);
 
   // Calls `listener` with each event from now on, as Options::on_event is called.

@@ -47,31 +47,28 @@ inline constexpr int kProtectedDatabase = 126;
 // How safe a write is when the call returns: `{.ack = Ack::kQuorum}`,
 // `{.ack = Ack::Replicas(2)}`.
 //
-// A node *holds* a write once it has handed it to the operating system: the
-// write then survives if the process is killed. A node without a data_dir holds
-// writes in memory only.
+// A node *holds* a write once it has handed it to the operating system: the write then survives if
+// the process is killed. A node without a data_dir holds writes in memory only.
 //
-// A write can be asked for two Acks: by a transaction and a write in it, or by
-// default_ack and a recipe. The write then waits for both. kDisk and kQuorum
-// together are kQuorumDurable. Replicas(n) and another level together are a
-// combined Ack, which has that level() and n replicas().
+// A write can be asked for two Acks: by a transaction and a write in it, or by default_ack and a
+// recipe. The write then waits for both. kDisk and kQuorum together are kQuorumDurable. Replicas(n)
+// and another level together are a combined Ack, which has that level() and n replicas().
 class Ack {
  public:
   enum class Level : int {
     // Applied on the master. A crash of the master may lose the write.
     kMemory = 0,
-    // Synced to the master's disk. A crash of the master or a power cut does
-    // not lose the write; a failover to a replica that had not received it
-    // does.
+    // Synced to the master's disk. A crash of the master or a power cut does not lose the write; a
+    // failover to a replica that had not received it does.
     kDisk = 1,
-    // Held by this many replicas (Redis' WAIT). A failover may still promote a
-    // replica that lacks the write.
+    // Held by this many replicas (Redis' WAIT). A failover may still promote a replica that lacks
+    // the write.
     kReplicas = 2,
-    // Held by a majority of the members in the present epoch. No failover loses
-    // the write, as long as a majority keeps its data.
+    // Held by a majority of the members in the present epoch. No failover loses the write, as long
+    // as a majority keeps its data.
     kQuorum = 3,
-    // Synced to disk by a majority of the members. Survives all that kQuorum
-    // does, and a power cut of all machines at once.
+    // Synced to disk by a majority of the members. Survives all that kQuorum does, and a power cut
+    // of all machines at once.
     kQuorumDurable = 4,
     // Stands for the default_ack of the Node or Client that is called. Locks, queues, rate limiters
     // and imports combine default_ack with kQuorum.
@@ -114,13 +111,13 @@ inline bool IsQuorum(const Ack& ack) {
   return ack.level() == Ack::kQuorum || ack.level() == Ack::kQuorumDurable;
 }
 
-// A place in the log of a group: after the record `index`, which was written in the epoch
-// `epoch`. {} is the place before the first record. A write, a read and a Watch each return
-// one, and Wait, Freshness::AtLeast and WatchOptions::after take any of them.
+// A place in the log of a group: after the record `index`, which was written in the epoch `epoch`.
+// {} is the place before the first record. A write, a read and a Watch each return one, and Wait,
+// Freshness::AtLeast and WatchOptions::after take any of them.
 //
-// It is valid on every node of the group, and after restarts. But it means something only
-// while NodeStatus::lineage is the same, and the group was not restored from a backup: a
-// group that begins again gives the same places to other writes.
+// It is valid on every node of the group, and after restarts. But it means something only while
+// NodeStatus::lineage is the same, and the group was not restored from a backup: a group that
+// begins again gives the same places to other writes.
 struct LogPosition {
   LogPosition() = default;
   LogPosition(uint64_t in_epoch, uint64_t of_leader, uint64_t at_index)
@@ -160,15 +157,14 @@ struct Receipt : LogPosition {
 //   store.Get("stock", {.database = 3});
 //   store.Hash("cart", {.database = 3}).Set("tea", "1");
 //
-// Databases are numbered from 0 to Options::databases - 1, as in Redis. With
-// another number a write is kInvalidArgument, and a read finds nothing.
+// Databases are numbered from 0 to Options::databases - 1, as in Redis. With another number a write
+// is kInvalidArgument, and a read finds nothing.
 struct KeyOptions {
   int database = 0;
 };
 using ReadOptions = KeyOptions;
 
-// A key with its database: `"stock"`, or `{"stock", {.database = 3}}`. It does not own
-// its bytes.
+// A key with its database: `"stock"`, or `{"stock", {.database = 3}}`. It does not own its bytes.
 struct KeyName {
   // These constructors are implicit, so that a plain string can be passed as a KeyName.
   constexpr KeyName(std::string_view key, KeyOptions options = {})  // NOLINT
@@ -207,9 +203,9 @@ struct IncrementOptions {
 
 struct WriteOptions {
   Ack ack = Ack::kDefault;
-  // How long the call may wait: under back-pressure (a full log, or a
-  // max_unreplicated_ bound), and for the Ack. If the Ack is not reached by
-  // then, the outcome is unknown. Zero or less: the call does not wait.
+  // How long the call may wait: under back-pressure (a full log, or a max_unreplicated_ bound), and
+  // for the Ack. If the Ack is not reached by then, the outcome is unknown. Zero or less: the call
+  // does not wait.
   Duration timeout = absl::Seconds(5);
   int database = 0;
 
@@ -226,25 +222,21 @@ enum class When { kAlways = 0, kIfAbsent = 1, kIfPresent = 2 };
 
 struct SetOptions {
   // The key expires this long after the master received the write; infinite:
-  // never. Zero or less is kInvalidArgument, as in Redis. Rounded up to
-  // milliseconds.
+  // never. Zero or less is kInvalidArgument, as in Redis. Rounded up to milliseconds.
   Duration ttl = absl::InfiniteDuration();
-  // The key expires at this time. Each node goes by its own clock, for a ttl,
-  // too. A time in the past is accepted; then nobody sees the value. Set at
-  // most one of ttl, expires_at and keep_ttl.
+  // The key expires at this time. Each node goes by its own clock, for a ttl, too. A time in the
+  // past is accepted; then nobody sees the value. Set at most one of ttl, expires_at and keep_ttl.
   absl::Time expires_at = absl::InfiniteFuture();
-  // The key keeps its present expiry. If it does not exist yet, it never
-  // expires.
+  // The key keeps its present expiry. If it does not exist yet, it never expires.
   bool keep_ttl = false;
   When when = When::kAlways;
-  // Compare and set: apply the write only if the present value has this
-  // version, as Get returned it; 0: only if the key does not exist. Both this
-  // and `when` must hold. A new expiry gives the value a new version, too.
+  // Compare and set: apply the write only if the present value has this version, as Get returned
+  // it; 0: only if the key does not exist. Both this and `when` must hold. A new expiry gives the
+  // value a new version, too.
   //
-  // If a failover loses a write, a later write may get the same version. So if
-  // a lost update would do harm, take the version from a Get with
-  // Freshness::Linearizable(), or from the receipt of a kQuorum write: such a
-  // version is not used again. The same holds for Batch::Check.
+  // If a failover loses a write, a later write may get the same version. So if a lost update would
+  // do harm, take the version from a Get with Freshness::Linearizable(), or from the receipt of a
+  // kQuorum write: such a version is not used again. The same holds for Batch::Check.
   std::optional<uint64_t> if_version = {};
   // If true, the result includes the previous value, even if the condition does not hold.
   bool return_previous = false;

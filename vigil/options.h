@@ -1,5 +1,5 @@
-// Options: the configuration of a node. Plain values with working defaults;
-// the errors of Validate() name the option, the value and the allowed range.
+// Options: the configuration of a node. Plain values with working defaults; the errors of
+// Validate() name the option, the value and the allowed range.
 #ifndef VIGIL_OPTIONS_H_
 #define VIGIL_OPTIONS_H_
 
@@ -29,34 +29,34 @@ namespace vigil {
 // One voting member of the group.
 struct MemberAddress {
   std::string name;  // The member's Options::node_id.
-  // Where the other nodes reach it: "host:port", or "unix:/path" for a socket
-  // on this machine. The path has up to 107 bytes; the permissions of its
-  // folder decide who may connect. The group records the address, and only
-  // Admin::MoveMember changes it. So use a host name if the IP address may change.
+  // Where the other nodes reach it: "host:port", or "unix:/path" for a socket on this machine. The
+  // path has up to 107 bytes; the permissions of its folder decide who may connect. The group
+  // records the address, and only Admin::MoveMember changes it. So use a host name if the IP
+  // address may change.
   std::string address;
 };
 
 // Options for failure detection and failover. The names follow Redis Sentinel.
 struct SentinelOptions {
-  // How many sentinels must see the master down before a failover may start. A
-  // failover also needs the votes of a majority, so less than a majority only
-  // makes suspicion quicker. If the group has fewer members than this, all of
-  // them must agree. Range: 1 to the number of members; with `join`, to 7.
+  // How many sentinels must see the master down before a failover may start. A failover also needs
+  // the votes of a majority, so less than a majority only makes suspicion quicker. If the group has
+  // fewer members than this, all of them must agree. Range: 1 to the number of members; with
+  // `join`, to 7.
   // Default: a majority of the present members.
   std::optional<int> quorum = {};
 
-  // How long a node may be silent before this sentinel considers it down. A
-  // shorter time fails over sooner, but also suspects a busy machine sooner.
+  // How long a node may be silent before this sentinel considers it down. A shorter time fails over
+  // sooner, but also suspects a busy machine sooner.
   // An idle group sends ten heartbeats in this time, and at least one a second.
   // Range: 50 ms to 1 h.
   Duration down_after = absl::Seconds(1);
 
-  // How long each step of a failover may take before it is aborted, and the
-  // upper bound of the pause between attempts. Range: down_after to 1 h.
+  // How long each step of a failover may take before it is aborted, and the upper bound of the
+  // pause between attempts. Range: down_after to 1 h.
   Duration failover_timeout = absl::Seconds(10);
 
-  // Consider a node down as soon as it refuses two connections in a row (its
-  // host answers, but the process is gone), instead of after down_after.
+  // Consider a node down as soon as it refuses two connections in a row (its host answers, but the
+  // process is gone), instead of after down_after.
   bool fast_fail = true;
 
   // Set this to prefer having a master over keeping every write. After power cuts, or restarts
@@ -85,14 +85,14 @@ struct Event {
   std::string name;  // "+sdown", "+switch-master", ...
   std::string text;  // "master a 127.0.0.1 7001 ..."
   absl::Time time;
-  // How many events before this one were dropped, because on_event was so slow
-  // that 10,000 were waiting.
+  // How many events before this one were dropped, because on_event was so slow that 10,000 were
+  // waiting.
   uint64_t missed = 0;
 };
 
-// Without `group`, `node_id` and `members`, a node is a *private store*: it has
-// no network and no sentinel. Its data_dir can later be opened with these three,
-// as the only member, and the group can then grow (`join`).
+// Without `group`, `node_id` and `members`, a node is a *private store*: it has no network and no
+// sentinel. Its data_dir can later be opened with these three, as the only member, and the group
+// can then grow (`join`).
 struct Options {
   // Returns the options of a private store that evicts keys at `max_memory`. If you add a data_dir,
   // the log is not synced. If you add members to share the cache, the group allows unclean
@@ -176,13 +176,13 @@ struct Options {
   // (NodeStatus::kind is kMember). Restart such nodes one at a time, and wait for kMember after
   // each: nodes that are down at the same time lose the data that only they held.
   //
-  // Never put back an older copy of a node's directory: the node would pretend
-  // to have the writes that it has acknowledged since. Give it an empty one.
+  // Never put back an older copy of a node's directory: the node would pretend to have the writes
+  // that it has acknowledged since. Give it an empty one.
   // (If the master notices, the node follows without a vote until it is opened again.)
   std::string data_dir = {};
 
-  // Certificates and a shared secret. Without them, anyone who reaches the port
-  // can act as a member.
+  // Certificates and a shared secret. Without them, anyone who reaches the port can act as a
+  // member.
   SecurityOptions security = {};
 
   SentinelOptions sentinel = {};
@@ -194,11 +194,10 @@ struct Options {
   // master that accepts writes, unless it is the only member. Range: 0 to 1000.
   int priority = 100;
 
-  // A master that has not heard from a quorum of the members for this long
-  // refuses writes with Ack::kQuorum and kQuorumDurable at once (kUnavailable),
-  // instead of letting them time out. It may notice up to an eighth sooner.
-  // Range: 20 ms to less than sentinel.down_after. Default: half of
-  // sentinel.down_after.
+  // A master that has not heard from a quorum of the members for this long refuses writes with
+  // Ack::kQuorum and kQuorumDurable at once (kUnavailable), instead of letting them time out. It
+  // may notice up to an eighth sooner.
+  // Range: 20 ms to less than sentinel.down_after. Default: half of sentinel.down_after.
   std::optional<Duration> isolation_timeout = {};
 
   // If true, an isolated master (see isolation_timeout) refuses all other writes, too. A network
@@ -207,33 +206,31 @@ struct Options {
   // master, as in Redis, and a failover loses all of those writes.
   bool refuse_writes_when_isolated = false;
 
-  // A master with fewer good replicas than this refuses every write
-  // (kUnavailable), so that a master that is cut off soon stops accepting
-  // writes that would be lost. A replica is good if it has finished its sync,
-  // was heard from within min_replicas_max_lag, and has not closed its
-  // connection. A higher number protects more writes, but fewer failed replicas
-  // then stop all writes. A new master does not enforce the limit until it has had enough good
-  // replicas once, or until min_replicas_max_lag has passed. Read replicas do not count. Range: 0
-  // (off) to one less than the number of members, or to 6 with `join`. SetOptions accepts any
-  // number on a node that is alone.
+  // A master with fewer good replicas than this refuses every write (kUnavailable), so that a
+  // master that is cut off soon stops accepting writes that would be lost. A replica is good if it
+  // has finished its sync, was heard from within min_replicas_max_lag, and has not closed its
+  // connection. A higher number protects more writes, but fewer failed replicas then stop all
+  // writes. A new master does not enforce the limit until it has had enough good replicas once, or
+  // until min_replicas_max_lag has passed. Read replicas do not count. Range: 0 (off) to one less
+  // than the number of members, or to 6 with `join`. SetOptions accepts any number on a node that
+  // is alone.
   int min_replicas_to_write = 0;
 
-  // A replica that was silent for longer than this is not good. With a shorter
-  // time, a master that is cut off without a closed connection loses fewer
-  // writes, but a busy machine stops writes sooner. Range: 200 ms to 1 h.
+  // A replica that was silent for longer than this is not good. With a shorter time, a master that
+  // is cut off without a closed connection loses fewer writes, but a busy machine stops writes
+  // sooner. Range: 200 ms to 1 h.
   // (Redis' min-replicas-max-lag, with its default.)
   Duration min_replicas_max_lag = absl::Seconds(10);
 
-  // This option and the next one bound what a master may have accepted that its
-  // group does not have yet: the writes of its epoch above the commit position.
+  // This option and the next one bound what a master may have accepted that its group does not have
+  // yet: the writes of its epoch above the commit position.
   // A failover at that moment would lose them (and hand them back:
-  // on_dropped_writes). While a bound is reached, a write waits for the group,
-  // up to its time-out. An asynchronous write, or one with a time-out of zero,
-  // is refused at once. A bound can be exceeded by one write for each that is
-  // in progress at the same time, and by deletes of expired and evicted keys,
-  // which count but do not wait. A smaller bound loses less, but makes writers
-  // wait sooner for the slowest member of the quorum. NodeStatus::unreplicated
-  // shows the present amounts. Zero: off.
+  // on_dropped_writes). While a bound is reached, a write waits for the group, up to its time-out.
+  // An asynchronous write, or one with a time-out of zero, is refused at once. A bound can be
+  // exceeded by one write for each that is in progress at the same time, and by deletes of expired
+  // and evicted keys, which count but do not wait. A smaller bound loses less, but makes writers
+  // wait sooner for the slowest member of the quorum. NodeStatus::unreplicated shows the present
+  // amounts. Zero: off.
   //
   // This one counts the bytes that these records take in the log. Range: any.
   uint64_t max_unreplicated_bytes = 0;
@@ -241,13 +238,12 @@ struct Options {
   // Range: 0 (off), or 10 ms to 1 h.
   Duration max_unreplicated_time = absl::ZeroDuration();
 
-  // Whether this node forwards its writes to the master while it is not the
-  // master itself. Broken connections and failovers are retried until the
-  // time-out of the write, which is applied only once; any other error is the
-  // one that the master returned. Forwarding costs a round trip to the master,
-  // and up to a second until this node has the write, too. Off: such a write
-  // fails at once, and the error names the master and its address. A master
-  // accepts forwarded writes whatever its own setting is. Default: on.
+  // Whether this node forwards its writes to the master while it is not the master itself. Broken
+  // connections and failovers are retried until the time-out of the write, which is applied only
+  // once; any other error is the one that the master returned. Forwarding costs a round trip to the
+  // master, and up to a second until this node has the write, too. Off: such a write fails at once,
+  // and the error names the master and its address. A master accepts forwarded writes whatever its
+  // own setting is. Default: on.
   bool forward_writes = true;
 
   // The Ack for writes on this node that do not specify one. It does not apply to values that a
@@ -270,8 +266,8 @@ struct Options {
   // options ("Changing options" in docs/operations.md).
   //
   // A replica keeps its old data until a full sync is complete. With a data_dir it frees their
-  // memory once both data sets exceed this limit, and reads then return kUnavailable until the
-  // sync has ended. Without a data_dir it holds both, and so needs room for twice the limit.
+  // memory once both data sets exceed this limit, and reads then return kUnavailable until the sync
+  // has ended. Without a data_dir it holds both, and so needs room for twice the limit.
   size_t max_memory = 0;
 
   // Selects what is evicted when max_memory is reached. A policy that evicts keys does so
@@ -328,9 +324,8 @@ struct Options {
   // the data, plus log_disk_bytes, plus 128 MiB (docs/operations.md). Range: at least 1 MiB.
   uint64_t log_disk_bytes = uint64_t{1} << 30;
 
-  // Whether a master compresses what it sends to replicas. This takes CPU time
-  // for every byte, and pays off only on slow links, such as those between
-  // sites. Nodes may differ in it.
+  // Whether a master compresses what it sends to replicas. This takes CPU time for every byte, and
+  // pays off only on slow links, such as those between sites. Nodes may differ in it.
   bool compress_replication = false;
 
   // How often, at least, a snapshot of all keys is written to disk, if anything has changed. Until
@@ -373,9 +368,9 @@ struct Options {
   // to 1 h.
   Duration close_timeout = absl::Seconds(20);
 
-  // How many operations of Node::async() may be in progress or waiting for
-  // their callback. Further ones are refused. Each takes about 0.5 KiB, and
-  // what its callback holds. Range: 1 to 10,000,000.
+  // How many operations of Node::async() may be in progress or waiting for their callback. Further
+  // ones are refused. Each takes about 0.5 KiB, and what its callback holds. Range: 1 to
+  // 10,000,000.
   size_t max_async_operations = 100'000;
 
   // The procedures that Call() can run while this node is master, by name (procedure.h). They are
@@ -384,29 +379,26 @@ struct Options {
   // function may be empty.
   std::map<std::string, Procedure> procedures = {};
 
-  // Receives the lines of the node's log, one at a time and in order, on a thread
-  // that does nothing else. It must not call the node. If it is so slow that 256
-  // lines wait, the oldest are dropped, as is a line for which it throws; they
-  // are counted in NodeStatus::dropped_log_lines, and in a warning when it has
-  // caught up. Empty: warnings go to standard error, up to ten a minute.
+  // Receives the lines of the node's log, one at a time and in order, on a thread that does nothing
+  // else. It must not call the node. If it is so slow that 256 lines wait, the oldest are dropped,
+  // as is a line for which it throws; they are counted in NodeStatus::dropped_log_lines, and in a
+  // warning when it has caught up. Empty: warnings go to standard error, up to ten a minute.
   std::function<void(LogSeverity, std::string_view)> logger = {};
 
-  // Receives the progress of long operations (load, full sync, backup), about
-  // ten times a second and at their end. Runs on a thread of its own, like
-  // `logger`, and must not call the node. The work does not wait for it: if it
-  // is slow, it misses older reports.
+  // Receives the progress of long operations (load, full sync, backup), about ten times a second
+  // and at their end. Runs on a thread of its own, like `logger`, and must not call the node. The
+  // work does not wait for it: if it is slow, it misses older reports.
   std::function<void(const TaskStatus&)> on_progress = {};
 
   // Sentinel events as they happen, in order, on the node's callback thread.
   // May call the node; must not destroy it.
   std::function<void(const Event&)> on_event = {};
 
-  // Called with the writes of this node that its group does not have. They are
-  // found when the node follows a new master (dropped_writes.h). Runs on the
-  // node's callback thread. If the process ends before the call returns, if it
-  // throws, or if the disk has failed, it is repeated after the next start, if there is a
-  // data_dir. May call the node; must not destroy it. Empty: such writes are
-  // only in the file, if there is a data_dir.
+  // Called with the writes of this node that its group does not have. They are found when the node
+  // follows a new master (dropped_writes.h). Runs on the node's callback thread. If the process
+  // ends before the call returns, if it throws, or if the disk has failed, it is repeated after the
+  // next start, if there is a data_dir. May call the node; must not destroy it. Empty: such writes
+  // are only in the file, if there is a data_dir.
   std::function<void(const DroppedWrites&)> on_dropped_writes = {};
 
   bool is_private() const { return group.empty() && node_id.empty() && members.empty(); }
@@ -418,8 +410,8 @@ struct Options {
   absl::Status Validate() const;
 };
 
-// The options that can change while a node runs (Redis' CONFIG SET). An option that is not
-// set keeps its value. Meanings and ranges are those above.
+// The options that can change while a node runs (Redis' CONFIG SET). An option that is not set
+// keeps its value. Meanings and ranges are those above.
 //
 //   node->admin().SetOptions({.max_memory = 1 << 30, .down_after = absl::Seconds(3)});
 struct OptionChanges {

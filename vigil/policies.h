@@ -20,10 +20,9 @@ enum class Fsync {
   kAlways = 2,       // every write waits for the disk, whatever its Ack
 };
 
-// What is evicted when max_memory is reached. All but the last two are
-// policies of Redis. The volatile ones evict only keys that have an expiry. A
-// key is used when it is read or written. Redis' policies and kS3Fifo treat an entry of a
-// Cache (cache.h) like a key.
+// What is evicted when max_memory is reached. All but the last two are policies of Redis. The
+// volatile ones evict only keys that have an expiry. A key is used when it is read or written.
+// Redis' policies and kS3Fifo treat an entry of a Cache (cache.h) like a key.
 enum class Eviction {
   kNoEviction = 0,  // Evicts nothing. Writes that need memory get kResourceExhausted.
   kAllkeysLru = 1,  // Evicts the least recently used key of a sample.
@@ -43,15 +42,14 @@ enum class Eviction {
   kCacheEntries = 9,
 };
 
-// What writes do after the disk has failed (an I/O error, a failed fsync). Reads
-// go on. This holds until the node is opened again, even if the disk recovers:
-// only a new start shows which of the last writes the disk has kept. The node
-// notes the failure in its data_dir as soon as the disk works again. If the node
-// ends before that, reboot the machine or empty the data_dir: otherwise the member
-// cannot know that it may have lost writes that it held.
+// What writes do after the disk has failed (an I/O error, a failed fsync). Reads go on. This holds
+// until the node is opened again, even if the disk recovers:
+// only a new start shows which of the last writes the disk has kept. The node notes the failure in
+// its data_dir as soon as the disk works again. If the node ends before that, reboot the machine or
+// empty the data_dir: otherwise the member cannot know that it may have lost writes that it held.
 //
-// A full disk, or a process without a free descriptor, is no failure: writes
-// wait up to their time-out, get kResourceExhausted, and resume by themselves.
+// A full disk, or a process without a free descriptor, is no failure: writes wait up to their
+// time-out, get kResourceExhausted, and resume by themselves.
 enum class OnStorageFailure {
   // All writes get kInternal.
   kRefuseWrites = 0,
@@ -64,12 +62,12 @@ enum class OnStorageFailure {
 // Options for a group that manages its own membership (docs/operations.md, "The autopilot"). The
 // values of the current master apply.
 struct AutopilotOptions {
-  // A node that has joined gets a vote when it has kept up with the master for this
-  // long, in place of a member that is down if there is one. Range: 0 to 1 h.
+  // A node that has joined gets a vote when it has kept up with the master for this long, in place
+  // of a member that is down if there is one. Range: 0 to 1 h.
   Duration stabilization_time = absl::Seconds(1);
 
-  // A member that has been down for this long loses its vote. If it returns, it gets one
-  // again. Range: 100 ms to 30 days.
+  // A member that has been down for this long loses its vote. If it returns, it gets one again.
+  // Range: 100 ms to 30 days.
   Duration remove_after = absl::Minutes(1);
 
   // Members that are down are not removed if fewer than this would be left. Range: 2 to 7.

@@ -1,5 +1,5 @@
-// RedisServer: a Redis port for a node. Redis' clients and tools, in any language,
-// then share the data of this process. docs/reference.md lists the commands.
+// RedisServer: a Redis port for a node. Redis' clients and tools, in any language, then share the
+// data of this process. docs/reference.md lists the commands.
 //
 //   auto redis = vigil::RedisServer::Start(*node, {.port = 6379});
 //   if (!redis.ok()) return redis.status();
@@ -7,9 +7,9 @@
 // It is a library of its own: link vigil::redis.
 //
 // Thread-safety: thread-safe. Clients are served by the server's own threads.
-// Lifetime: if the node is closed or destroyed first, the connections end, and on new ones
-// every command gets an error. Do not destroy it in a callback of the node. The
-// destructor closes all connections, and waits for the commands that are running:
+// Lifetime: if the node is closed or destroyed first, the connections end, and on new ones every
+// command gets an error. Do not destroy it in a callback of the node. The destructor closes all
+// connections, and waits for the commands that are running:
 // for a write at most `write_timeout`. A forked child may destroy it, to no effect.
 #ifndef VIGIL_REDIS_H_
 #define VIGIL_REDIS_H_
@@ -35,9 +35,8 @@ namespace vigil {
 
 // The directive of redis.conf that has the same meaning is given in parentheses.
 struct RedisServerOptions {
-  // The addresses or host names to listen on. "*" is every IPv4 address, "::*"
-  // every IPv6 one. An address after a "-" is skipped if this machine does not
-  // have it. (bind)
+  // The addresses or host names to listen on. "*" is every IPv4 address, "::*" every IPv6 one. An
+  // address after a "-" is skipped if this machine does not have it. (bind)
   std::vector<std::string> bind = {"127.0.0.1"};
 
   // The port for connections without TLS. 0 picks a free port, and nullopt disables the port.
@@ -57,8 +56,8 @@ struct RedisServerOptions {
   std::string unix_socket = {};
   int unix_socket_permissions = 0700;
 
-  // How many threads serve clients. Range: 1 to 128; 0: one for every two cores,
-  // up to 8. (io-threads)
+  // How many threads serve clients. Range: 1 to 128; 0: one for every two cores, up to 8.
+  // (io-threads)
   int threads = 0;
 
   // How long a new client has to finish the TLS handshake and to send the password, if there is
@@ -66,8 +65,8 @@ struct RedisServerOptions {
   Duration auth_timeout = absl::Seconds(10);
 
   // Users, each as a name and the rules of ACL SETUSER, with spaces between them:
-  // "shop on >secret ~cart:* +@hash". Unless it is among them, the user "default" has all
-  // rights. (user)
+  // "shop on >secret ~cart:* +@hash". Unless it is among them, the user "default" has all rights.
+  // (user)
   std::vector<std::string> users = {};
 
   // An alternative to `users`: a file with one line "user NAME RULE..." for each user. ACL LOAD
@@ -91,9 +90,9 @@ struct RedisServerOptions {
   // failover loses a write that was answered. A connection can choose its own Ack with CLIENT ACK.
   Ack ack = Ack::kMemory;
 
-  // With Ack::kMemory, a reply waits until the operating system has the write, so
-  // that a killed process loses none that it has answered. As in Redis, the threads
-  // that serve clients then write the log, and a slow disk delays reads, too.
+  // With Ack::kMemory, a reply waits until the operating system has the write, so that a killed
+  // process loses none that it has answered. As in Redis, the threads that serve clients then write
+  // the log, and a slow disk delays reads, too.
   // (appendonly)
   bool append_only = false;
 
@@ -101,9 +100,9 @@ struct RedisServerOptions {
   // Range: 1 ms to 1 h.
   Duration write_timeout = absl::Seconds(5);
 
-  // Whether a replica forwards writes to the master, so that clients may connect
-  // to any node. It needs Options::forward_writes. Off: it answers READONLY, by
-  // which Redis' clients learn of a failover.
+  // Whether a replica forwards writes to the master, so that clients may connect to any node. It
+  // needs Options::forward_writes. Off: it answers READONLY, by which Redis' clients learn of a
+  // failover.
   bool forward_writes = false;
 
   // Whether a replica answers reads while it is not linked to its master. Off: it answers
@@ -120,8 +119,8 @@ struct RedisServerOptions {
   // (maxclients)
   size_t max_clients = 10'000;
 
-  // A client that is silent for so long is disconnected, unless it is a subscriber
-  // or waits for a reply. Zero: never. (timeout)
+  // A client that is silent for so long is disconnected, unless it is a subscriber or waits for a
+  // reply. Zero: never. (timeout)
   Duration idle_timeout = absl::ZeroDuration();
 
   // How long a connection may be idle before TCP probes whether the client's machine is still

@@ -1,6 +1,6 @@
-// SecurityOptions: who may take part in a group. Members prove themselves by
-// certificates, by a shared secret, or by both. Without either, anyone who
-// reaches a node's port can read and change everything.
+// SecurityOptions: who may take part in a group. Members prove themselves by certificates, by a
+// shared secret, or by both. Without either, anyone who reaches a node's port can read and change
+// everything.
 //
 //   vigil::Options o;
 //   o.security.tls = vigil::TlsOptions{.certificate_file = "/etc/shop/a.crt",
@@ -8,10 +8,10 @@
 //                                      .ca_file = "/etc/shop/ca.crt"};
 //   o.security.secrets = {ReadSecret()};  // optional beside certificates
 //
-// If one node refuses another, both report which side refused and why: in the
-// log, in the event -peer-refused, in NodeStatus::refusal and PeerStatus::refusal.
-// Only the caller can say why it refuses a certificate: a node whose own is
-// refused in the handshake sees a closed connection.
+// If one node refuses another, both report which side refused and why: in the log, in the event
+// -peer-refused, in NodeStatus::refusal and PeerStatus::refusal.
+// Only the caller can say why it refuses a certificate: a node whose own is refused in the
+// handshake sees a closed connection.
 #ifndef VIGIL_SECURITY_H_
 #define VIGIL_SECURITY_H_
 
@@ -26,16 +26,16 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// TLS on every connection between nodes, in both directions. Certificates and
-// keys are in PEM: give either the three files, or their contents.
+// TLS on every connection between nodes, in both directions. Certificates and keys are in PEM: give
+// either the three files, or their contents.
 struct TlsOptions {
-  // certificate: this node's certificate, followed by the intermediate ones, if
-  // any. The node uses it both as a server and as a client; if the certificate
-  // restricts its usage, it must allow both, or see client_certificate_file.
+  // certificate: this node's certificate, followed by the intermediate ones, if any. The node uses
+  // it both as a server and as a client; if the certificate restricts its usage, it must allow
+  // both, or see client_certificate_file.
   // key: its private key, without a pass phrase.
-  // ca: the certificates of one or more certificate authorities. Anyone with a
-  // certificate of such an authority is a member. So use an authority of the
-  // group's own; if you share one with others, set a secret, too.
+  // ca: the certificates of one or more certificate authorities. Anyone with a certificate of such
+  // an authority is a member. So use an authority of the group's own; if you share one with others,
+  // set a secret, too.
   std::string certificate_file = {};
   std::string key_file = {};
   std::string ca_file = {};
@@ -44,22 +44,21 @@ struct TlsOptions {
   std::string key_pem = {};
   std::string ca_pem = {};
 
-  // How often the node checks whether the files have changed. If the new ones
-  // fit together, new connections use them; if not, the error is logged and the
-  // old ones stay in use. Range: 100 ms to 1 h.
+  // How often the node checks whether the files have changed. If the new ones fit together, new
+  // connections use them; if not, the error is logged and the old ones stay in use. Range: 100 ms
+  // to 1 h.
   Duration reload_period = absl::Seconds(10);
 
-  // Mutual TLS: a node that opens a connection must show a valid certificate,
-  // too. If this is off, only the node that is called proves its identity, and
-  // a secret is required. The same on all nodes.
+  // Mutual TLS: a node that opens a connection must show a valid certificate, too. If this is off,
+  // only the node that is called proves its identity, and a secret is required. The same on all
+  // nodes.
   bool client_certificates = true;
 
-  // Whether the certificate of a called node must name the host of its address
-  // in `members`, as a DNS name or IP address among its subjectAltNames. If
-  // this is off, any certificate of the authority is accepted: an attacker
-  // with the key of one member can then pretend to be another, by answering at
-  // its address. Not checked for Unix sockets, nor for the nodes that call,
-  // which may do so from any address.
+  // Whether the certificate of a called node must name the host of its address in `members`, as a
+  // DNS name or IP address among its subjectAltNames. If this is off, any certificate of the
+  // authority is accepted: an attacker with the key of one member can then pretend to be another,
+  // by answering at its address. Not checked for Unix sockets, nor for the nodes that call, which
+  // may do so from any address.
   bool check_host = true;
 
   // An optional second certificate and key, which this side presents when it opens a connection.
@@ -96,17 +95,16 @@ struct SecurityOptions {
   // the latter has TlsOptions::optional.
   std::optional<TlsOptions> tls = {};
 
-  // The secret that all members share. It is never sent: before anything else,
-  // both ends prove by a keyed hash that they know it. Use at least 32 random
-  // bytes, because anyone who records a proof can test guesses against it.
+  // The secret that all members share. It is never sent: before anything else, both ends prove by a
+  // keyed hash that they know it. Use at least 32 random bytes, because anyone who records a proof
+  // can test guesses against it.
   // Without TLS the secret keeps unauthenticated clients out, but an attacker between two nodes can
   // still read and change what they send.
   //
-  // Two nodes accept each other if they have one secret in common. To replace a
-  // secret without an interruption, set the secrets on all nodes, one after
-  // the other, in two rounds: first {old, new}, and when all have those,
-  // {new}. Empty: no proof is required. Range: up to 4 secrets, of 16 to
-  // 1024 bytes each.
+  // Two nodes accept each other if they have one secret in common. To replace a secret without an
+  // interruption, set the secrets on all nodes, one after the other, in two rounds: first {old,
+  // new}, and when all have those, {new}. Empty: no proof is required. Range: up to 4 secrets, of
+  // 16 to 1024 bytes each.
   std::vector<std::string> secrets = {};
   // The secrets of clients. A client secret does not let its holder act as a member. Requires
   // `secrets`, because otherwise anybody who can connect counts as a member. With

@@ -2,9 +2,9 @@
 // the call. The lower layers keep their counters in these structs, so this header must not depend
 // on those layers.
 //
-// Not frozen: unlike the rest of the API, any release may add, rename or remove members of
-// these structs. A program that uses them must be compiled again for each release. The names
-// in InfoText and Metrics (metrics.h) are the stable way to monitor a node.
+// Not frozen: unlike the rest of the API, any release may add, rename or remove members of these
+// structs. A program that uses them must be compiled again for each release. The names in InfoText
+// and Metrics (metrics.h) are the stable way to monitor a node.
 #ifndef VIGIL_STATUS_H_
 #define VIGIL_STATUS_H_
 
@@ -175,8 +175,7 @@ struct ReplicaStatus {
   uint64_t durable_index = 0;    // The replica has synced the log up to this index.
 };
 
-// The writes that a failover at this moment could lose: those of this epoch
-// above commit_index.
+// The writes that a failover at this moment could lose: those of this epoch above commit_index.
 struct UnreplicatedStatus {
   uint64_t operations = 0;  // The number of records. A batch is one record.
   uint64_t bytes = 0;       // The size of the records in the log.
@@ -225,9 +224,8 @@ struct ServerStatus {
   absl::Duration uptime;  // The time since the node was opened.
 };
 
-// How many writes this node has refused since it started, by reason. Nothing
-// was applied. Writes that are invalid themselves (kInvalidArgument) or whose
-// condition did not hold are not counted.
+// How many writes this node has refused since it started, by reason. Nothing was applied. Writes
+// that are invalid themselves (kInvalidArgument) or whose condition did not hold are not counted.
 struct RefusedWrites {
   uint64_t memory = 0;        // max_memory was reached, or deleted values were not yet freed.
   uint64_t log_full = 0;      // The disk stayed behind until the time-out.
@@ -238,11 +236,11 @@ struct RefusedWrites {
   uint64_t storage = 0;  // The disk had failed.
 };
 
-// How far writes are slowed down, to bound the use of memory and the writes
-// that a failover could lose.
+// How far writes are slowed down, to bound the use of memory and the writes that a failover could
+// lose.
 struct BackPressureStatus {
-  // The part of the log that is not yet handed to the operating system. When it
-  // reaches Options::log_memory_bytes, writes wait.
+  // The part of the log that is not yet handed to the operating system. When it reaches
+  // Options::log_memory_bytes, writes wait.
   uint64_t backlog_bytes = 0;
   uint64_t waiting_writes = 0;  // The writes that are waiting now.
   uint64_t delayed_writes = 0;  // The writes that have had to wait since the node started.
@@ -265,10 +263,9 @@ struct MemoryStatus {
   uint64_t storage_bytes = 0;     // RocksDB's memory, mostly unflushed writes
   uint64_t staging_bytes = 0;     // Data staged by a running full sync or rewind.
   uint64_t forwarding_bytes = 0;  // The writes that this node is forwarding.
-  // All of the above and unfreed_bytes: about what the node adds to its
-  // process. Not included: messages on their way to other nodes, outstanding
-  // asynchronous operations, the slow log and the histograms, thread stacks,
-  // free memory that malloc keeps, and what the application holds.
+  // All of the above and unfreed_bytes: about what the node adds to its process. Not included:
+  // messages on their way to other nodes, outstanding asynchronous operations, the slow log and the
+  // histograms, thread stacks, free memory that malloc keeps, and what the application holds.
   uint64_t total_bytes = 0;
   // The memory of deleted large values is returned to the system in the background. The unfreed_
   // fields count what has not been returned yet, and unfreed_bytes includes copies of large values.
@@ -285,9 +282,8 @@ struct MemoryStatus {
   std::string warning = {};
 };
 
-// Counts the timed operations that took less than `below`, but not less than
-// the bucket before. A bucket is 1/16 of a power of two wide; empty ones are
-// left out.
+// Counts the timed operations that took less than `below`, but not less than the bucket before. A
+// bucket is 1/16 of a power of two wide; empty ones are left out.
 struct LatencyBucket {
   absl::Duration below;
   uint64_t count = 0;
@@ -322,8 +318,8 @@ struct KeyspaceStatus {
 //   "check"    a round of Admin::Check; `keys` is not counted
 //   "flush"    erasing the keys of flushed databases; `bytes` is not counted
 //   "restore"  restoring a backup; `keys` is estimated from `bytes`
-// While a node opens, and for a task that runs without a node, only
-// Options::on_progress and similar callbacks report it.
+// While a node opens, and for a task that runs without a node, only Options::on_progress and
+// similar callbacks report it.
 struct TaskStatus {
   std::string what;
   uint64_t keys = 0;         // The keys processed so far.
@@ -394,8 +390,8 @@ struct CacheStatus {
   uint64_t loads = 0;             // The keys for which a loader has finished.
   uint64_t load_errors = 0;       // The loads that failed with an error other than kNotFound.
   absl::Duration load_time = {};  // The total duration of all `loads`.
-  // Loaded values that the group has not stored, because an invalidation or a failover came
-  // first, or because there was no room.
+  // Loaded values that the group has not stored, because an invalidation or a failover came first,
+  // or because there was no room.
   uint64_t dropped_fills = 0;
   // Loaded values that only this process has at the moment, and their memory.
   uint64_t pending_fills = 0;
@@ -460,8 +456,8 @@ struct ReplicaCounters {
   uint64_t repairs = 0;  // Repairs of damaged data or a damaged data_dir (Options::auto_repair).
 };
 
-// Writes of a node that turned out to be missing in its group, since the node
-// started (dropped_writes.h).
+// Writes of a node that turned out to be missing in its group, since the node started
+// (dropped_writes.h).
 struct DroppedCounters {
   uint64_t dropped_writes = 0;  // Counted per key, so a batch counts as several writes.
   uint64_t dropped_bytes = 0;   // The total size of the dropped keys and values.
@@ -510,8 +506,8 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
   // committed. Empty if no change is in progress.
   std::string members_change;
   std::vector<PeerStatus> peers;
-  // State of the failover that this node's sentinel runs: "none", "wait_start",
-  // "wait_drain" (in a handover), "select_replica", ...
+  // State of the failover that this node's sentinel runs: "none", "wait_start", "wait_drain" (in a
+  // handover), "select_replica", ...
   std::string failover;
   // True if enough sentinels see the master down for a failover to begin (objectively down).
   bool odown = false;

@@ -49,10 +49,10 @@ namespace vigil {
 class Store : public WriteCommands {
  public:
   // --- Reads. A client asks the master. A node answers from its own memory, without
-  // waiting, so a replica may return an older value than the master. For a moment any of
-  // them may return a value that a failover then takes back: a write can be read before
-  // it has reached its Ack, even if that is kQuorum. A Freshness gives stronger
-  // guarantees. Expired keys are not found.
+  // waiting, so a replica may return an older value than the master. For a moment any of them may
+  // return a value that a failover then takes back: a write can be read before it has reached its
+  // Ack, even if that is kQuorum. A Freshness gives stronger guarantees. Expired keys are not
+  // found.
   //
   // Errors of all reads:
   //   kNotFound     no such key
@@ -74,13 +74,12 @@ class Store : public WriteCommands {
                                          const ReadOptions& options = {},
                                          Duration timeout = absl::Seconds(5)) const = 0;
   // One answer for each key, in the order of `keys`, all from the same moment:
-  // a batch is seen whole or not at all. Keys may repeat, and there may be
-  // none. Faster than one Get for each key, because the cache misses overlap
-  // and the values are stored together.
+  // a batch is seen whole or not at all. Keys may repeat, and there may be none. Faster than one
+  // Get for each key, because the cache misses overlap and the values are stored together.
   virtual absl::StatusOr<Values> GetMany(Items<std::string_view> keys,
                                          const ReadOptions& options = {}) const = 0;
-  // Returns up to `length` bytes of the value, from byte `offset` on: fewer at
-  // the end of the value, none beyond it.
+  // Returns up to `length` bytes of the value, from byte `offset` on: fewer at the end of the
+  // value, none beyond it.
   virtual absl::StatusOr<std::string> GetRange(std::string_view key, uint64_t offset,
                                                uint64_t length,
                                                const ReadOptions& options = {}) const = 0;
@@ -103,10 +102,10 @@ class Store : public WriteCommands {
   // --- Keys by prefix. A prefix is plain text, not a pattern. Keys are not stored in
   // order, so each of these calls examines all keys.
 
-  // Calls `visit` with page after page, on this thread, until it returns false. A key
-  // that exists during the whole scan is visited, however the store changes or grows
-  // meanwhile; it may be visited twice. (After SwapDatabases, begin a new scan.) A page
-  // may be empty. A scan is no snapshot: a batch may be applied between two of its keys.
+  // Calls `visit` with page after page, on this thread, until it returns false. A key that exists
+  // during the whole scan is visited, however the store changes or grows meanwhile; it may be
+  // visited twice. (After SwapDatabases, begin a new scan.) A page may be empty. A scan is no
+  // snapshot: a batch may be applied between two of its keys.
   //   kInvalidArgument  `type` is not a value of ValueType
   //   kAborted          the master changed or restarted during a client's scan; begin again
   using PageVisitor = std::function<bool(const std::vector<std::string>& keys)>;
@@ -114,9 +113,9 @@ class Store : public WriteCommands {
   // Scans for the keys with this prefix, and returns them sorted and without duplicates.
   absl::StatusOr<std::vector<std::string>> Keys(std::string_view prefix,
                                                 const ReadOptions& options = {}) const;
-  // Deletes the keys with this prefix that existed when it was called. It is not atomic,
-  // but one DeleteMany for each page of a scan, each with its own time-out. After an
-  // error some keys may be left; call it again. kInvalidArgument: `prefix` is empty.
+  // Deletes the keys with this prefix that existed when it was called. It is not atomic, but one
+  // DeleteMany for each page of a scan, each with its own time-out. After an error some keys may be
+  // left; call it again. kInvalidArgument: `prefix` is empty.
   absl::StatusOr<DeleteManyResult> DeletePrefix(std::string_view prefix,
                                                 const WriteOptions& options = {});
 
@@ -156,15 +155,13 @@ class Store : public WriteCommands {
 
   // --- Changes and messages
 
-  // Calls `callback` with the changes of keys, in the order of the log and in
-  // groups of bounded size: one call at a time, on the callback thread,
-  // under no lock. It goes on across failovers. A slow callback falls
-  // behind, but misses nothing while the log (in memory, then on disk) holds
-  // the changes that come next. Once it does not, the callback is told which
-  // changes are missing, and continues after them. By default only changes that
-  // a quorum holds are delivered, so none of them is ever taken back. During a
-  // full sync or a rewind nothing is delivered. On a replica the call may wait for
-  // the master (WatchOptions::after).
+  // Calls `callback` with the changes of keys, in the order of the log and in groups of bounded
+  // size: one call at a time, on the callback thread, under no lock. It goes on across failovers. A
+  // slow callback falls behind, but misses nothing while the log (in memory, then on disk) holds
+  // the changes that come next. Once it does not, the callback is told which changes are missing,
+  // and continues after them. By default only changes that a quorum holds are delivered, so none of
+  // them is ever taken back. During a full sync or a rewind nothing is delivered. On a replica the
+  // call may wait for the master (WatchOptions::after).
   //   kInvalidArgument  an option is out of range
   //   others            of a client: see client.h
   virtual absl::StatusOr<Subscription> Watch(const WatchOptions& options,
@@ -180,8 +177,8 @@ class Store : public WriteCommands {
   virtual absl::StatusOr<Subscription> Subscribe(
       std::string_view channel, std::function<void(std::string_view message)> callback) = 0;
 
-  // Calls `listener` at the start of Node::Close() or of the destructor, on that thread;
-  // not at exit(). If the store is closed already, it is called at once.
+  // Calls `listener` at the start of Node::Close() or of the destructor, on that thread; not at
+  // exit(). If the store is closed already, it is called at once.
   virtual Subscription OnClose(std::function<void()> listener) = 0;
 
  private:
@@ -203,11 +200,11 @@ std::optional<MasterHint> MasterOf(const absl::Status& status);
 
 // Returns whether the write that has returned `status` may have changed the data. If it returns
 // false, nothing was applied, and the write is safe to repeat. It is true for OK, for
-// kDeadlineExceeded, for an error with a receipt, for a write that was cancelled after it was
-// sent, and for a call of several writes (such as DeletePrefix) that has done some of them.
+// kDeadlineExceeded, for an error with a receipt, for a write that was cancelled after it was sent,
+// and for a call of several writes (such as DeletePrefix) that has done some of them.
 //
-// It says nothing about the write that a failed Wait was asked about. A Lock::Acquire or
-// Queue::Pop that fails undoes its own steps, or leaves them to expire.
+// It says nothing about the write that a failed Wait was asked about. A Lock::Acquire or Queue::Pop
+// that fails undoes its own steps, or leaves them to expire.
 bool MayHaveBeenApplied(const absl::Status& status);
 
 // Returns the receipt attached to the error of a write whose outcome is unknown, or nullopt if

@@ -8,10 +8,9 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// Ends the subscription when destroyed: its callback is never called again. The
-// destructor waits for a call that is running, so do not hold a lock that the
-// callback takes. (A subscription that is destroyed inside its own callback
-// does not wait; that call is the last one.)
+// Ends the subscription when destroyed: its callback is never called again. The destructor waits
+// for a call that is running, so do not hold a lock that the callback takes. (A subscription that
+// is destroyed inside its own callback does not wait; that call is the last one.)
 // Thread-safety: thread-compatible. Lifetime: it may outlive the node or client.
 class [[nodiscard]] Subscription {
  public:

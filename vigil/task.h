@@ -4,11 +4,10 @@
 //   node->admin().Backup(dir, {.timeout = absl::Minutes(5),
 //                      .cancel = stop.get_token()});
 //
-// The call returns at the time-out or when it is cancelled, even if the disk
-// does not answer. The task then stops before its next step, and is undone. A
-// step that hangs in the kernel, because the disk does not answer, cannot be
-// interrupted: its thread, and what it uses (a directory, memory), stay until
-// the disk answers or the process ends.
+// The call returns at the time-out or when it is cancelled, even if the disk does not answer. The
+// task then stops before its next step, and is undone. A step that hangs in the kernel, because the
+// disk does not answer, cannot be interrupted: its thread, and what it uses (a directory, memory),
+// stay until the disk answers or the process ends.
 #ifndef VIGIL_TASK_H_
 #define VIGIL_TASK_H_
 

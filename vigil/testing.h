@@ -1,23 +1,22 @@
-// testing::Group: a group of real nodes inside one process, for the tests of an
-// application. It opens no port, prints nothing, and needs no test framework. Link
-// vigil::testing.
+// testing::Group: a group of real nodes inside one process, for the tests of an application. It
+// opens no port, prints nothing, and needs no test framework. Link vigil::testing.
 //
 //   vigil::testing::Group group(3);
 //   group[0].Set("cart", "tea", {.ack = vigil::Ack::kQuorum});
 //   group.Kill(group.master());
 //   vigil::Node& successor = group[group.WaitForMaster()];
 //
-// The nodes have the numbers 0, 1, ... and the names "a", "b", ... Their network
-// checks no secrets or certificates.
+// The nodes have the numbers 0, 1, ... and the names "a", "b", ... Their network checks no secrets
+// or certificates.
 //
 // Time: the nodes use the real clock. A killed master is replaced in about a quarter of
 // SentinelOptions::down_after. A master that is cut off is replaced after down_after.
 // Errors: if the test cannot continue, a method throws a std::exception that says why. For example,
 // a node does not open, there is no master in time, or a number is out of range.
-// Thread-safety: call the group from one thread at a time, and never from a node's
-// callback. Any thread may use its nodes and clients meanwhile.
-// Lifetime: every Node& and Client& is valid until the group is destroyed, even after
-// Kill, Stop or Restart.
+// Thread-safety: call the group from one thread at a time, and never from a node's callback. Any
+// thread may use its nodes and clients meanwhile.
+// Lifetime: every Node& and Client& is valid until the group is destroyed, even after Kill, Stop or
+// Restart.
 #ifndef VIGIL_TESTING_H_
 #define VIGIL_TESTING_H_
 
@@ -36,8 +35,8 @@
 namespace vigil::testing {
 
 struct GroupOptions {
-  // Gives each node a temporary data_dir, so that its data outlast a restart. Without
-  // one, a node comes back empty and copies the data of the others.
+  // Gives each node a temporary data_dir, so that its data outlast a restart. Without one, a node
+  // comes back empty and copies the data of the others.
   bool directories = false;
   // Called once for each node before its first start. May change any option except the node's name
   // and members.
@@ -61,18 +60,18 @@ class Group {
   // Returns a new client. The group fills in the addresses.
   Client& Connect(ClientOptions options = {});
 
-  // Waits until a master reaches a majority, and all members that it reaches have
-  // caught up and could succeed it. Returns its number.
+  // Waits until a master reaches a majority, and all members that it reaches have caught up and
+  // could succeed it. Returns its number.
   int WaitForMaster();
   // master() returns the last result of WaitForMaster. replicas() returns the numbers of the other
   // nodes.
   int master() const;
   std::vector<int> replicas() const;
 
-  // Crashes a node, as SIGKILL would: it hands nothing over, and what it has not yet
-  // sent or written is lost. The Node is then as after Node::Close: its waiting calls and
-  // later writes fail, and its reads see its last data. Waits for a callback or procedure
-  // that is running. Does nothing to a node that is down.
+  // Crashes a node, as SIGKILL would: it hands nothing over, and what it has not yet sent or
+  // written is lost. The Node is then as after Node::Close: its waiting calls and later writes
+  // fail, and its reads see its last data. Waits for a callback or procedure that is running. Does
+  // nothing to a node that is down.
   void Kill(int node);
   // Like Kill, but shuts down gracefully: a master hands over, and the log is synced.
   void Stop(int node);

@@ -1,5 +1,5 @@
-// Transaction: reads and writes that happen at one moment, as one record of the
-// log. Store::Update and Node::Transact pass it to a function, the *body*.
+// Transaction: reads and writes that happen at one moment, as one record of the log. Store::Update
+// and Node::Transact pass it to a function, the *body*.
 //
 //   node->Update({"stock", "cart:42"}, [](vigil::Transaction& t) {
 //     const auto left = t.Increment("stock", -1);
@@ -9,8 +9,8 @@
 //   });
 //
 // The body sees its own writes; nobody else sees any before it has returned OK.
-// If it returns an error or throws, nothing is applied. A write that fails has no
-// effect, and the body may go on.
+// If it returns an error or throws, nothing is applied. A write that fails has no effect, and the
+// body may go on.
 //
 // The body runs on the caller's thread while its keys are locked. The locks also cover a fraction
 // of all other keys. So:
@@ -26,9 +26,8 @@
 // transaction has a single receipt. Within the body, a key that the transaction has changed has the
 // version UINT64_MAX. Wait and Call are refused.
 //
-// The transaction waits for every Ack that its options or any of its writes ask for
-// (see Ack). It fails with kInvalidArgument if a write names another `timeout` than
-// the transaction's.
+// The transaction waits for every Ack that its options or any of its writes ask for (see Ack). It
+// fails with kInvalidArgument if a write names another `timeout` than the transaction's.
 //
 // All changes and messages together have the size limit of a batch (WriteCommands::Write). The
 // memory that a transaction holds for its changes and reads is limited to 1 GiB or
@@ -66,8 +65,8 @@ class TransactionImpl;
 namespace vigil {
 
 struct TransactOptions {
-  // The body may use any key, and whole databases. Every other read and write of
-  // this node waits while it runs.
+  // The body may use any key, and whole databases. Every other read and write of this node waits
+  // while it runs.
   bool all_keys = false;
   // The body only reads: its writes and messages are refused (Reason::kReadOnly).
   // It runs on any node, on that node's data, and `ack` must be kMemory.
@@ -76,10 +75,9 @@ struct TransactOptions {
   // How long Update may take, including all attempts and the wait for the Ack. Transact never
   // waits.
   Duration timeout = absl::Seconds(5);
-  // How long one run of the body may take (Redis' busy-reply-threshold). If it is
-  // still running sentinel.down_after later, this node counts as down until it
-  // ends: a master is replaced, and the transaction fails with kUnavailable. No
-  // effect on a node that is alone in its group.
+  // How long one run of the body may take (Redis' busy-reply-threshold). If it is still running
+  // sentinel.down_after later, this node counts as down until it ends: a master is replaced, and
+  // the transaction fails with kUnavailable. No effect on a node that is alone in its group.
   Duration busy_after = absl::Seconds(5);
 };
 
@@ -122,8 +120,8 @@ class Transaction : public WriteCommands {
   virtual std::optional<ValueView> Get(std::string_view key, const ReadOptions& options = {}) = 0;
   // Like Get, for a key of any type. The data of a collection are empty.
   virtual std::optional<ValueView> Find(std::string_view key, const ReadOptions& options = {}) = 0;
-  // A copy of up to `length` bytes from `offset` on, as Node::GetRange. Unlike Get, it
-  // does not copy the rest of a value that the transaction has written.
+  // A copy of up to `length` bytes from `offset` on, as Node::GetRange. Unlike Get, it does not
+  // copy the rest of a value that the transaction has written.
   virtual std::optional<std::string> GetRange(std::string_view key, uint64_t offset,
                                               uint64_t length, const ReadOptions& options = {}) = 0;
   // Unlike Get, these two do not mark the key as used, for eviction.

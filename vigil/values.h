@@ -1,9 +1,8 @@
-// Values: what GetMany found, in the order of its keys. The bytes of all values
-// are stored together, so that reading many small values costs little more than
-// looking them up.
+// Values: what GetMany found, in the order of its keys. The bytes of all values are stored
+// together, so that reading many small values costs little more than looking them up.
 //
-// Move-only. Thread-safety: like a standard container. Lifetime: a ValueView is
-// valid as long as its Values exists, even if that is moved.
+// Move-only. Thread-safety: like a standard container. Lifetime: a ValueView is valid as long as
+// its Values exists, even if that is moved.
 #ifndef VIGIL_VALUES_H_
 #define VIGIL_VALUES_H_
 
@@ -59,9 +58,8 @@ class Values {
 };
 
 // The value of a key, read in place: only a short value is copied.
-// Lifetime: data() stays valid and unchanged until the handle is destroyed,
-// even if the key is overwritten or deleted, or the node is destroyed. The
-// memory is freed after the last handle.
+// Lifetime: data() stays valid and unchanged until the handle is destroyed, even if the key is
+// overwritten or deleted, or the node is destroyed. The memory is freed after the last handle.
 class PinnedValue {
  public:
   PinnedValue() = default;

@@ -1,5 +1,5 @@
-// Vigil: an embedded, replicated, in-memory key-value store. The one header
-// that an application includes.
+// Vigil: an embedded, replicated, in-memory key-value store. The one header that an application
+// includes.
 #ifndef VIGIL_VIGIL_H_
 #define VIGIL_VIGIL_H_
 

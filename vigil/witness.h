@@ -52,8 +52,8 @@ struct WitnessOptions {
   // An optional name, which must be different for each witness. The members recognize a named
   // witness after it restarts, so it counts towards `quorum` again immediately.
   std::string name = {};
-  // Called on the witness' thread whenever the report changes. It must not wait, throw, or
-  // destroy the witness.
+  // Called on the witness' thread whenever the report changes. It must not wait, throw, or destroy
+  // the witness.
   std::function<void(const WitnessReport&)> on_report = {};
 };
 

@@ -29,16 +29,15 @@ class WriteCommands : public Collections<WriteCommands> {
   WriteCommands& operator=(const WriteCommands&) = delete;
 
   // The master applies a write, whichever node it is called on. OK
-  // means that the write has reached `options.ack`, and that every read on this
-  // node sees it. (A replica may not have it yet if it is more than a second
-  // behind, or if the time-out ends; Freshness::AtLeast(receipt) waits for it.)
+  // means that the write has reached `options.ack`, and that every read on this node sees it. (A
+  // replica may not have it yet if it is more than a second behind, or if the time-out ends;
+  // Freshness::AtLeast(receipt) waits for it.)
   //
-  // A replica forwards its writes to the master. If there is none, a write
-  // waits for one until its time-out. Retries after broken connections and
-  // failovers do not apply it twice. Writes of one thread are applied in the
-  // order of the calls. (Asynchronous ones that are being forwarded may change
-  // their order if this node becomes the master, or if the master refuses one
-  // for a temporary reason and it is sent again.) Errors of all writes:
+  // A replica forwards its writes to the master. If there is none, a write waits for one until its
+  // time-out. Retries after broken connections and failovers do not apply it twice. Writes of one
+  // thread are applied in the order of the calls. (Asynchronous ones that are being forwarded may
+  // change their order if this node becomes the master, or if the master refuses one for a
+  // temporary reason and it is sent again.) Errors of all writes:
   //   kFailedPrecondition  this node is not the master, and forward_writes is
   //                        off or the time-out is zero or less; nothing was
   //                        applied; MasterOf(status) names the master
@@ -73,14 +72,13 @@ class WriteCommands : public Collections<WriteCommands> {
   //                        without one nothing was applied
   // ReasonOf(status) tells the causes of one code apart (reason.h).
   // A write whose condition does not hold is not an error: `applied` is false.
-  // (In a batch it is an error, because a batch is applied as a whole or not at
-  // all.) With kQuorum and kQuorumDurable, a quorum first confirms the result
-  // of a write that changed nothing, and the errors kAborted, kNotFound and
-  // kOutOfRange, so that no failover contradicts them; if that takes too long,
-  // the error is kUnavailable, or kDeadlineExceeded if the write was forwarded.
-  // With a time-out of zero or less, a write does not wait. A write that is
-  // invalid, whose condition does not hold, or for which no room can be made,
-  // evicts nothing, unless another writer causes that after room was made.
+  // (In a batch it is an error, because a batch is applied as a whole or not at all.) With kQuorum
+  // and kQuorumDurable, a quorum first confirms the result of a write that changed nothing, and the
+  // errors kAborted, kNotFound and kOutOfRange, so that no failover contradicts them; if that takes
+  // too long, the error is kUnavailable, or kDeadlineExceeded if the write was forwarded.
+  // With a time-out of zero or less, a write does not wait. A write that is invalid, whose
+  // condition does not hold, or for which no room can be made, evicts nothing, unless another
+  // writer causes that after room was made.
 
   // Replaces the value of the key, and its expiry unless `options` keep it.
   absl::StatusOr<SetResult> Set(std::string_view key, std::string_view value,
@@ -90,65 +88,61 @@ class WriteCommands : public Collections<WriteCommands> {
                                   const SetManyOptions& options = {});
   // Deletes the key. It is not an error if the key does not exist: `existed` is then false.
   absl::StatusOr<DeleteResult> Delete(std::string_view key, const DeleteOptions& options = {});
-  // Deletes all `keys` at once, as a batch, whose limits apply (Write). A key
-  // that is named twice counts once. An empty list is not an error.
+  // Deletes all `keys` at once, as a batch, whose limits apply (Write). A key that is named twice
+  // counts once. An empty list is not an error.
   absl::StatusOr<DeleteManyResult> DeleteMany(Items<std::string_view> keys,
                                               const WriteOptions& options = {});
 
-  // Adds `delta` to the decimal number in the value. A key that does not exist
-  // counts as 0. Keeps the expiry.
+  // Adds `delta` to the decimal number in the value. A key that does not exist counts as 0. Keeps
+  // the expiry.
   //   kInvalidArgument  also: the value is not a 64-bit integer (Increment), or
   //                     it or `delta` is not a number (IncrementFloat)
   //   kOutOfRange       the sum does not fit into 64 bits, or is not finite;
   //                     nothing was applied
   absl::StatusOr<IncrementResult> Increment(std::string_view key, int64_t delta = 1,
                                             const IncrementOptions& options = {});
-  // Computes as Redis' INCRBYFLOAT does: in long double, and stores up to 17
-  // decimals and no exponent. So 0.1 + 0.2 is "0.3", and 1e-18 is "0".
+  // Computes as Redis' INCRBYFLOAT does: in long double, and stores up to 17 decimals and no
+  // exponent. So 0.1 + 0.2 is "0.3", and 1e-18 is "0".
   absl::StatusOr<IncrementFloatResult> IncrementFloat(std::string_view key, double delta,
                                                       const WriteOptions& options = {});
 
-  // Append writes at the end of the value, SetRange from byte `offset` on; a
-  // gap before `offset` is filled with zero bytes. Both keep the expiry, and
-  // create the key if it does not exist. But SetRange with an empty value
-  // changes nothing and creates no key. For a value of more than 2 KiB, only the changed bytes are
-  // logged and replicated. (A new expiry does not log such a value either.) A value that grows is
-  // still copied in memory.
+  // Append writes at the end of the value, SetRange from byte `offset` on; a gap before `offset` is
+  // filled with zero bytes. Both keep the expiry, and create the key if it does not exist. But
+  // SetRange with an empty value changes nothing and creates no key. For a value of more than 2
+  // KiB, only the changed bytes are logged and replicated. (A new expiry does not log such a value
+  // either.) A value that grows is still copied in memory.
   absl::StatusOr<SizeResult> Append(std::string_view key, std::string_view value,
                                     const WriteOptions& options = {});
   absl::StatusOr<SizeResult> SetRange(std::string_view key, uint64_t offset, std::string_view value,
                                       const WriteOptions& options = {});
 
-  // Renames the key, and replaces the key that has the new name, if any. The
-  // value keeps its expiry and gets a new version. Renaming a key to its own
-  // name changes nothing, and `applied` is true (false with only_if_absent).
+  // Renames the key, and replaces the key that has the new name, if any. The value keeps its expiry
+  // and gets a new version. Renaming a key to its own name changes nothing, and `applied` is true
+  // (false with only_if_absent).
   // kNotFound: `key` does not exist.
   absl::StatusOr<ChangeResult> Rename(std::string_view key, std::string_view new_key,
                                       const RenameOptions& options = {});
 
-  // Deletes the key after `ttl`, or at the time `at`: at once if `ttl` is zero
-  // or less, or `at` is past; never if it is infinite. `applied` is false if
-  // the key does not exist, if the condition does not hold, or if the key never
-  // expires and the new expiry is infinite, too. A new expiry gives the value a
-  // new version. Setting the same expiry again changes nothing, and `applied`
-  // is true. Unit: milliseconds, rounded up.
+  // Deletes the key after `ttl`, or at the time `at`: at once if `ttl` is zero or less, or `at` is
+  // past; never if it is infinite. `applied` is false if the key does not exist, if the condition
+  // does not hold, or if the key never expires and the new expiry is infinite, too. A new expiry
+  // gives the value a new version. Setting the same expiry again changes nothing, and `applied` is
+  // true. Unit: milliseconds, rounded up.
   absl::StatusOr<ChangeResult> Expire(std::string_view key, Duration ttl,
                                       const ExpireOptions& options = {});
   absl::StatusOr<ChangeResult> ExpireAt(std::string_view key, absl::Time at,
                                         const ExpireOptions& options = {});
-  // Removes the expiry. `applied` is false if the key has none or does not
-  // exist.
+  // Removes the expiry. `applied` is false if the key has none or does not exist.
   absl::StatusOr<ChangeResult> Persist(std::string_view key, const WriteOptions& options = {});
 
-  // Sends `message` to the subscribers of `channel` on all nodes
-  // (Node::Subscribe). It changes no key, but is a record of the log like any
-  // write: in order with the others, and as safe as its Ack. A channel may be as
-  // long as a key, a message as long as a value.
+  // Sends `message` to the subscribers of `channel` on all nodes (Node::Subscribe). It changes no
+  // key, but is a record of the log like any write: in order with the others, and as safe as its
+  // Ack. A channel may be as long as a key, a message as long as a value.
   absl::StatusOr<Receipt> Publish(std::string_view channel, std::string_view message,
                                   const WriteOptions& options = {});
 
-  // Applies all of `batch` or nothing. Each operation names its own database, so
-  // options.database must be 0.
+  // Applies all of `batch` or nothing. Each operation names its own database, so options.database
+  // must be 0.
   //   kAborted   a condition does not hold; nothing was applied
   //   kNotFound  the key of a Rename does not exist; nothing was applied
   //   others     as for all writes, and for the operations in the batch
@@ -167,16 +161,16 @@ class WriteCommands : public Collections<WriteCommands> {
   absl::StatusOr<CallResult> Call(std::string_view name, Items<KeyName> keys,
                                   std::string_view argument, const CallOptions& options = {});
 
-  // Empties the database of `options`, or all of them. All keys disappear at
-  // once; their memory is freed in the background.
+  // Empties the database of `options`, or all of them. All keys disappear at once; their memory is
+  // freed in the background.
   absl::StatusOr<Receipt> FlushDatabase(const WriteOptions& options = {});
   absl::StatusOr<Receipt> FlushAll(const WriteOptions& options = {});
-  // Exchanges the keys of two databases at once. A write that runs at the same
-  // time may go to either.
+  // Exchanges the keys of two databases at once. A write that runs at the same time may go to
+  // either.
   absl::StatusOr<Receipt> SwapDatabases(int a, int b, const WriteOptions& options = {});
 
-  // Waits until an earlier write has reached `ack`, and returns its receipt
-  // with that Ack in `reached`. A replica asks the master.
+  // Waits until an earlier write has reached `ack`, and returns its receipt with that Ack in
+  // `reached`. A replica asks the master.
   //   kAborted      the write is lost: after a failover the present master does
   //                 not have it
   //   kUnavailable  also: this node is still master of an older epoch than the

@@ -1,5 +1,5 @@
-// DurableFile: writes a new file. After Finish() has returned OK, its contents
-// and its name are on disk.
+// DurableFile: writes a new file. After Finish() has returned OK, its contents and its name are on
+// disk.
 //
 // Thread-compatible.
 #ifndef VIGIL_ENGINE_BASE_DURABLE_FILE_H_

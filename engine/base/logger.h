@@ -1,6 +1,5 @@
-// Logger: the function that gets the log lines of a node. There is no global
-// logger: each node has the one in its options, so several nodes can live in
-// one process.
+// Logger: the function that gets the log lines of a node. There is no global logger: each node has
+// the one in its options, so several nodes can live in one process.
 #ifndef VIGIL_ENGINE_BASE_LOGGER_H_
 #define VIGIL_ENGINE_BASE_LOGGER_H_
 

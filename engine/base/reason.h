@@ -80,10 +80,9 @@ inline absl::Status WithUnknownOutcome(absl::Status status) {
   return status;
 }
 
-// Back-pressure: a kResourceExhausted error that is temporary. It ends when the
-// disk has caught up with the log, when the memory of large values has been
-// freed, or when the group has caught up with its master. The caller may wait
-// and try again.
+// Back-pressure: a kResourceExhausted error that is temporary. It ends when the disk has caught up
+// with the log, when the memory of large values has been freed, or when the group has caught up
+// with its master. The caller may wait and try again.
 inline absl::Status BackPressureError(const std::string& why) {
   return WithReason(Reason::kBackPressure, absl::ResourceExhaustedError(why));
 }

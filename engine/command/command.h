@@ -72,8 +72,8 @@ inline Ack AckForBoth(Ack a, Ack b) {
 // Returns the Ack that a call waits for. This is `ack`, unless `ack` is kDefault. The result is
 // then the weakest Ack that satisfies both `default_ack` and `minimum`.
 //
-// This is the only place that replaces Ack::kDefault. The entry points of the API call it, so
-// the layers behind them never see that level.
+// This is the only place that replaces Ack::kDefault. The entry points of the API call it, so the
+// layers behind them never see that level.
 inline Ack Resolve(Ack ack, Ack default_ack, Ack minimum = Ack::kMemory) {
   return ack.level() == Ack::kDefault ? AckForBoth(default_ack, minimum) : ack;
 }

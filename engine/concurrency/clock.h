@@ -1,8 +1,8 @@
 // Types for points in time, and Clock, which is the only way to read the time.
 //
-// Monotonic and wall-clock time are different types, so a time-out can never be
-// computed from a clock that jumps. Pure classes (cores) take times as
-// arguments; only the classes with threads (shells) hold a Clock.
+// Monotonic and wall-clock time are different types, so a time-out can never be computed from a
+// clock that jumps. Pure classes (cores) take times as arguments; only the classes with threads
+// (shells) hold a Clock.
 #ifndef VIGIL_ENGINE_CONCURRENCY_CLOCK_H_
 #define VIGIL_ENGINE_CONCURRENCY_CLOCK_H_
 

@@ -1,8 +1,7 @@
 // Tools that keep a forked child from using, destroying or holding on to its parent's resources.
 //
-// fork() copies the memory and the descriptors, but only the thread that calls
-// it. A lock that another thread held stays locked in the child for ever, and a
-// wait for that thread never ends.
+// fork() copies the memory and the descriptors, but only the thread that calls it. A lock that
+// another thread held stays locked in the child for ever, and a wait for that thread never ends.
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_ENGINE_CONCURRENCY_FORK_H_
@@ -52,10 +51,9 @@ class ProcessLocal {
 // Returns the kFailedPrecondition error that a node reports when it is used in a forked child.
 absl::Status OpenedBeforeFork();
 
-// Makes every forked child close its copy of `descriptor`, as O_CLOEXEC does at
-// an exec. Otherwise a child would keep a lock, a port or a connection alive
-// after its parent has died. Another file that gets the number later is left
-// alone.
+// Makes every forked child close its copy of `descriptor`, as O_CLOEXEC does at an exec. Otherwise
+// a child would keep a lock, a port or a connection alive after its parent has died. Another file
+// that gets the number later is left alone.
 void CloseOnFork(int descriptor);
 // Undoes CloseOnFork(). Call it before closing a file that may be opened again. A socket does not
 // need this call.

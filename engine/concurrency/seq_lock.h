@@ -1,5 +1,5 @@
-// SeqLock: a small value that is read far more often than it changes. A reader
-// writes nothing, so readers on different cores do not slow each other down.
+// SeqLock: a small value that is read far more often than it changes. A reader writes nothing, so
+// readers on different cores do not slow each other down.
 // (Boehm, "Can seqlocks get along with programming language memory models?")
 //
 // Thread-safety: thread-safe, but Store() has one caller at a time.

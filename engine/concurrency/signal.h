@@ -1,16 +1,15 @@
 // Signal: tells waiting threads that something has changed.
 //
-// Notify() costs one atomic increment when no thread waits, so it can be called
-// for every write. A waiting thread reads Seen(), tests its condition, and only
-// then waits for the signal to move past what it saw: it cannot miss a wake-up.
+// Notify() costs one atomic increment when no thread waits, so it can be called for every write. A
+// waiting thread reads Seen(), tests its condition, and only then waits for the signal to move past
+// what it saw: it cannot miss a wake-up.
 //
 //   for (uint64_t seen = s.Seen(); !done(); seen = s.Seen()) {
 //     if (!s.WaitPast(seen, deadline)) return TimedOut();
 //   }
 //
-// It uses a futex instead of a condition variable: one notification may release
-// dozens of writers, and if each had to lock a mutex again, it would sleep a
-// second time.
+// It uses a futex instead of a condition variable: one notification may release dozens of writers,
+// and if each had to lock a mutex again, it would sleep a second time.
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_ENGINE_CONCURRENCY_SIGNAL_H_
@@ -35,8 +34,8 @@ class Signal {
     if ((word_.fetch_and(~kAsleep) & kAsleep) != 0) FutexWake(word_);
   }
 
-  // Waits until Notify() has been called since `seen` was read. Returns false
-  // if `deadline` (SystemClock) passes first.
+  // Waits until Notify() has been called since `seen` was read. Returns false if `deadline`
+  // (SystemClock) passes first.
   bool WaitPast(uint64_t seen, MonoTime deadline) {
     for (bool in_time = true; in_time && Seen() == seen;) {
       word_ |= kAsleep;

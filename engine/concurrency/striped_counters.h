@@ -1,12 +1,10 @@
-// StripedCounters: `kCounters` counters that any thread can increase in about a
-// nanosecond.
+// StripedCounters: `kCounters` counters that any thread can increase in about a nanosecond.
 //
-// Each thread has its own row of counters (thread_slot.h), which it updates
-// with plain loads and stores. Threads without a slot share the last row and
-// add atomically.
+// Each thread has its own row of counters (thread_slot.h), which it updates with plain loads and
+// stores. Threads without a slot share the last row and add atomically.
 //
-// Thread-safety: thread-safe. While other threads count, a sum does not belong
-// to one exact moment, but it misses nothing that happened before the call.
+// Thread-safety: thread-safe. While other threads count, a sum does not belong to one exact moment,
+// but it misses nothing that happened before the call.
 #ifndef VIGIL_ENGINE_CONCURRENCY_STRIPED_COUNTERS_H_
 #define VIGIL_ENGINE_CONCURRENCY_STRIPED_COUNTERS_H_
 

@@ -1,8 +1,8 @@
-// Thread: a named thread that joins in its destructor. The names, as `ps -L`
-// shows them, are listed in vigil/README.md.
+// Thread: a named thread that joins in its destructor. The names, as `ps -L` shows them, are listed
+// in vigil/README.md.
 //
-// Signals are for the application's threads: a Thread blocks them, and so do the
-// threads that gRPC and RocksDB start from it.
+// Signals are for the application's threads: a Thread blocks them, and so do the threads that gRPC
+// and RocksDB start from it.
 #ifndef VIGIL_ENGINE_CONCURRENCY_THREAD_H_
 #define VIGIL_ENGINE_CONCURRENCY_THREAD_H_
 

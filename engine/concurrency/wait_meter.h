@@ -1,5 +1,5 @@
-// WaitMeter: counts waits: how many threads wait now, how many waits have
-// ended, and how long those took altogether.
+// WaitMeter: counts waits: how many threads wait now, how many waits have ended, and how long those
+// took altogether.
 //
 //   const WaitMeter::Wait wait(meter);   // measures until the end of the scope
 //

@@ -14,8 +14,7 @@
 // sees the writes of the previous step.
 // Errors: the system may refuse a new thread at any time. An operation that can still report an
 // error calls Hold() first. For other work, the owner calls Retry() later.
-// Invariant: a step begins after each Wake() that returns true, unless Stop()
-// comes first.
+// Invariant: a step begins after each Wake() that returns true, unless Stop() comes first.
 #ifndef VIGIL_ENGINE_CONCURRENCY_WORKER_H_
 #define VIGIL_ENGINE_CONCURRENCY_WORKER_H_
 

@@ -5,10 +5,9 @@
 //   writer ─▶ lock the shards of the keys and of the entry ─▶ check(old entry)
 //          ─▶ decide ─▶ value(status) ─▶ one record: effects and entry
 //
-// Writing a dedup entry is never refused for max_memory and evicts no key: a
-// write that frees memory must not need memory first. Dedup entries count
-// towards max_memory and cannot be evicted, so the code that writes them must
-// bound their number and size.
+// Writing a dedup entry is never refused for max_memory and evicts no key: a write that frees
+// memory must not need memory first. Dedup entries count towards max_memory and cannot be evicted,
+// so the code that writes them must bound their number and size.
 //
 // Thread-safety: used by one writer. The callbacks run while shards are locked, so they must only
 // examine their arguments and return.
@@ -34,8 +33,8 @@ struct DedupEntry {
   // Gets the present state of `key`. If it returns an error, the write
   // fails with that error, and nothing is applied.
   std::function<absl::Status(const KeyState& present)> check;
-  // Returns the value of the entry, given the write's own status and whether it changes
-  // anything. Also called if the entry is not written in the end.
+  // Returns the value of the entry, given the write's own status and whether it changes anything.
+  // Also called if the entry is not written in the end.
   std::function<std::string(const absl::Status& status, bool changed)> value;
   // The write's result, or null. If the write removed data that must reach the caller
   // (Outcome::popped), the entry stores this result, which counts towards the size of the record.

@@ -1,5 +1,4 @@
-// MemoryNeed: an estimate of the memory that the keys of a write take,
-// before and after it.
+// MemoryNeed: an estimate of the memory that the keys of a write take, before and after it.
 //
 // Pure.
 #ifndef VIGIL_ENGINE_DRAFT_MEMORY_NEED_H_

@@ -8,8 +8,8 @@
 namespace vigil::engine {
 namespace {
 
-// How many keys are deleted without releasing a shard's lock: this takes less
-// than 10 microseconds, so waiting threads need not sleep (concurrency/mutex.h).
+// How many keys are deleted without releasing a shard's lock: this takes less than 10 microseconds,
+// so waiting threads need not sleep (concurrency/mutex.h).
 constexpr size_t kExpiredPerLock = 16;
 // How many segments without expired keys are skipped before the shard's lock is released.
 constexpr int kHoldSegments = 256;
@@ -59,8 +59,7 @@ bool Expirer::DeleteSome(WallTime now) {
     if (std::ranges::none_of(shard.databases(), &Shard::Database::expiring))
       cursor_ = HashTable::kCursorEnd;
     bool open = true;
-    // Stop after one segment whose keys had to be checked, whether or not any
-    // had expired.
+    // Stop after one segment whose keys had to be checked, whether or not any had expired.
     bool looked = false;
     for (int i = 0; i < kHoldSegments && !looked; ++i) {
       if (cursor_ >= HashTable::kCursorEnd) break;

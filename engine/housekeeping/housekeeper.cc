@@ -9,10 +9,10 @@
 namespace vigil::engine {
 namespace {
 
-// The thread works for a time slice of kTimeSlice, and then pauses kPauseFactor times as long. It holds a
-// shard lock for most of the slice. The kernel lets a thread that has just slept run for about this
-// long. In a longer slice the thread would be preempted for a millisecond with the shard still
-// locked. With slices of 5 ms, we saw stalls of up to 5 ms every second.
+// The thread works for a time slice of kTimeSlice, and then pauses kPauseFactor times as long. It
+// holds a shard lock for most of the slice. The kernel lets a thread that has just slept run for
+// about this long. In a longer slice the thread would be preempted for a millisecond with the shard
+// still locked. With slices of 5 ms, we saw stalls of up to 5 ms every second.
 constexpr absl::Duration kTimeSlice = absl::Microseconds(500);
 constexpr int kPauseFactor = 3;
 // The resolution of the eviction policy's clock, and so the interval between calls of Tick().

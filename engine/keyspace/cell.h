@@ -114,8 +114,8 @@ class Cell {
   static constexpr size_t kWideSizes = 8;
   static constexpr size_t kExpiryBytes = 8;
 
-  // kBytes must be the size of a register: values of other sizes would be
-  // copied through the stack, which stalls the processor.
+  // kBytes must be the size of a register: values of other sizes would be copied through the stack,
+  // which stalls the processor.
   template <int kBytes>
   static uint64_t Load(const void* from) {
     static_assert(std::has_single_bit(static_cast<unsigned>(kBytes)));

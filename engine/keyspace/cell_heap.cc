@@ -10,8 +10,8 @@ namespace {
 
 // The overhead of a shared allocation: the reference count, its allocator, and alignment.
 constexpr size_t kSharedBytes = 64;
-// Only cells on pages that are less full than this are moved. So after a
-// compaction, pages take at most a quarter more than their cells.
+// Only cells on pages that are less full than this are moved. So after a compaction, pages take at
+// most a quarter more than their cells.
 constexpr unsigned kSparseCellsPercent = 80;
 // Large cells are moved only while fragmentation exceeds this ratio. Some holes are normal between
 // blocks of many sizes.
@@ -176,8 +176,8 @@ void CellHeap::Free(Cell* cell) {
     return;
   }
   large_bytes_ -= LargeBytes(*cell);
-  // Move the shard's reference out of the memory that it keeps alive. If it is
-  // the last one, the memory is freed here.
+  // Move the shard's reference out of the memory that it keeps alive. If it is the last one, the
+  // memory is freed here.
   const Share last = std::move(ShareOf(*cell));
 }
 

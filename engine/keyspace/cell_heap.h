@@ -70,8 +70,7 @@ inline size_t RoomFor(uint8_t database, size_t bytes) {
   return IsPageDatabase(database) ? (bytes + 63) / 64 * 64 : bytes;
 }
 
-// Keeps a large cell alive, even when its key is deleted or the engine
-// destroyed.
+// Keeps a large cell alive, even when its key is deleted or the engine destroyed.
 class CellPin {
  public:
   CellPin() = default;

@@ -1,5 +1,5 @@
-// Compactor: decides when the memory of one shard is worth compacting, and then
-// goes through the shard segment by segment.
+// Compactor: decides when the memory of one shard is worth compacting, and then goes through the
+// shard segment by segment.
 //
 // Pure. Thread-safety: thread-compatible; the shard's lock may guard it.
 #ifndef VIGIL_ENGINE_KEYSPACE_COMPACTOR_H_
@@ -16,8 +16,7 @@ namespace vigil::engine {
 class Compactor {
  public:
   // A pass begins when `empty_percent` of the shard's memory is empty.
-  // While large cells have holes, a pass that frees little is repeated up to
-  // `retries` times.
+  // While large cells have holes, a pass that frees little is repeated up to `retries` times.
   explicit Compactor(size_t empty_percent, size_t retries = 0)
       : empty_percent_(empty_percent), retries_(retries) {}
 

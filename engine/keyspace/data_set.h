@@ -1,17 +1,16 @@
 // DataSet holds the keys of one node in shards, each with its own lock. The whole data set can be
 // replaced while other threads read it.
 //
-// There are two arrays of shards. Replace() puts a new data set, which a full
-// sync has built, into the unused array, switches one pointer, and empties the
-// old array. A thread that has read the pointer before the switch finds its
-// shard retired and tries again.
+// There are two arrays of shards. Replace() puts a new data set, which a full sync has built, into
+// the unused array, switches one pointer, and empties the old array. A thread that has read the
+// pointer before the switch finds its shard retired and tries again.
 //
 // If a change runs out of memory after its record is in the log, the data set is *torn*. From then
 // on it counts as empty and unloaded. The next thread that locks a shard drops that shard's keys.
 //
-// Thread-safety: thread-safe. A lock is held for one lookup or a small group of
-// lookups. A thread that needs several shards at once locks them in ascending
-// order, so that it sees a batch whole or not at all.
+// Thread-safety: thread-safe. A lock is held for one lookup or a small group of lookups. A thread
+// that needs several shards at once locks them in ascending order, so that it sees a batch whole or
+// not at all.
 #ifndef VIGIL_ENGINE_KEYSPACE_DATA_SET_H_
 #define VIGIL_ENGINE_KEYSPACE_DATA_SET_H_
 
@@ -129,8 +128,8 @@ class DataSet {
     const absl::Cleanup afterwards = [&] { BackOff(shard_id); };
     return Write(shard_id, use);
   }
-  // Finds the shard by the hash of a key. The shard is not const, because a
-  // read may record in a cell that it was read.
+  // Finds the shard by the hash of a key. The shard is not const, because a read may record in a
+  // cell that it was read.
   template <typename Use>
   auto ReadHash(uint64_t hash, Use use) const {
     return Locked(ShardOf(hash, shards_), use);
@@ -141,8 +140,8 @@ class DataSet {
     uint8_t database;  // The physical database number.
     uint64_t hash;
   };
-  // Locks the shard of `key` in the application's database `database`, and
-  // calls use(shard, location). Databases are not swapped during the call.
+  // Locks the shard of `key` in the application's database `database`, and calls use(shard,
+  // location). Databases are not swapped during the call.
   // on_wait() is called first if another thread holds the lock.
   template <typename Use, typename OnWait>
   auto ReadKey(int database, std::string_view key, Use use, OnWait on_wait) const {

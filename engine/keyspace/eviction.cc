@@ -22,9 +22,9 @@ constexpr uint32_t kRecencyMask = 0xffffff;
 
 // SamplingEvictor: Redis' policies. Evicts the worst key of a small sample.
 //
-// LRU keeps the tick of the last access; LFU keeps Morris' probabilistic counter and
-// when it last decayed, with Redis' constants (lfu-log-factor 10, lfu-decay-time 1
-// minute, new keys begin at 5). See redis.io/docs, "Key eviction".
+// LRU keeps the tick of the last access; LFU keeps Morris' probabilistic counter and when it last
+// decayed, with Redis' constants (lfu-log-factor 10, lfu-decay-time 1 minute, new keys begin at 5).
+// See redis.io/docs, "Key eviction".
 class SamplingEvictor final : public Evictor {
  public:
   // REQUIRES: `policy` is one of Redis' allkeys-* or volatile-* policies.

@@ -6,8 +6,7 @@
 // Redis.
 //
 // Time: ticks of a tenth of a second, set by SetTick. Randomness: seeded.
-// Thread-safety: thread-compatible. Lifetime: `table` is used only during a
-// call.
+// Thread-safety: thread-compatible. Lifetime: `table` is used only during a call.
 #ifndef VIGIL_ENGINE_KEYSPACE_EVICTION_H_
 #define VIGIL_ENGINE_KEYSPACE_EVICTION_H_
 
@@ -61,8 +60,8 @@ class Evictor {
   // Returns a rank for comparing keys of different shards. The key with the higher rank should be
   // evicted first.
   virtual double Rank(const Cell& cell) const = 0;
-  // Returns the highest Rank() among the next `count` candidates of a policy that keeps its
-  // cells in order. Changes nothing.
+  // Returns the highest Rank() among the next `count` candidates of a policy that keeps its cells
+  // in order. Changes nothing.
   virtual double RankNext(const HashTable&, size_t /*count*/) const { return kRankMin; }
   virtual Usage UsageOf(const Cell&) const { return {}; }
   // Returns true if Victim() returned nullptr only because it interrupted its search. It does so

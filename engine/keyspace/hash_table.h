@@ -7,8 +7,8 @@
 //     |    +-----------▶ ...
 //     +-----------▶ ...              slot: | tag 15 | expires | address 48 |
 //
-// The directory also has the number of buckets of each segment. So a lookup
-// waits for memory only twice: for the bucket, and for the cell.
+// The directory also has the number of buckets of each segment. So a lookup waits for memory only
+// twice: for the bucket, and for the cell.
 //
 // The table uses extendible hashing (Fagin et al., TODS 1979), with segments as in Dash (Lu et al.,
 // VLDB 2020). A full segment grows by a few buckets, or splits in two if it has the maximum size.
@@ -119,9 +119,8 @@ class HashTable {
   template <typename Visit>
   void Sample(uint64_t cursor, uint64_t random, size_t count, bool expiring_only,
               Visit visit) const;
-  // Shrinks the segment at `cursor` if most of its slots are empty, or moves
-  // it to another page if its own is sparse. Call BeginCompaction() before the
-  // first segment.
+  // Shrinks the segment at `cursor` if most of its slots are empty, or moves it to another page if
+  // its own is sparse. Call BeginCompaction() before the first segment.
   void Compact(uint64_t cursor);
   void BeginCompaction() { heap_.OrderPages(); }
 
@@ -134,9 +133,8 @@ class HashTable {
   static constexpr size_t kBucketSlots = 8;
 
   static Cell* CellIn(uint64_t slot) { return reinterpret_cast<Cell*>(slot & kAddressMask); }
-  // An entry of the directory: the address of a segment and, in its lower
-  // bits, the number of buckets. (Segments are aligned to cache lines, so
-  // these bits are free.)
+  // An entry of the directory: the address of a segment and, in its lower bits, the number of
+  // buckets. (Segments are aligned to cache lines, so these bits are free.)
   class Link {
    public:
     Link() = default;
@@ -151,8 +149,7 @@ class HashTable {
   };
 
   static uint64_t SlotFor(uint64_t hash, const Cell* cell);
-  // Calls visit(cell) for each cell with the tag of `hash`, until it returns
-  // true.
+  // Calls visit(cell) for each cell with the tag of `hash`, until it returns true.
   template <typename Visit>
   static void VisitTagged(Link link, uint64_t hash, Visit visit);
   Cell* FindAmongTagged(uint64_t hash, uint8_t database, std::string_view key) const;

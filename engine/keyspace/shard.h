@@ -108,16 +108,15 @@ class Shard {
   Shard& operator=(Shard&&) = delete;
 
   // --- Reading. `hash` is HashKey of the key. These return nullptr if there is
-  // no such key; a cell is valid until the next change. FindStored also finds
-  // expired keys, which the disk and replicas must still have.
+  // no such key; a cell is valid until the next change. FindStored also finds expired keys, which
+  // the disk and replicas must still have.
   Cell* Find(uint64_t hash, uint8_t database, std::string_view key, WallTime now) const;
   Cell* FindStored(uint64_t hash, uint8_t database, std::string_view key) const {
     Cell* const cell = table_.Find(hash, database, key);
     return cell == nullptr || IsFlushed(*cell) ? nullptr : cell;
   }
   // FindStored in three steps, which may overlap with those for other keys:
-  // PrefetchBucket, PrefetchCell, and then FindStored with the cell that
-  // PrefetchCell has returned.
+  // PrefetchBucket, PrefetchCell, and then FindStored with the cell that PrefetchCell has returned.
   void PrefetchBucket(uint64_t hash) const { table_.PrefetchBucket(hash); }
   Cell* PrefetchCell(uint64_t hash) const { return table_.PrefetchCell(hash); }
   Cell* FindStored(uint64_t hash, uint8_t database, std::string_view key, Cell* likely) const {
@@ -136,8 +135,7 @@ class Shard {
   KeyWatches& watches() { return watches_; }
 
   // --- Changing.
-  // Applies an effect that ChangesKey(), and ignores others. Returns whether
-  // anything changed.
+  // Applies an effect that ChangesKey(), and ignores others. Returns whether anything changed.
   bool Apply(uint64_t hash, const RecordView& effect) {
     return Apply(hash, effect, FindStored(hash, effect.database, effect.key));
   }
@@ -170,16 +168,15 @@ class Shard {
   // future.
   bool VisitExpired(uint64_t& cursor, WallTime now, size_t max,
                     absl::FunctionRef<bool(const Cell&)> expire);
-  // Moves cells off sparse pages and shrinks sparse segments. `cursor` stays
-  // if the segment has more large cells to move than one call may copy.
+  // Moves cells off sparse pages and shrinks sparse segments. `cursor` stays if the segment has
+  // more large cells to move than one call may copy.
   void Compact(uint64_t& cursor);
   void BeginCompaction() {
     heap_.OrderPages();
     table_.BeginCompaction();
   }
 
-  // Erases the flushed cells of the next segment. Repeated calls reach all of
-  // them.
+  // Erases the flushed cells of the next segment. Repeated calls reach all of them.
   void EraseSomeFlushed();
 
   // --- Digests (digest_scan.h). BeginDigest() cancels any earlier scan. With a null `sink`, it

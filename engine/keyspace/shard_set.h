@@ -1,8 +1,6 @@
-// ShardSet: all shards of a data set, without locks, while it is loaded or
-// staged.
+// ShardSet: all shards of a data set, without locks, while it is loaded or staged.
 //
-// Thread-safety: thread-compatible, but entries of different shards may be
-// loaded at the same time.
+// Thread-safety: thread-compatible, but entries of different shards may be loaded at the same time.
 #ifndef VIGIL_ENGINE_KEYSPACE_SHARD_SET_H_
 #define VIGIL_ENGINE_KEYSPACE_SHARD_SET_H_
 

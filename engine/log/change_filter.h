@@ -1,8 +1,7 @@
-// ChangeFilter: selects the changes of keys that a subscriber wants from a run
-// of the log.
+// ChangeFilter: selects the changes of keys that a subscriber wants from a run of the log.
 //
-// Pure. Each effect in a record becomes a change; the engine's own entries are
-// left out. The changes of a batch follow each other and share its index.
+// Pure. Each effect in a record becomes a change; the engine's own entries are left out. The
+// changes of a batch follow each other and share its index.
 #ifndef VIGIL_ENGINE_LOG_CHANGE_FILTER_H_
 #define VIGIL_ENGINE_LOG_CHANGE_FILTER_H_
 

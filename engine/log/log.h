@@ -87,8 +87,8 @@ class Log {
   // nonzero and differs from gate(). `draft` is null, or holds a copy of the record's key and
   // value.
   uint64_t Append(const RecordView& record, uint64_t gate = 0, LogRing::Draft* draft = nullptr);
-  // Like Append(), but also stores the index in `assigned_index` before any later record is appended. `gate`
-  // must not be 0.
+  // Like Append(), but also stores the index in `assigned_index` before any later record is
+  // appended. `gate` must not be 0.
   uint64_t AppendAndStoreIndex(const RecordView& record, uint64_t gate,
                                std::atomic<uint64_t>& assigned_index);
   // Wakes the threads that wait for new records. Call it after Append(), once no shard is locked.

@@ -4,11 +4,10 @@
 //     | chunk ......... | chunk ......... | chunk ....|      |
 //       dropped from here                        appended here
 //
-// A chunk's bytes never move and never change once written. So a reader takes a
-// View under the owner's lock, and reads the bytes after releasing it.
+// A chunk's bytes never move and never change once written. So a reader takes a View under the
+// owner's lock, and reads the bytes after releasing it.
 //
-// Thread-safety: thread-compatible. The bytes of a View may be read at any
-// time.
+// Thread-safety: thread-compatible. The bytes of a View may be read at any time.
 // Errors: an append that throws std::bad_alloc has changed nothing. Trim() does not throw.
 #ifndef VIGIL_ENGINE_LOG_LOG_RING_H_
 #define VIGIL_ENGINE_LOG_LOG_RING_H_
@@ -86,8 +85,7 @@ class LogRing {
 
   uint64_t first_index() const { return chunks_.empty() ? last_ + 1 : chunks_.front()->first; }
   uint64_t last_index() const { return last_; }
-  // Memory in use: the records, their offsets, and the unused ends of full
-  // chunks.
+  // Memory in use: the records, their offsets, and the unused ends of full chunks.
   size_t bytes() const { return bytes_; }
 
   // Appends `record` under the next index, ignoring record.index. Returns the encoded size.
@@ -106,9 +104,8 @@ class LogRing {
   // REQUIRES: first_index() <= from <= last_index().
   View Read(uint64_t from, size_t bytes_max) const;
 
-  // Removes the oldest chunks until bytes() is at most `bytes_max`, but never
-  // the newest chunk, nor one with a record above `upto`. The caller frees the
-  // removed chunks when it holds no lock.
+  // Removes the oldest chunks until bytes() is at most `bytes_max`, but never the newest chunk, nor
+  // one with a record above `upto`. The caller frees the removed chunks when it holds no lock.
   //
   // A large record is counted as at most just over half of `bytes_max`. Otherwise it would evict
   // the records before it, and the next record would evict it, before any replica could read them.

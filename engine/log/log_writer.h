@@ -39,8 +39,7 @@ class LogWriter {
   void Stop();
 
  private:
-  // How long a record waits for others to share its blob, unless a thread waits
-  // for the record.
+  // How long a record waits for others to share its blob, unless a thread waits for the record.
   static constexpr absl::Duration kPollInterval = absl::Milliseconds(1);
   // The number of empty polls before the thread sleeps. A wake-up costs about as much as one poll
   // (10 microseconds), but the appending thread pays for it.

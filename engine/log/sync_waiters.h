@@ -1,12 +1,11 @@
-// SyncWaiters: wakes each writer that waits for a sync only when its own
-// sync has ended.
+// SyncWaiters: wakes each writer that waits for a sync only when its own sync has ended.
 //
 //   sync 7 covers up to 100 ─▶ wakes ticket 7    sync 8 covers up to 102 ─▶ wakes ticket 8
 //       101 and 102 arrive: ticket 8                 103 arrives: ticket 9
 //
-// A writer that comes while a sync runs has to wait for the next one. With a
-// single signal for all writers, the running sync would wake it in vain. With
-// many writers that was a third of all wake-ups.
+// A writer that comes while a sync runs has to wait for the next one. With a single signal for all
+// writers, the running sync would wake it in vain. With many writers that was a third of all
+// wake-ups.
 //
 // Thread-safety: thread-safe; one thread calls Begin() and End().
 #ifndef VIGIL_ENGINE_LOG_SYNC_WAITERS_H_

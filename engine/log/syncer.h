@@ -1,11 +1,9 @@
-// Syncer: the thread that makes the log durable, when the fsync policy says so
-// and when a write asks for it. One sync serves all writes that asked before it
-// began. The syncer does not wait until the log writer has persisted their
-// records, but persists them itself.
+// Syncer: the thread that makes the log durable, when the fsync policy says so and when a write
+// asks for it. One sync serves all writes that asked before it began. The syncer does not wait
+// until the log writer has persisted their records, but persists them itself.
 //
-// It is a thread of its own because an fsync may take any time, and only
-// writes that asked for one shall wait for it (Redis syncs in the background
-// for the same reason).
+// It is a thread of its own because an fsync may take any time, and only writes that asked for one
+// shall wait for it (Redis syncs in the background for the same reason).
 //
 // Time: the machine's monotonic clock.
 // Thread-safety: any thread may call Request().

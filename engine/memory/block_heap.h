@@ -1,6 +1,5 @@
-// BlockHeap: an allocator for blocks that are too large for a slab. Unlike
-// malloc, it returns free memory to the system wherever in the heap it is, and
-// it has one arena for all threads.
+// BlockHeap: an allocator for blocks that are too large for a slab. Unlike malloc, it returns free
+// memory to the system wherever in the heap it is, and it has one arena for all threads.
 //
 //   system ─▶ clean ─▶ dirty ─ Allocate ─▶ in use
 //               ▲       │  ▲                  │

@@ -1,7 +1,6 @@
 // Buffer is an append-only byte array of fixed capacity. Its bytes never move.
 //
-// Thread-safety: thread-compatible. What has been appended may be read while
-// more is appended.
+// Thread-safety: thread-compatible. What has been appended may be read while more is appended.
 #ifndef VIGIL_ENGINE_MEMORY_BUFFER_H_
 #define VIGIL_ENGINE_MEMORY_BUFFER_H_
 

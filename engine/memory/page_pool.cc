@@ -33,8 +33,8 @@ char* AlignUp(char* p, size_t to) {
 }
 
 // Makes the system provide the memory, by writing to each page.
-// MADV_POPULATE_WRITE would hold the lock of the whole address space all the
-// time, and every thread whose malloc asks for more memory would wait for it.
+// MADV_POPULATE_WRITE would hold the lock of the whole address space all the time, and every thread
+// whose malloc asks for more memory would wait for it.
 void Touch(char* begin, char* end) {
   constexpr ptrdiff_t kSystemPage = 4 << 10;
   for (volatile char* at = begin; at < end; at += kSystemPage) *at = 0;

@@ -1,19 +1,18 @@
-// PagePool: takes pages of one size from the system, for the slabs of a data
-// set, and returns them.
+// PagePool: takes pages of one size from the system, for the slabs of a data set, and returns them.
 //
-// Pages are cut from regions that grow with the store, so that a small store
-// stays small. A region is used from both ends:
+// Pages are cut from regions that grow with the store, so that a small store stays small. A region
+// is used from both ends:
 //
 //   begin │ taken │ ready: huge pages, prepared │ ...free... │ taken: ordinary │ end
 //                                        front_ ─▶          ◀─ back_
 //
-// Without huge pages, a random read of a large store misses the TLB as well as
-// the cache. But the first touch of a huge page takes the system milliseconds
-// (4.5 were measured on a virtual machine), and no writer shall wait for that.
+// Without huge pages, a random read of a large store misses the TLB as well as the cache. But the
+// first touch of a huge page takes the system milliseconds (4.5 were measured on a virtual
+// machine), and no writer shall wait for that.
 // So the next few megabytes are prepared in the background as huge pages.
 // Writers that outrun the preparation get ordinary pages from the other end.
-// While a data set is loaded, nobody waits for a single key, so all pages are
-// huge from the first touch on.
+// While a data set is loaded, nobody waits for a single key, so all pages are huge from the first
+// touch on.
 //
 // A freed page is kept for reuse, up to a limit. Memory beyond the limit is returned to the system
 // in the background, because returning it interrupts other processors, and the thread that frees a
@@ -53,13 +52,13 @@ class PagePool final : public PageSource {
   void BeginLoading();
   void EndLoading();
 
-  // Prepares huge pages for the next calls of Take(). Call it when wakeup() was
-  // notified, from one thread at a time.
+  // Prepares huge pages for the next calls of Take(). Call it when wakeup() was notified, from one
+  // thread at a time.
   void Prepare();
   // Returns idle pages beyond the limit to the system. Call it in the same way as Prepare().
   void ReturnIdle();
-  // Notified when Prepare() or ReturnIdle() has something to do. Other parts of
-  // the data set may notify it, too, if the same thread works for them.
+  // Notified when Prepare() or ReturnIdle() has something to do. Other parts of the data set may
+  // notify it, too, if the same thread works for them.
   Signal& wakeup() { return wakeup_; }
 
   // Return the bytes of the pages in use, and of the free pages that are kept for reuse.

@@ -1,5 +1,5 @@
-// Reclaimer: the LargeMemory of an engine. It returns the memory of large values
-// to the system in the background.
+// Reclaimer: the LargeMemory of an engine. It returns the memory of large values to the system in
+// the background.
 //
 //   writer, eviction, reader's pin ─▶ Give, Free ─▶ idle in the BlockHeap ─▶ Drain
 //
@@ -7,9 +7,8 @@
 // AwaitCapacity() while kWaitingMax bytes or more are waiting to be drained.
 //
 // Thread-safety: thread-safe.
-// Lifetime: shared with the cells, because a reader's pin may outlive the
-// engine. After Close() no thread calls Drain() any more, so Give() frees
-// the memory itself.
+// Lifetime: shared with the cells, because a reader's pin may outlive the engine. After Close() no
+// thread calls Drain() any more, so Give() frees the memory itself.
 #ifndef VIGIL_ENGINE_MEMORY_RECLAIMER_H_
 #define VIGIL_ENGINE_MEMORY_RECLAIMER_H_
 

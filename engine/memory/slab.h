@@ -1,9 +1,8 @@
 // Slab is an allocator with fixed size classes and no per-object header.
 //
-// A page holds slots of one size. Compared with malloc this saves a header of 8
-// bytes and half of the rounding for each object. Sparse pages can be emptied
-// by moving the objects that are left on them (SparseAt). And the memory comes
-// from the PageSource's huge pages.
+// A page holds slots of one size. Compared with malloc this saves a header of 8 bytes and half of
+// the rounding for each object. Sparse pages can be emptied by moving the objects that are left on
+// them (SparseAt). And the memory comes from the PageSource's huge pages.
 //
 // Thread-safety: thread-compatible.
 // Lifetime: `pool` must outlive the slab. The destructor releases all pages, including pages that
@@ -20,8 +19,7 @@ namespace vigil::engine {
 
 struct SlabPage;
 
-// The part of a slab that does not depend on the sizes: pages, slots, and
-// lists of pages.
+// The part of a slab that does not depend on the sizes: pages, slots, and lists of pages.
 class SlabPages {
  public:
   size_t used_bytes() const { return used_bytes_; }  // The total size of the slots in use.
@@ -33,9 +31,8 @@ class SlabPages {
   // Sorts the partly filled pages, fullest first, so that Allocate() fills the fullest pages and
   // the others can drain. Releases empty pages.
   void OrderPages();
-  // Whether the object in `slot` is worth moving: less than `percent` of its
-  // page is in use, and another page, which will be filled first, has a free
-  // slot.
+  // Whether the object in `slot` is worth moving: less than `percent` of its page is in use, and
+  // another page, which will be filled first, has a free slot.
   bool SparseAt(const void* slot, unsigned percent) const;
 
   // The size of a page's header. The slots start at the next cache line.

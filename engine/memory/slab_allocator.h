@@ -1,7 +1,7 @@
 // SlabAllocator allocates the blocks of a std::deque from a slab.
 //
-// A queue may allocate and free a million blocks of a few hundred bytes. malloc
-// would keep that memory in fragments, and never return it to the system.
+// A queue may allocate and free a million blocks of a few hundred bytes. malloc would keep that
+// memory in fragments, and never return it to the system.
 //
 // Thread-safety: thread-compatible, like the slab. Lifetime: `blocks` must outlive the container.
 #ifndef VIGIL_ENGINE_MEMORY_SLAB_ALLOCATOR_H_
@@ -14,8 +14,8 @@
 
 namespace vigil::engine {
 
-// The size of a std::deque's blocks for small elements in libstdc++. Blocks of
-// other sizes come from malloc.
+// The size of a std::deque's blocks for small elements in libstdc++. Blocks of other sizes come
+// from malloc.
 struct DequeBlockSizes {
   static constexpr size_t kBytesMax = 512;
   static constexpr size_t kClasses = 1;

@@ -1,12 +1,10 @@
-// How databases are swapped and flushed: by entries in a database of the
-// engine's own.
+// How databases are swapped and flushed: by entries in a database of the engine's own.
 //
-// The application uses *logical* numbers; cells and records carry *physical*
-// ones. Swapping two databases changes the mapping between them. Flushing a
-// database raises its floor: entries with a version below it no longer exist
-// for readers, and are erased in the background. The mapping and the floors are
-// ordinary entries of kOwnDatabase, so the log, the state on disk and a full
-// sync carry them like any other entry.
+// The application uses *logical* numbers; cells and records carry *physical* ones. Swapping two
+// databases changes the mapping between them. Flushing a database raises its floor: entries with a
+// version below it no longer exist for readers, and are erased in the background. The mapping and
+// the floors are ordinary entries of kOwnDatabase, so the log, the state on disk and a full sync
+// carry them like any other entry.
 //
 //   "flush/" + the physical number, one byte    no value: the floor is the
 //                                               version of the entry
@@ -17,8 +15,8 @@
 //
 //   "mark/..."                                  invalidations of caches (cache_marks.h)
 //
-// All other keys of kOwnDatabase are dedup entries (dedup_entry.h). They concern no
-// database, and expire.
+// All other keys of kOwnDatabase are dedup entries (dedup_entry.h). They concern no database, and
+// expire.
 //
 // Pure.
 #ifndef VIGIL_ENGINE_RECORD_DATABASES_H_

@@ -30,8 +30,8 @@
 
 namespace vigil::engine {
 
-// The first byte of a note's key. A kCheckResult note holds the result of comparing the digests, which
-// the engine passes on without reading it.
+// The first byte of a note's key. A kCheckResult note holds the result of comparing the digests,
+// which the engine passes on without reading it.
 enum class NoteKind : char { kDigestRequest = 'd', kCheckResult = 'v' };
 
 inline bool IsNote(const RecordView& record) {

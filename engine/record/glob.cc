@@ -10,9 +10,8 @@ namespace {
 using ByteSet = std::bitset<256>;
 
 // Removes a class, whose '[' is already removed, from the front of `pattern`.
-// Returns the bytes in the class. As in Redis, an escaped byte does not
-// begin a range, and the end of a range is taken literally, even if it is ']'
-// or '\\'.
+// Returns the bytes in the class. As in Redis, an escaped byte does not begin a range, and the end
+// of a range is taken literally, even if it is ']' or '\\'.
 ByteSet TakeClass(std::string_view& pattern) {
   const bool negated = !pattern.empty() && pattern[0] == '^';
   if (negated) pattern.remove_prefix(1);

@@ -3,9 +3,9 @@
 //
 //   | base varint | each edit: offset, 2 * size + is a splice, [removed], bytes |
 //
-// A patch applies only to the entry whose version is `base`. So a log with patches
-// can be replayed over a state that has some of them already: each is either skipped
-// or finds exactly the value for which it was made.
+// A patch applies only to the entry whose version is `base`. So a log with patches can be replayed
+// over a state that has some of them already: each is either skipped or finds exactly the value for
+// which it was made.
 //
 // The edits are applied in order. Each edit writes its bytes at its offset, and pads the value with
 // zeros if the offset is past the end. A *splice* is an edit that replaces `removed` bytes and

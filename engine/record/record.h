@@ -1,8 +1,8 @@
 // Record: one change of the data set, and its encoding.
 //
-// A record is encoded once; the same bytes go to the log in memory, to disk and
-// to the replicas. Records hold the result of a write (final value, absolute
-// expiry) and not the command, so applying one needs no clock and no condition.
+// A record is encoded once; the same bytes go to the log in memory, to disk and to the replicas.
+// Records hold the result of a write (final value, absolute expiry) and not the command, so
+// applying one needs no clock and no condition.
 // For a large value, a record may hold only the changed parts (patch.h).
 //
 //   | size u32 | checksum u32 | type u8 | flags u8 | index varint |
@@ -16,8 +16,8 @@
 // In the log, indexes are consecutive. In a snapshot, each entry is a kSet whose index is the
 // entry's version.
 //
-// A batch is one record, so the log, the disk and a replica have all of it or
-// nothing. Its value is a run of effects, which share its index:
+// A batch is one record, so the log, the disk and a replica have all of it or nothing. Its value is
+// a run of effects, which share its index:
 //
 //   | type u8 | flags u8 | [expires_at varint] | [database u8] |
 //   | key size varint | value size varint | key | value |
@@ -107,13 +107,13 @@ void AppendEffect(const RecordView& effect, std::string& batch);
 // Like AppendEffect(), but omits the bytes of the value. The caller must add them.
 void AppendEffectHead(const RecordView& effect, ByteBuffer& batch);
 
-// Calls visit(effect) for each effect of a decoded record, in order. The
-// effects of a batch have its index. Any other record is its own single effect.
+// Calls visit(effect) for each effect of a decoded record, in order. The effects of a batch have
+// its index. Any other record is its own single effect.
 void ForEachEffect(const RecordView& record, absl::FunctionRef<void(const RecordView&)> visit);
 
-// The checksum of a run of records that is sent as a whole. Unlike the
-// checksums of the records themselves, it reveals a missing record. It covers
-// only their sizes and checksums, which DecodeRecord() compares with the rest.
+// The checksum of a run of records that is sent as a whole. Unlike the checksums of the records
+// themselves, it reveals a missing record. It covers only their sizes and checksums, which
+// DecodeRecord() compares with the rest.
 uint64_t ChecksumOf(std::string_view records);
 // Returns the number of records in `records`, without validating them.
 size_t CountRecords(std::string_view records);

@@ -69,8 +69,8 @@ absl::Status Applier::Apply(std::string_view records) {
     const absl::Status s = storage->AppendLog(first, last, records, sync);
     if (!s.ok()) return log_.FailWith(s);
   }
-  // Apply the records before they enter the log: a checkpoint relies on every
-  // record up to last_index() being in its shard.
+  // Apply the records before they enter the log: a checkpoint relies on every record up to
+  // last_index() being in its shard.
   const bool found_bases = ApplyVisibly(*decoded);
   log_.AppendPersisted(*decoded, sync);
   if (found_bases) return absl::OkStatus();

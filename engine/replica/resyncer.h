@@ -3,8 +3,8 @@
 //   BeginFullSync ─┬─▶ AddEntries, AddLog, ... ─┬─▶ Commit
 //   BeginRewind ───┘                            └─▶ Drop, or another Begin
 //
-// The old data set is never given up before the commit, and normally reads see it. In two cases
-// a full sync *unloads* it, so that reads find nothing:
+// The old data set is never given up before the commit, and normally reads see it. In two cases a
+// full sync *unloads* it, so that reads find nothing:
 //
 //   - The two data sets together exceed max_memory, and there is a storage.
 //   - The old data set is damaged. Without a storage it then stays in memory, hidden from reads.

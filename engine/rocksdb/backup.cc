@@ -61,8 +61,8 @@ absl::Status RequireAbsent(const std::string& dir) {
   return error ? Refused(dir, error.message()) : absl::OkStatus();
 }
 
-// Reads the checkpoint and the last index of the data in `dir`. Returns the
-// generation of its snapshot.
+// Reads the checkpoint and the last index of the data in `dir`. Returns the generation of its
+// snapshot.
 absl::StatusOr<uint64_t> ReadPosition(const std::string& dir, BackupManifest& manifest) {
   const auto db = OpenRocksDbReadOnly(dir);
   if (!db.ok()) return db.status();
@@ -137,8 +137,8 @@ absl::Status CheckLabels(const std::string& dir, const MetaMap& labels, const Me
   return absl::OkStatus();
 }
 
-// Opens the copy, which shows that it can be opened, and deletes the values
-// that identify the old node.
+// Opens the copy, which shows that it can be opened, and deletes the values that identify the old
+// node.
 absl::Status DropMeta(const std::string& dir, const std::vector<std::string>& names) {
   const auto db = OpenRocksDb(dir, RocksDbOptions());
   if (!db.ok()) return db.status();

@@ -2,16 +2,15 @@
 // (backup_manifest.h). BACKUP is written last, so a directory without it is not a complete backup.
 //
 // Tables are hard links where the file system allows it. Such a backup
-// takes little time, and no space until the database has rewritten the
-// tables that it shares.
+// takes little time, and no space until the database has rewritten the tables that it shares.
 //
-// A restored node has the data of the old node, but it is another node. So the
-// named values with the old node's identity, promises and votes are dropped.
+// A restored node has the data of the old node, but it is another node. So the named values with
+// the old node's identity, promises and votes are dropped.
 //
 // All functions check `limit` after each block of a file and between
 // their steps. They then end with kDeadlineExceeded or kCancelled, as
-// after any error. Single RocksDB calls are not interrupted: opening a
-// database, and making a checkpoint, which copies the tables if the
+// after any error. Single RocksDB calls are not interrupted: opening a database, and making a
+// checkpoint, which copies the tables if the
 // backup is on another file system.
 #ifndef VIGIL_ENGINE_ROCKSDB_BACKUP_H_
 #define VIGIL_ENGINE_ROCKSDB_BACKUP_H_
@@ -30,9 +29,9 @@ namespace vigil::engine {
 
 class RocksDb;
 
-// Makes a backup of `db` in `dir`, while others read and write. `dir` must be
-// empty, or not exist. The backup holds everything that was written before the
-// call. After an error nothing is left in `dir`.
+// Makes a backup of `db` in `dir`, while others read and write. `dir` must be empty, or not exist.
+// The backup holds everything that was written before the call. After an error nothing is left in
+// `dir`.
 //   kFailedPrecondition  `dir` is not empty, or its parent does not exist
 absl::StatusOr<BackupManifest> CreateBackup(const RocksDb& db, const std::string& dir,
                                             const MetaMap& labels, TaskRegistry& tasks,
@@ -46,11 +45,10 @@ absl::StatusOr<BackupManifest> VerifyBackup(const std::string& dir, TaskRegistry
 
 struct RestoreRequest {
   std::string backup_dir;
-  // Must be empty, or not exist. The copy is made in "<data_dir>.restoring";
-  // what an earlier attempt left there is removed first.
+  // Must be empty, or not exist. The copy is made in "<data_dir>.restoring"; what an earlier
+  // attempt left there is removed first.
   std::string data_dir;
-  // The backup must have these labels with these values, or with empty ones; it
-  // may have more.
+  // The backup must have these labels with these values, or with empty ones; it may have more.
   MetaMap expected_labels;
   // Named values that the restored node does not keep.
   std::vector<std::string> dropped_meta;
@@ -64,8 +62,8 @@ absl::StatusOr<BackupManifest> RestoreBackup(const RestoreRequest& request, Task
                                              const Limit& limit);
 
 // Makes the directory `data_dir`, completely or not at all. `fill` gets the path of a scratch
-// directory that does not exist yet, and must create it with durable contents. The conditions
-// are those of RestoreRequest::data_dir.
+// directory that does not exist yet, and must create it with durable contents. The conditions are
+// those of RestoreRequest::data_dir.
 absl::Status CreateDataDir(const std::string& data_dir, const Limit& limit,
                            absl::FunctionRef<absl::Status(const std::string& scratch)> fill);
 

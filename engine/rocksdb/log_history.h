@@ -4,8 +4,8 @@
 //   log ───────────────────┬──────────────────────────────────┐
 //           └── snapshot ──┘ oldest_index()                   last_index()
 //
-// A snapshot has some of the writes that were made while it was taken. So only an index at or
-// after the end of the snapshot can be reproduced exactly.
+// A snapshot has some of the writes that were made while it was taken. So only an index at or after
+// the end of the snapshot can be reproduced exactly.
 //
 // Thread-compatible. No node can open the directory while the object exists.
 #ifndef VIGIL_ENGINE_ROCKSDB_LOG_HISTORY_H_

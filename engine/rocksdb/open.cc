@@ -46,9 +46,8 @@ rocksdb::DBOptions DatabaseOptions(WALRecoveryMode mode, rocksdb::Env* env) {
   options.create_if_missing = true;
   options.create_missing_column_families = true;
   options.wal_recovery_mode = mode;
-  // What opening reads back from the write-ahead log is written to tables and
-  // synced at once, because after a killed process the log may be in the
-  // system's cache only.
+  // What opening reads back from the write-ahead log is written to tables and synced at once,
+  // because after a killed process the log may be in the system's cache only.
   options.avoid_flush_during_recovery = false;
   // Spreads the write-back, so that an fsync finds little left to do.
   options.wal_bytes_per_sync = 1 << 20;
@@ -64,8 +63,8 @@ rocksdb::DBOptions DatabaseOptions(WALRecoveryMode mode, rocksdb::Env* env) {
   // Few shards, because each has its own limit of open files.
   options.table_cache_numshardbits = 2;
   options.avoid_unnecessary_blocking_io = true;
-  // No info log: on a full disk, RocksDB's file for it trips an assertion,
-  // which ends the process. Errors come back as a status anyway.
+  // No info log: on a full disk, RocksDB's file for it trips an assertion, which ends the process.
+  // Errors come back as a status anyway.
   options.info_log = std::make_shared<NullLogger>();
   options.stats_dump_period_sec = 0;
   options.stats_persist_period_sec = 0;
@@ -112,8 +111,8 @@ std::shared_ptr<rocksdb::FileSystem> FileSystemOf(const RocksDbOptions& options)
   return options.file_system != nullptr ? options.file_system : rocksdb::FileSystem::Default();
 }
 
-// Notes whether the size of a file that exists could not be read. RocksDB reports that I/O error
-// as corruption when it opens a database.
+// Notes whether the size of a file that exists could not be read. RocksDB reports that I/O error as
+// corruption when it opens a database.
 class SizeErrors final : public rocksdb::FileSystemWrapper {
  public:
   using FileSystemWrapper::FileSystemWrapper;
@@ -179,8 +178,8 @@ Opened OpenWith(const std::string& dir, const RocksDbOptions& options, WALRecove
   return {status, std::move(opened)};
 }
 
-// Converts an error of RocksDB. Only bad bytes and missing files are damage, because damage
-// makes a node give up its directory.
+// Converts an error of RocksDB. Only bad bytes and missing files are damage, because damage makes a
+// node give up its directory.
 absl::Status CannotOpen(const std::string& dir, const rocksdb::Status& s) {
   if (IsShortage(s)) {
     return absl::ResourceExhaustedError(absl::StrCat(
@@ -267,9 +266,8 @@ bool IsEmpty(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family) {
   return !it->Valid() && it->status().ok();
 }
 
-// Refuses a directory that belongs to something else, before anything in it is
-// changed. An empty database is accepted: a node that died while it made its
-// database leaves one.
+// Refuses a directory that belongs to something else, before anything in it is changed. An empty
+// database is accepted: a node that died while it made its database leaves one.
 absl::Status CheckOwner(const std::string& dir, const RocksDbOptions& given) {
   const auto names = ListDirectory(dir);
   if (!names.ok()) return names.status();
@@ -319,9 +317,9 @@ absl::Status CheckOwner(const std::string& dir, const RocksDbOptions& given) {
   return Foreign(dir, "another RocksDB database");
 }
 
-// Refuses a directory of an unknown format before anything in it is changed, and before the
-// checks for damage, which hold only for the known formats. If the format cannot be read here,
-// the opening that follows says why.
+// Refuses a directory of an unknown format before anything in it is changed, and before the checks
+// for damage, which hold only for the known formats. If the format cannot be read here, the opening
+// that follows says why.
 absl::Status CheckFormatIsKnown(const std::string& dir, const RocksDbOptions& options) {
   const Opened opened = OpenWith(dir, options, WALRecoveryMode::kPointInTimeRecovery,
                                  /*read_only=*/true, /*main_only=*/true);

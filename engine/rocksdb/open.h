@@ -1,5 +1,5 @@
-// Opens the database of one node: checks the directory, and decides whether a
-// broken write-ahead log has a torn end or is damaged.
+// Opens the database of one node: checks the directory, and decides whether a broken write-ahead
+// log has a torn end or is damaged.
 //
 // RocksDB must be told in advance what to do with a broken log. So the first attempt accepts no
 // broken log. If that attempt fails, the database is opened read-only, to see what would remain if
@@ -31,8 +31,8 @@ namespace vigil::engine {
 struct RocksDbOptions {
   // If null, RocksDB's default file system is used.
   std::shared_ptr<rocksdb::FileSystem> file_system;
-  // A column family collects up to this much in memory before it writes a table,
-  // but no more than a unit of the volume (files/volume.h).
+  // A column family collects up to this much in memory before it writes a table, but no more than a
+  // unit of the volume (files/volume.h).
   size_t write_buffer_bytes = 32 << 20;
   Logger logger = {};  // reports a torn end of the log that is cut off
   // Makes file operations wait and retry while space or descriptors are short. If null, they fail.

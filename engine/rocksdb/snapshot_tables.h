@@ -2,8 +2,8 @@
 //
 //   blobs ─▶ files of their own ─▶ Ingest(): tables of the database ─▶ later: deleted whole
 //
-// The rows of a snapshot come in order, and no other table overlaps them. So RocksDB only links
-// the files into its last level: it neither logs the rows, nor ever merges them.
+// The rows of a snapshot come in order, and no other table overlaps them. So RocksDB only links the
+// files into its last level: it neither logs the rows, nor ever merges them.
 //
 // Invariant: the range of a new table has no row, deleted or not. Otherwise RocksDB would give the
 // table a sequence number. This number would be missing in the write-ahead log, and recovery ends

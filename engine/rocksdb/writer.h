@@ -1,8 +1,8 @@
 // RocksDbWriter: writes and syncs the batches of a storage, and keeps its superblock.
 //
-// After the first failure nothing more is written, because RocksDB's answer to
-// a write after a failed one cannot be trusted. How far the database was
-// certainly synced is recorded in its directory (synced_mark.h), and in
+// After the first failure nothing more is written, because RocksDB's answer to a write after a
+// failed one cannot be trusted. How far the database was certainly synced is recorded in its
+// directory (synced_mark.h), and in
 // each batch (wal_stamps.h).
 //
 // Thread-safety: thread-safe. Lifetime: `db` outlives it.

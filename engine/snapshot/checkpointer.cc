@@ -48,8 +48,8 @@ Checkpointer::Suspension Checkpointer::Suspend() {
 }
 
 MonoTime Checkpointer::Run() {
-  // If a requested checkpoint fails, keep the request for the next run. CheckAndSnapshot() has already reported
-  // any storage failure to Log::Fail().
+  // If a requested checkpoint fails, keep the request for the next run. CheckAndSnapshot() has
+  // already reported any storage failure to Log::Fail().
   const bool demanded = requested_.exchange(false);
   if (!CheckAndSnapshot(demanded).ok() && demanded) requested_ = true;
   return Worker::kIdle;

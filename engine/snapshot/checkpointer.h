@@ -64,8 +64,8 @@ class Checkpointer {
   // Meanwhile the caller may stage other data in the storage, and replace the data set and the log.
   [[nodiscard]] Suspension Suspend();
 
-  // Between Start() and Stop(), Tick() is to be called regularly. It starts the
-  // thread when there is something to do, and does not wait for the disk.
+  // Between Start() and Stop(), Tick() is to be called regularly. It starts the thread when there
+  // is something to do, and does not wait for the disk.
   void Start();
   void Tick();
   void Stop();

@@ -3,9 +3,9 @@
 //
 //   Add(records) ─▶ every thread reads all, and applies those of its own shards
 //
-// The order of the log is kept only within each shard. That suffices, because
-// nobody sees the shards before the replay is complete. Each thread collects
-// a few effects and prefetches their buckets before it applies the
+// The order of the log is kept only within each shard. That suffices, because nobody sees the
+// shards before the replay is complete. Each thread collects a few effects and prefetches their
+// buckets before it applies the
 // first one, so that their cache misses overlap.
 //
 // Thread-safety: one caller. Threads: "vigil-load".

@@ -6,10 +6,9 @@
 //     group's log              common | 1 2 3 ─┴─▶ exact, once the log reaches the index
 //                                                  at which the entries were looked up
 //
-// Only keys that the tail touched can differ from the group's: every other key
-// is as it was at `common`, the last record that both logs share. Entries
-// carry versions, so applying the group's log after `common` makes them exact,
-// as after a snapshot.
+// Only keys that the tail touched can differ from the group's: every other key is as it was at
+// `common`, the last record that both logs share. Entries carry versions, so applying the group's
+// log after `common` makes them exact, as after a snapshot.
 //
 // Only the last effect on each key is kept. So the commit has little to do, and a key that changes
 // all the time costs no more than another. A patch is merged into the value or the patch before it.

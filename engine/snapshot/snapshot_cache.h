@@ -1,14 +1,13 @@
-// SnapshotCache: lets snapshot iterators that run at the same time share the
-// entries that they encode.
+// SnapshotCache: lets snapshot iterators that run at the same time share the entries that they
+// encode.
 //
 //   A ──▶ encodes ──▶ [chunk][chunk][chunk] ◀── head: where a new one begins
 //   B ──────────────────▶ takes               ──▶ and encodes when it is ahead
 //
-// An iterator wraps around, so it may begin anywhere. A new iterator begins
-// where the last chunk ended. From there on, the iterator that comes first to a
-// chunk encodes it for the others. Only a few chunks are kept. An iterator that
-// falls behind them encodes for itself, so no iterator waits for another one's
-// network.
+// An iterator wraps around, so it may begin anywhere. A new iterator begins where the last chunk
+// ended. From there on, the iterator that comes first to a chunk encodes it for the others. Only a
+// few chunks are kept. An iterator that falls behind them encodes for itself, so no iterator waits
+// for another one's network.
 //
 // Thread-safety: thread-safe. Iterators that share chunks wait while one
 // of them encodes.

@@ -104,8 +104,8 @@ void SnapshotIterator::EncodeSegment(std::string& out) {
   });
 }
 
-// Encodes the present entry of a large key. If the key was deleted meanwhile,
-// it is left out; the log has its deletion.
+// Encodes the present entry of a large key. If the key was deleted meanwhile, it is left out; the
+// log has its deletion.
 std::string SnapshotIterator::NextLarge() {
   const LargeKey key = std::move(large_.back());
   large_.pop_back();

@@ -1,12 +1,10 @@
-// SnapshotIterator: a fuzzy snapshot of all entries, taken while writes
-// continue. It may begin anywhere and wraps around. It returns every key that
-// exists during the whole iteration. Entries carry versions, so the entries
-// together with the log after begin_index() are exact.
+// SnapshotIterator: a fuzzy snapshot of all entries, taken while writes continue. It may begin
+// anywhere and wraps around. It returns every key that exists during the whole iteration. Entries
+// carry versions, so the entries together with the log after begin_index() are exact.
 //
-// A shard is locked while the entries of one segment, a few hundred, are
-// encoded. Of large values only the keys are copied under the lock. Their
-// present values are encoded afterwards, one at a time. So however fast they
-// are overwritten, only one of them is in memory twice.
+// A shard is locked while the entries of one segment, a few hundred, are encoded. Of large values
+// only the keys are copied under the lock. Their present values are encoded afterwards, one at a
+// time. So however fast they are overwritten, only one of them is in memory twice.
 //
 // Thread-safety: one caller. Lifetime: must not outlive the engine.
 #ifndef VIGIL_ENGINE_SNAPSHOT_SNAPSHOT_ITERATOR_H_
@@ -31,8 +29,7 @@ class SnapshotIterator {
   // Only a single large value can be larger.
   static constexpr size_t kBeyondMax = size_t{1} << 20;
 
-  // `log` is the log of `data`. All arguments but `resume` outlive the
-  // iterator.
+  // `log` is the log of `data`. All arguments but `resume` outlive the iterator.
   SnapshotIterator(const DataSet& data, const Log& log, SnapshotCache& cache,
                    const std::optional<SnapshotResume>& resume);
   ~SnapshotIterator() { cache_.Unregister(); }
@@ -45,13 +42,12 @@ class SnapshotIterator {
   // The iterator has returned everything between begin() and this cursor. Another iterator over the
   // same data set can continue from here, if the receiver also gets the log after begin_index().
   SnapshotCursor at() const { return at_; }
-  // What Next() returned last, and everything that it will return, was read
-  // when the log had reached this index.
+  // What Next() returned last, and everything that it will return, was read when the log had
+  // reached this index.
   uint64_t floor() const { return floor_; }
-  // Returns encoded kSet records, about `bytes_max` bytes, or one larger
-  // record. Returns nothing at the end, but sometimes also before it, because
-  // each call searches for a limited time: the caller can then tell a waiting
-  // replica that the snapshot continues.
+  // Returns encoded kSet records, about `bytes_max` bytes, or one larger record. Returns nothing at
+  // the end, but sometimes also before it, because each call searches for a limited time: the
+  // caller can then tell a waiting replica that the snapshot continues.
   std::string Next(size_t bytes_max);
   bool done() const { return IsComplete(wraps_) && large_.empty(); }
 

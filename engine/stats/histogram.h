@@ -1,7 +1,7 @@
 // Histogram: the distribution of durations, in fixed memory.
 //
-// Log-linear buckets as in HdrHistogram (Tene, http://hdrhistogram.org): each power of
-// two is cut into kSub equal parts.
+// Log-linear buckets as in HdrHistogram (Tene, http://hdrhistogram.org): each power of two is cut
+// into kSub equal parts.
 //
 //   0 1 2 ... 15 | 16 17 ... 31 | 32 34 ... 62 | 64 68 ... | ... up to 2^37 ns, 137 s
 //     by 1            by 1           by 2          by 4

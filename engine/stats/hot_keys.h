@@ -1,7 +1,7 @@
 // HotKeys: finds the keys with most of the load, from a sample of the calls.
 //
-// Thread-safety: thread-safe. Sample() takes a lock and about 100 ns, so it is
-// only for sampled calls (base/sampling.h). Memory: about 30 KiB.
+// Thread-safety: thread-safe. Sample() takes a lock and about 100 ns, so it is only for sampled
+// calls (base/sampling.h). Memory: about 30 KiB.
 #ifndef VIGIL_ENGINE_STATS_HOT_KEYS_H_
 #define VIGIL_ENGINE_STATS_HOT_KEYS_H_
 
@@ -28,8 +28,8 @@ class HotKeys {
 
   void Sample(uint8_t database, std::string_view key);
 
-  // Returns up to `n` keys, the hottest first. Keys that were sampled less than
-  // kSeenMin times are noise, and left out.
+  // Returns up to `n` keys, the hottest first. Keys that were sampled less than kSeenMin times are
+  // noise, and left out.
   std::vector<HotKey> Top(size_t n) const;
 
  private:

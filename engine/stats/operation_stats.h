@@ -67,8 +67,7 @@ constexpr bool IsShort(OperationKind kind) {
 class OperationStats {
  public:
   void CountCall(OperationKind kind) { counts_.Add(static_cast<size_t>(kind)); }
-  // Hits and misses count keys: a GetMany adds one for each key that it asked
-  // for.
+  // Hits and misses count keys: a GetMany adds one for each key that it asked for.
   void CountHits(uint64_t n = 1) { counts_.Add(kHits, n); }
   void CountMisses(uint64_t n = 1) { counts_.Add(kMisses, n); }
   void RecordTime(OperationKind kind, int64_t ns) { times_[static_cast<size_t>(kind)].Record(ns); }

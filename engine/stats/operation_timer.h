@@ -1,13 +1,12 @@
-// OperationTimer: counts an operation and measures its time, until the end of
-// the scope. It is all that a call site needs.
+// OperationTimer: counts an operation and measures its time, until the end of the scope. It is all
+// that a call site needs.
 //
 //   OperationTimer timer(stats, clock, OperationKind::kGet, database, key);
 //   const Slot* slot = ...;
 //   timer.Found(slot != nullptr);
 //
-// A short operation that is not sampled only adds to a counter, and does not read
-// the clock. If it turns out that it may take longer, MayBeSlow() starts the
-// clock for the slow log.
+// A short operation that is not sampled only adds to a counter, and does not read the clock. If it
+// turns out that it may take longer, MayBeSlow() starts the clock for the slow log.
 //
 // Thread-safety: used by one thread. Lifetime: a local variable;
 // `key` outlives it.
@@ -88,8 +87,8 @@ class OperationTimer {
   }
   // Returns true if this call is being timed. Otherwise set_value_bytes() has no effect.
   bool timed() const { return began_ != MonoTime{}; }
-  // Whether this call is sampled. If so, an operation on several keys must
-  // itself pass one of them, drawn at random, to Stats::hot.
+  // Whether this call is sampled. If so, an operation on several keys must itself pass one of them,
+  // drawn at random, to Stats::hot.
   bool sampled() const { return sampled_; }
   // The size of the value read or written, for the slow log.
   void set_value_bytes(size_t bytes) { value_bytes_ = bytes; }

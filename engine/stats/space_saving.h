@@ -1,12 +1,11 @@
 // SpaceSaving: the most frequent keys of a stream, in fixed memory.
 //
-// Metwally, Agrawal, El Abbadi: Efficient Computation of Frequent and Top-k
-// Elements in Data Streams (ICDT 2005). There are `capacity` counters. A key
-// without a counter takes over the smallest one, with its count, and remembers
-// that count as its possible error.
+// Metwally, Agrawal, El Abbadi: Efficient Computation of Frequent and Top-k Elements in Data
+// Streams (ICDT 2005). There are `capacity` counters. A key without a counter takes over the
+// smallest one, with its count, and remembers that count as its possible error.
 //
-// Invariants: count - error <= occurrences of the key <= count; every key with
-// more than total() / capacity occurrences has a counter.
+// Invariants: count - error <= occurrences of the key <= count; every key with more than total() /
+// capacity occurrences has a counter.
 //
 // Thread-safety: thread-compatible.
 // Memory: capacity * (kKeyBytes + about 100 bytes).
@@ -41,8 +40,7 @@ class SpaceSaving {
   // Halves all counts, so that keys that were frequent once fade.
   void Halve();
 
-  // The `n` most frequent keys, sorted by count - error, the part of the count
-  // that is certain.
+  // The `n` most frequent keys, sorted by count - error, the part of the count that is certain.
   std::vector<Counter> Top(size_t n) const;
 
   // The number of keys added, halved by each Halve().

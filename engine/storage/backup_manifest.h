@@ -7,10 +7,9 @@
 //   file 000012.sst 40961 9c3a3f5e01b2c4d7
 //   end 5be07a10f2c38e44
 //
-// In names and values, spaces, '%' and bytes that are not printable ASCII are
-// written as %XX. Checksums are 64-bit XXH3; the last line has the checksum of
-// all lines before it. Each manifest has exactly one text form, and the decoder
-// accepts no other.
+// In names and values, spaces, '%' and bytes that are not printable ASCII are written as %XX.
+// Checksums are 64-bit XXH3; the last line has the checksum of all lines before it. Each manifest
+// has exactly one text form, and the decoder accepts no other.
 #ifndef VIGIL_ENGINE_STORAGE_BACKUP_MANIFEST_H_
 #define VIGIL_ENGINE_STORAGE_BACKUP_MANIFEST_H_
 

@@ -1,13 +1,12 @@
-// MemoryLimit: keeps writes within the node's memory. It applies back-pressure
-// while the log or the reclaimer is behind, and evicts keys for max_memory.
+// MemoryLimit: keeps writes within the node's memory. It applies back-pressure while the log or the
+// reclaimer is behind, and evicts keys for max_memory.
 //
 // A new master may use more than max_memory: its data were just loaded, or it was a replica or an
 // external replica, which do not evict. The same happens when max_memory is lowered. This *surplus*
 // raises the limit for a while. So a writer evicts only for its own write, and the housekeeper
 // thread evicts the rest.
 //
-// Thread-safety: thread-safe. Only Fits() and Exceeded() may be called with a shard
-// locked.
+// Thread-safety: thread-safe. Only Fits() and Exceeded() may be called with a shard locked.
 // Lifetime: the constructor's arguments must outlive this object.
 #ifndef VIGIL_ENGINE_TRANSACTION_MEMORY_LIMIT_H_
 #define VIGIL_ENGINE_TRANSACTION_MEMORY_LIMIT_H_
@@ -74,8 +73,8 @@ class MemoryLimit {
 
   // Whether Admit() is sure to return OK at once.
   bool Admits(bool adds) const { return log_.Admits(adds) && reclaimer_.HasCapacity(); }
-  // Waits until the log and the reclaimer have capacity for another write, at
-  // most until `deadline`. Errors: as Log::Admit().
+  // Waits until the log and the reclaimer have capacity for another write, at most until
+  // `deadline`. Errors: as Log::Admit().
   absl::Status Admit(MonoTime deadline, bool adds = true) {
     if (absl::Status s = log_.Admit(deadline, adds); !s.ok()) return s;
     return reclaimer_.HasCapacity() ? absl::OkStatus() : reclaimer_.AwaitCapacity(deadline);
@@ -84,8 +83,8 @@ class MemoryLimit {
     return max_memory_ == kNoLimit || need.growth() == 0 ||
            data_.used_bytes() + need.growth() <= limit() || data_.is_external_replica();
   }
-  // Whether this node takes writes, is above its limit, and has no policy that may free
-  // memory. Under any other policy, only EvictFor() finds out whether a write fits.
+  // Whether this node takes writes, is above its limit, and has no policy that may free memory.
+  // Under any other policy, only EvictFor() finds out whether a write fits.
   bool Exceeded() const {
     return max_memory_ != kNoLimit && (policy_ == Eviction::kNoEviction || !evicts_) &&
            data_.used_bytes() > target() && data_.flushed_cells() == 0 && data_.orphans() == 0 &&

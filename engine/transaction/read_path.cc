@@ -11,9 +11,8 @@
 namespace vigil::engine {
 namespace {
 
-// Whether the operation counts as an access for the eviction policy. Questions
-// about a key do not, as in Redis, whose EXISTS, TTL, TYPE and OBJECT look up
-// with NOTOUCH.
+// Whether the operation counts as an access for the eviction policy. Questions about a key do not,
+// as in Redis, whose EXISTS, TTL, TYPE and OBJECT look up with NOTOUCH.
 constexpr bool IsUse(OperationKind kind) {
   return kind != OperationKind::kExists && kind != OperationKind::kTtl;
 }

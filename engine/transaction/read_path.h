@@ -37,8 +37,8 @@ struct EntryView {
   ValueType type = ValueType::kString;
 };
 
-// An entry whose value is not copied if it is large: the reader shares it with
-// the store. Short values are copied, which costs less than counting readers.
+// An entry whose value is not copied if it is large: the reader shares it with the store. Short
+// values are copied, which costs less than counting readers.
 // Lifetime: independent of the key and of the engine.
 class PinnedEntry {
  public:
@@ -67,10 +67,9 @@ class ReadPath {
 
   std::optional<Entry> Get(std::string_view key, int database = 0) const;
   std::optional<PinnedEntry> GetPinned(std::string_view key, int database = 0) const;
-  // Calls found(i, entry) for each keys[i] that exists, in any order, all from
-  // the same moment: a batch is seen whole or not at all. The cache misses of the
-  // keys overlap. `found` usually runs under the locks of all these keys, so it
-  // must only copy what it needs and return.
+  // Calls found(i, entry) for each keys[i] that exists, in any order, all from the same moment: a
+  // batch is seen whole or not at all. The cache misses of the keys overlap. `found` usually runs
+  // under the locks of all these keys, so it must only copy what it needs and return.
   void VisitMany(absl::Span<const std::string_view> keys, int database,
                  absl::FunctionRef<void(size_t, const EntryView&)> found) const;
   // Inspect and Exists do not count as accesses for the eviction policy.

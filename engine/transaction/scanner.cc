@@ -56,8 +56,8 @@ uint64_t VisitAt(const Data& data, uint64_t cursor, Visit visit) {
   return shard_id + 1 < data.shards() ? uint64_t{shard_id + 1} << kShardShift : 0;
 }
 
-// Returns a random key of one shard: it begins at a random segment and stops at
-// the first one with a key of this database.
+// Returns a random key of one shard: it begins at a random segment and stops at the first one with
+// a key of this database.
 template <typename Data>
 std::optional<std::string> RandomKeyIn(const Data& data, size_t shard_id, uint8_t physical,
                                        WallTime now, Random& random) {
@@ -128,8 +128,7 @@ std::optional<std::string> RandomKeyOf(const Data& data, uint8_t physical, WallT
   Random random(RandomFromSystem());
   size_t first = 0;
   for (uint64_t drawn = random.Uniform(all); drawn >= keys[first]; ++first) drawn -= keys[first];
-  // Try the next shard if all keys of this one have expired, or were deleted
-  // meanwhile.
+  // Try the next shard if all keys of this one have expired, or were deleted meanwhile.
   for (size_t i = 0; i < keys.size(); ++i) {
     const size_t shard_id = (first + i) % keys.size();
     if (keys[shard_id] == 0) continue;

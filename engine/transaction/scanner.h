@@ -61,9 +61,8 @@ class Scanner {
   Scanner(const DataSet& data, Stats& stats, const Clock& clock)
       : data_(data), stats_(stats), clock_(clock) {}
 
-  // Returns some keys and a cursor for the next call. A key that exists during
-  // the whole scan is returned, perhaps twice. A cursor is only valid on the
-  // node that returned it.
+  // Returns some keys and a cursor for the next call. A key that exists during the whole scan is
+  // returned, perhaps twice. A cursor is only valid on the node that returned it.
   ScanPage Scan(const ScanOptions& options) const;
   // Like Scan, but visits the stored entries, including expired ones that are not deleted yet. Does
   // not count as an access for the eviction policy. Returns the next cursor.
@@ -72,8 +71,8 @@ class Scanner {
   std::optional<std::string> RandomKey(int database = 0) const;
   // Returns the number of keys, including expired keys that are not deleted yet.
   uint64_t KeyCount(int database = 0) const;
-  // Visits every live entry, a few hundred at a time. While there are writes,
-  // the entries are not all from the same moment.
+  // Visits every live entry, a few hundred at a time. While there are writes, the entries are not
+  // all from the same moment.
   void ForEach(absl::FunctionRef<void(std::string_view key, const Entry&)> visit,
                int database = 0) const;
 

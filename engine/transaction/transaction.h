@@ -1,5 +1,5 @@
-// Transaction: reads and writes on shards that are locked (WritePath::Transact). It adds the
-// calls of vigil::Transaction to a Workspace.
+// Transaction: reads and writes on shards that are locked (WritePath::Transact). It adds the calls
+// of vigil::Transaction to a Workspace.
 //
 // The shards do not change before the commit, so there is nothing to undo in them.
 // `database` is the logical database number, below EngineOptions::databases.

@@ -241,8 +241,8 @@ bool WritePath::Fits(const Write& write, Workspace& workspace) const {
 
 // --- Append and apply
 
-// Appends the draft to the log, and applies it. If `write_status` is an error, the draft is empty, and
-// at most the dedup entry (which detects a repeated write) is logged.
+// Appends the draft to the log, and applies it. If `write_status` is an error, the draft is empty,
+// and at most the dedup entry (which detects a repeated write) is logged.
 absl::StatusOr<uint64_t> WritePath::Commit(Write& write, Draft& draft,
                                            const absl::Status& write_status) {
   const bool changes = !draft.empty();

@@ -13,9 +13,8 @@
 //   apply       changes the shards
 //
 // A write returns when its record is in the log and its effect is visible.
-// `dedup` (dedup_entry.h), if not null, is stored in the same record; an error
-// of its check() is returned. With DedupEntry::always it is stored even if the
-// write itself has an error.
+// `dedup` (dedup_entry.h), if not null, is stored in the same record; an error of its check() is
+// returned. With DedupEntry::always it is stored even if the write itself has an error.
 //
 // Thread-safety: thread-safe. Lifetime: the constructor's arguments must outlive this object.
 // Errors: nothing was applied, except after kDeadlineExceeded.
@@ -82,8 +81,8 @@ class WritePath {
 
   // Deletes expired fields of `hash`, for the Expirer. Returns true if a record was appended.
   bool ExpireFields(const KeyName& hash);
-  // Appends a record that changes nothing, and returns its index. Whoever has
-  // this record has all records before it.
+  // Appends a record that changes nothing, and returns its index. Whoever has this record has all
+  // records before it.
   absl::StatusOr<uint64_t> AppendEmpty(MonoTime deadline);
 
  private:

@@ -1,6 +1,6 @@
-// Balancer: splits and merges the pages of a tree, from a leaf that has changed up to the
-// root. Pages are merged when they are less than a quarter full, and never borrow from a
-// neighbour (Johnson and Shasha, "B-trees with inserts and deletes", 1993).
+// Balancer: splits and merges the pages of a tree, from a leaf that has changed up to the root.
+// Pages are merged when they are less than a quarter full, and never borrow from a neighbour
+// (Johnson and Shasha, "B-trees with inserts and deletes", 1993).
 //
 // Pure.
 // Invariants: all leaves are equally deep. Only the leaf that is stored inline in the collection's

@@ -1,12 +1,12 @@
-// Tree: a counted B+ tree of keys with values. Inner pages hold the number of elements
-// below each child, so an element is found by its rank, from 0, as quickly as by its key.
+// Tree: a counted B+ tree of keys with values. Inner pages hold the number of elements below each
+// child, so an element is found by its rank, from 0, as quickly as by its key.
 //
-// A value of more than a quarter of a page gets a page of its own. A long key makes an
-// oversized leaf.
+// A value of more than a quarter of a page gets a page of its own. A long key makes an oversized
+// leaf.
 //
 // Pure. Errors: see RuleRun::status().
-// Lifetime: a view of its Pages; cheap to make. The bytes that it returns are valid until
-// this tree is changed, and may be the arguments of that change.
+// Lifetime: a view of its Pages; cheap to make. The bytes that it returns are valid until this tree
+// is changed, and may be the arguments of that change.
 #ifndef VIGIL_ENGINE_TREE_TREE_H_
 #define VIGIL_ENGINE_TREE_TREE_H_
 

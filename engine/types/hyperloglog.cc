@@ -1,5 +1,5 @@
-// The rules of HyperLogLogs: strings in Redis' layout, so that GET and SET carry them
-// between Redis and Vigil.
+// The rules of HyperLogLogs: strings in Redis' layout, so that GET and SET carry them between Redis
+// and Vigil.
 //
 //   | "HYLL" | 0 dense, 1 sparse | 3 unused | 8 of a cached count | 16,384 registers |
 //

@@ -1,5 +1,5 @@
-// The rules of lists. Tree 0 has the values, by rank. A negative index counts from the
-// back. `back` says at which end a rule works.
+// The rules of lists. Tree 0 has the values, by rank. A negative index counts from the back. `back`
+// says at which end a rule works.
 #include <algorithm>
 #include <cstdint>
 #include <optional>

@@ -1,5 +1,5 @@
-// What the rules of hashes, sets and sorted sets share: scans and random samples. Their
-// arguments are the options of vigil/types/members.h.
+// What the rules of hashes, sets and sorted sets share: scans and random samples. Their arguments
+// are the options of vigil/types/members.h.
 //
 // Pure.
 #ifndef VIGIL_ENGINE_TYPES_MEMBERS_H_

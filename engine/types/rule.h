@@ -2,8 +2,8 @@
 //
 //   a call (vigil/types/hash.h) ─▶ Command ─▶ [forwarded] ─▶ Rule ─▶ Tree ─▶ Draft
 //
-// The command names the rule and its keys, and has its arguments as a tuple. So a new rule
-// needs no code for the wire. Names and arguments are part of the protocol, and
+// The command names the rule and its keys, and has its arguments as a tuple. So a new rule needs no
+// code for the wire. Names and arguments are part of the protocol, and
 // tests/vigil/collections/testdata/rules.txt has their bytes.
 //
 // Pure.

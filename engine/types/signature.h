@@ -8,8 +8,8 @@
 //   d       a double
 //   s       a string
 //
-// For example, "bb[s]" is two bools and a list of strings. Arguments may end before their
-// signature does: the rest is then zero or empty.
+// For example, "bb[s]" is two bools and a list of strings. Arguments may end before their signature
+// does: the rest is then zero or empty.
 //
 // Pure.
 #ifndef VIGIL_ENGINE_TYPES_SIGNATURE_H_

@@ -1,5 +1,5 @@
-// Cluster: the supervisor of the demo. It keeps the ledger of writes, measures
-// the gaps, and shows what the nodes report.
+// Cluster: the supervisor of the demo. It keeps the ledger of writes, measures the gaps, and shows
+// what the nodes report.
 #ifndef VIGIL_EXAMPLES_THREE_NODE_DEMO_CLUSTER_H_
 #define VIGIL_EXAMPLES_THREE_NODE_DEMO_CLUSTER_H_
 
@@ -50,8 +50,7 @@ class Cluster : public process::Supervisor {
   void MarkFaultEnd();
   // Tells the node to call Failover(). The result shows in member() later.
   absl::Status HandOver(int node);
-  // Tells the node to write the records of its input file. The result shows in
-  // member() later.
+  // Tells the node to write the records of its input file. The result shows in member() later.
   absl::Status LoadInput(int node);
 
   // All nodes run, one is master, and the others have caught up with it.

@@ -1,9 +1,9 @@
 // GapMeter: measures how long an application could not write after each fault:
-// the longest time between two acknowledged writes, from the last one before the
-// fault to the first one of a process that the fault did not stop.
+// the longest time between two acknowledged writes, from the last one before the fault to the first
+// one of a process that the fault did not stop.
 //
-// It sorts all acknowledgements first, because their reports can be very late: a
-// paused process reports its last write when it is resumed.
+// It sorts all acknowledgements first, because their reports can be very late: a paused process
+// reports its last write when it is resumed.
 //
 // Time: CLOCK_MONOTONIC in nanoseconds, of any process of this machine.
 #ifndef VIGIL_EXAMPLES_THREE_NODE_DEMO_GAP_METER_H_
@@ -18,8 +18,7 @@
 
 namespace vigil::demo {
 
-// One process: a node's place in the group, and how often it was started
-// before.
+// One process: a node's place in the group, and how often it was started before.
 struct Incarnation {
   int node = 0;
   int number = 0;
@@ -34,15 +33,14 @@ class GapMeter {
   // At `ns` or soon after, `stopped` are killed or paused.
   void OnFault(int64_t ns, std::set<Incarnation> stopped);
 
-  // The latest fault has lasted until `ns`. For one that does not stop the writes
-  // at once, as a handover.
+  // The latest fault has lasted until `ns`. For one that does not stop the writes at once, as a
+  // handover.
   void OnFaultEnd(int64_t ns) { faults_.back().end = ns; }
 
   // Whether there is a write after the latest fault, or no fault at all.
   bool recovered() const { return faults_.empty() || faults_.back().first_after; }
 
-  // One gap for each fault, in order. A fault without a write after it is left
-  // out.
+  // One gap for each fault, in order. A fault without a write after it is left out.
   std::vector<double> gaps_ms() const;
 
  private:

@@ -1,5 +1,5 @@
-// Interactive: lets the user cause the faults. A digit chooses a node, and a
-// letter acts on it: k kill, p pause, c continue, r restart. q quits.
+// Interactive: lets the user cause the faults. A digit chooses a node, and a letter acts on it: k
+// kill, p pause, c continue, r restart. q quits.
 #ifndef VIGIL_EXAMPLES_THREE_NODE_DEMO_INTERACTIVE_H_
 #define VIGIL_EXAMPLES_THREE_NODE_DEMO_INTERACTIVE_H_
 
@@ -15,8 +15,8 @@
 
 namespace vigil::demo {
 
-// The keyboard of the terminal, key by key and without echo, until the
-// destructor restores the terminal.
+// The keyboard of the terminal, key by key and without echo, until the destructor restores the
+// terminal.
 class Console {
  public:
   // kFailedPrecondition: stdin is not a terminal.

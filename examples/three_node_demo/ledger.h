@@ -1,9 +1,8 @@
 // Ledger: records what the data must hold at the end.
 //
-// For each key it has the last acknowledged value, and the values of later
-// writes whose outcome is unknown. The final value must be one of these. The
-// value of an unknown write before an acknowledged one of the same key is
-// wrong, because the acknowledged write comes later in the log.
+// For each key it has the last acknowledged value, and the values of later writes whose outcome is
+// unknown. The final value must be one of these. The value of an unknown write before an
+// acknowledged one of the same key is wrong, because the acknowledged write comes later in the log.
 #ifndef VIGIL_EXAMPLES_THREE_NODE_DEMO_LEDGER_H_
 #define VIGIL_EXAMPLES_THREE_NODE_DEMO_LEDGER_H_
 
@@ -27,8 +26,7 @@ struct Findings {
 
 class Ledger {
  public:
-  // REQUIRES: the writes of a key are reported in the order in which they were
-  // made.
+  // REQUIRES: the writes of a key are reported in the order in which they were made.
   void Tried(const std::string& key, std::string_view value);
   // The outcome of the last write of `key`. Without a report it stays unknown.
   void Acknowledged(const std::string& key);
@@ -43,8 +41,7 @@ class Ledger {
   absl::StatusOr<Findings> Check(const std::string& path) const;
 
  private:
-  // Only hashes of the values are kept: two copies of the input may not fit
-  // into memory.
+  // Only hashes of the values are kept: two copies of the input may not fit into memory.
   struct Entry {
     std::optional<size_t> acknowledged;
     std::vector<size_t> open;  // tried since, without an outcome

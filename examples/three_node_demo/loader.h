@@ -1,5 +1,5 @@
-// Loader: writes the input records with several threads, so that many records
-// share a round trip to the quorum, and reports when all are acknowledged.
+// Loader: writes the input records with several threads, so that many records share a round trip to
+// the quorum, and reports when all are acknowledged.
 //
 // Lifetime: the destructor stops the threads and waits for them.
 #ifndef VIGIL_EXAMPLES_THREE_NODE_DEMO_LOADER_H_

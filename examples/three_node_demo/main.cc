@@ -1,6 +1,5 @@
-// Three nodes in three processes, real data, a steady load, and a master that
-// is killed again and again. --help says how to use it, README.md what it
-// shows.
+// Three nodes in three processes, real data, a steady load, and a master that is killed again and
+// again. --help says how to use it, README.md what it shows.
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
@@ -38,9 +37,8 @@ int Complain(const absl::Status& status, int exit_status) {
   return exit_status;
 }
 
-// Refuses a broken input before anything starts. A machine without a package
-// database just has nothing to load, but a file that the user has named must
-// exist.
+// Refuses a broken input before anything starts. A machine without a package database just has
+// nothing to load, but a file that the user has named must exist.
 absl::Status CheckInput(DemoOptions& options) {
   const auto input = ReadInput(options.input);
   if (input.ok()) return absl::OkStatus();
@@ -70,8 +68,8 @@ int Supervise(DemoOptions options) {
     if (!opened.ok()) return Complain(opened.status(), kWrongOptions);
     console = *std::move(opened);
   }
-  // These are destroyed from the last to the first, so that no process writes
-  // into a folder that is being removed.
+  // These are destroyed from the last to the first, so that no process writes into a folder that is
+  // being removed.
   process::EventLoop loop;
   const auto workspace = process::Workspace::Create(options.dir);
   if (!workspace.ok()) return Complain(workspace.status(), kWrongOptions);

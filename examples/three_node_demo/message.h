@@ -1,5 +1,4 @@
-// What the supervisor and a node's process tell each other besides
-// node_protocol.h.
+// What the supervisor and a node's process tell each other besides node_protocol.h.
 #ifndef VIGIL_EXAMPLES_THREE_NODE_DEMO_MESSAGE_H_
 #define VIGIL_EXAMPLES_THREE_NODE_DEMO_MESSAGE_H_
 
@@ -30,8 +29,7 @@ struct WorkloadOptions {
 
 // ---- Commands ---------------------------------------------------------------
 
-// Write the records of the input file, if this node is the master: Loaded or
-// LoadFailed follows.
+// Write the records of the input file, if this node is the master: Loaded or LoadFailed follows.
 struct Load {
   static constexpr std::string_view kVerb = "load";
 };
@@ -75,9 +73,9 @@ struct Explained {
   auto Fields() { return std::tie(epoch, text); }
 };
 
-// A write begins. Sent before the node gets the write, so that a process that
-// is killed in the middle leaves no value that nobody can explain. Unless one
-// of the next two follows, the outcome is unknown.
+// A write begins. Sent before the node gets the write, so that a process that is killed in the
+// middle leaves no value that nobody can explain. Unless one of the next two follows, the outcome
+// is unknown.
 struct WriteTried {
   static constexpr std::string_view kVerb = "tried";
   std::string key;
@@ -85,8 +83,8 @@ struct WriteTried {
   auto Fields() { return std::tie(key, value); }
 };
 
-// The write was acknowledged with Ack::kQuorum. `mono_ns` is CLOCK_MONOTONIC,
-// which all processes of a machine share.
+// The write was acknowledged with Ack::kQuorum. `mono_ns` is CLOCK_MONOTONIC, which all processes
+// of a machine share.
 struct WriteAcknowledged {
   static constexpr std::string_view kVerb = "acked";
   int64_t mono_ns = 0;

@@ -1,6 +1,5 @@
-// ReportedSet: writes with Ack::kQuorum, and reports the beginning and the
-// outcome to the supervisor. It shows how an application tells the three
-// outcomes of a write apart.
+// ReportedSet: writes with Ack::kQuorum, and reports the beginning and the outcome to the
+// supervisor. It shows how an application tells the three outcomes of a write apart.
 #ifndef VIGIL_EXAMPLES_THREE_NODE_DEMO_REPORTED_WRITE_H_
 #define VIGIL_EXAMPLES_THREE_NODE_DEMO_REPORTED_WRITE_H_
 
@@ -15,8 +14,8 @@
 
 namespace vigil::demo {
 
-// How long a write may wait for its quorum: longer than a busy machine stalls,
-// but short enough that a master without its group soon reports an error.
+// How long a write may wait for its quorum: longer than a busy machine stalls, but short enough
+// that a master without its group soon reports an error.
 inline constexpr absl::Duration kWriteTimeout = absl::Seconds(2);
 
 // Such a write may have been applied. After any other error it was not.

@@ -12,8 +12,8 @@
 namespace vigil::demo {
 namespace {
 
-// Far above what each step should take on a busy machine: they only end waits
-// for something that never happens.
+// Far above what each step should take on a busy machine: they only end waits for something that
+// never happens.
 constexpr absl::Duration kProcessTimeout = absl::Seconds(30);
 constexpr absl::Duration kMasterTimeout = absl::Seconds(30);
 constexpr absl::Duration kLoadTimeout = absl::Minutes(10);
@@ -126,8 +126,7 @@ absl::Status Scenario::PlayRound(int round) {
   if (left > cluster_.size() / 2) {
     if (absl::Status s = AwaitRecovery(); !s.ok()) return s;
   }
-  // Long enough for the other nodes to notice, and for the stopped ones to miss
-  // some writes.
+  // Long enough for the other nodes to notice, and for the stopped ones to miss some writes.
   const absl::Duration away = Between(options_.down_after, options_.down_after * 2);
   if (absl::Status s = cluster_.RunFor(away); !s.ok()) return s;
 

@@ -1,10 +1,9 @@
-// Scenario: the story of the demo, from empty directories to the final
-// comparison.
+// Scenario: the story of the demo, from empty directories to the final comparison.
 //
 //   form the group, load, run, { fault, recovery, rejoin } ..., compare
 //
-// Errors: the scenario ends at the first wait that takes too long, or when a
-// process ends by itself.
+// Errors: the scenario ends at the first wait that takes too long, or when a process ends by
+// itself.
 #ifndef VIGIL_EXAMPLES_THREE_NODE_DEMO_SCENARIO_H_
 #define VIGIL_EXAMPLES_THREE_NODE_DEMO_SCENARIO_H_
 
@@ -33,8 +32,7 @@ class Scenario {
   // Causes the fault, and waits for the recovery, DemoOptions::rounds times.
   absl::Status PlayRounds();
 
-  // Restarts the nodes that are down, ends the load, compares the data, and
-  // ends the processes.
+  // Restarts the nodes that are down, ends the load, compares the data, and ends the processes.
   absl::StatusOr<Outcome> End();
 
  private:

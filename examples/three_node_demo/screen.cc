@@ -98,9 +98,8 @@ void Screen::Redraw(const std::vector<NodeRow>& rows) {
   lines.push_back("");
   lines.insert(lines.end(), events_.begin(), events_.end());
 
-  // Move up to the first line of the old picture, and erase from there. Lines
-  // are cut to the width of the terminal, because one that wrapped would make
-  // the count wrong.
+  // Move up to the first line of the old picture, and erase from there. Lines are cut to the width
+  // of the terminal, because one that wrapped would make the count wrong.
   std::string out;
   if (lines_drawn_ > 0) absl::StrAppend(&out, "\x1b[", lines_drawn_, "A");
   out += "\r\x1b[J";

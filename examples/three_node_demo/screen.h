@@ -1,8 +1,7 @@
 // Screen: shows one line for each node, and the events below.
 //
-// On a terminal the picture is redrawn in place. Elsewhere lines are appended,
-// so that a log tells the same story; the table of the nodes once a second, and
-// when a node changes.
+// On a terminal the picture is redrawn in place. Elsewhere lines are appended, so that a log tells
+// the same story; the table of the nodes once a second, and when a node changes.
 #ifndef VIGIL_EXAMPLES_THREE_NODE_DEMO_SCREEN_H_
 #define VIGIL_EXAMPLES_THREE_NODE_DEMO_SCREEN_H_
 

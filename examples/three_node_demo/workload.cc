@@ -24,21 +24,18 @@ constexpr absl::Duration kStatePeriod = absl::Milliseconds(100);
 constexpr size_t kValueBytes = 100;
 constexpr int kHotSlots = 64;  // per writer
 
-// Reads come in bursts, because waking up for each would cost more than the
-// read.
+// Reads come in bursts, because waking up for each would cost more than the read.
 constexpr int kReadsPerBurst = 100;
 constexpr auto kReadPeriod = std::chrono::milliseconds(5);
 
-// The pause after a refusal: long enough not to spin, but much shorter than a
-// failover.
+// The pause after a refusal: long enough not to spin, but much shorter than a failover.
 constexpr auto kRefusedPause = std::chrono::milliseconds(5);
 
 std::string HotKey(const std::string& node, int thread, uint64_t slot) {
   return absl::StrCat("h:", node, ":", thread, ":", slot);
 }
 
-// A unique value of kValueBytes that names its key, so that a value under the
-// wrong key is noticed.
+// A unique value of kValueBytes that names its key, so that a value under the wrong key is noticed.
 std::string ValueFor(const std::string& key, int incarnation, uint64_t n) {
   std::string value = absl::StrCat(key, " = ", incarnation, ":", n, " ");
   if (value.size() < kValueBytes) value.resize(kValueBytes, '.');

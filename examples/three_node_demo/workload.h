@@ -1,6 +1,5 @@
-// Workload: the application in the process of a node. While it runs, one thread
-// reads at a steady pace, and several threads write: on the master, or on every
-// node.
+// Workload: the application in the process of a node. While it runs, one thread reads at a steady
+// pace, and several threads write: on the master, or on every node.
 //
 // Each writer makes two kinds of writes in turn:
 //
@@ -36,8 +35,8 @@
 
 namespace vigil::demo {
 
-// The median duration of many short calls, in nanoseconds. One thread may call
-// Add(), any thread the rest.
+// The median duration of many short calls, in nanoseconds. One thread may call Add(), any thread
+// the rest.
 class Latency {
  public:
   void Add(uint64_t ns) {
@@ -94,8 +93,7 @@ class Workload : public process::Application {
   std::condition_variable_any changed_;
   bool master_ = false;  // guarded by mu_
 
-  // The number of the next write. Kept over a Stop(), so that no key is used
-  // twice.
+  // The number of the next write. Kept over a Stop(), so that no key is used twice.
   std::vector<uint64_t> next_;  // per writer; only that writer touches it
 
   std::atomic<uint64_t> reads_{0};

@@ -104,8 +104,8 @@ absl::Status CheckToken(const std::vector<ClientCredential>& clients, std::strin
 // connection.
 class Authentication {
  public:
-  // `key` is random, and known to this process only. `address` is where the
-  // other members reach this node.
+  // `key` is random, and known to this process only. `address` is where the other members reach
+  // this node.
   Authentication(std::string key, std::string address);
 
   const std::string& address() const { return address_; }

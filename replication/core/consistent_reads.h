@@ -1,5 +1,5 @@
-// ConsistentReads: decides when a read on this node may proceed, on a master
-// and on a replica alike.
+// ConsistentReads: decides when a read on this node may proceed, on a master and on a replica
+// alike.
 //
 //   linearizable   get a read index from the master (read_index.h) ─▶ wait until
 //                  the log has it ─▶ the caller reads ─▶ wait until what it saw

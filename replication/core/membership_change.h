@@ -1,12 +1,12 @@
-// MembershipChange: how a master changes the members, by joint consensus
-// (Raft, section 6). One change at a time:
+// MembershipChange: how a master changes the members, by joint consensus (Raft, section 6). One
+// change at a time:
 //
 //   requested ─▶ joint appended ─▶ committed ─▶ final appended ─▶ committed
 //     │            └ in force at once             └ in force at once  └ answered
 //     └ waits until the joining node has caught up, and a quorum is reachable
 //
-// A new master that finds a joint configuration in its log completes it in the
-// same way, whoever requested it. A new request waits until that is done.
+// A new master that finds a joint configuration in its log completes it in the same way, whoever
+// requested it. A new request waits until that is done.
 //
 // Pure. Thread-compatible.
 #ifndef VIGIL_REPLICATION_CORE_MEMBERSHIP_CHANGE_H_

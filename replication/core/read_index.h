@@ -1,5 +1,4 @@
-// ReadIndex: how a master makes sure, before it answers a read, that it still
-// is the master.
+// ReadIndex: how a master makes sure, before it answers a read, that it still is the master.
 //
 //   a read arrives ─▶ a round begins: its number goes out to every replica
 //                     each echoes it, if its promise is exactly this epoch

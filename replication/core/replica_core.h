@@ -7,8 +7,8 @@
 //    │                     Welcome(full or rewind)
 //    └── from every phase: closed, refused, silent
 //
-// Upstream chooses whom to dial and when. ResyncProgress tracks a full sync or a
-// rewind; if a rewind fails, a full sync follows.
+// Upstream chooses whom to dial and when. ResyncProgress tracks a full sync or a rewind; if a
+// rewind fails, a full sync follows.
 //
 // The staged data of a full sync survive a broken stream. The next stream resumes the sync if it
 // connects to the same master in the same epoch, and that master still has the required log. A new
@@ -86,8 +86,8 @@ class QueueingDelay {
 
 class ReplicaCore {
  public:
-  // `options` and `state` are the member's, shared with ReplicationCore. They
-  // must outlive this object.
+  // `options` and `state` are the member's, shared with ReplicationCore. They must outlive this
+  // object.
   ReplicaCore(const Options& options, uint64_t nonce, MemberState& state);
   ReplicaCore(const ReplicaCore&) = delete;
   ReplicaCore& operator=(const ReplicaCore&) = delete;
@@ -117,8 +117,8 @@ class ReplicaCore {
   void OnStalled(MonoTime now) { upstream_.OnHeard(now); }
   void OnTick(const LogProgressed& progress, MonoTime now, Actions& actions);
 
-  // Asks the master for the read index of this node's reads up to the number
-  // `read`. REQUIRES: linked().
+  // Asks the master for the read index of this node's reads up to the number `read`. REQUIRES:
+  // linked().
   void RequestReadIndex(uint64_t read, const LogProgressed& progress, MonoTime now,
                         Actions& actions);
   // Returns the master's last answer on this stream as (read, index). The reads numbered up to

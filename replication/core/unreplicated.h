@@ -1,5 +1,5 @@
-// Unreplicated: the records of a master's epoch that are not committed yet;
-// that is, what a failover could lose at this moment.
+// Unreplicated: the records of a master's epoch that are not committed yet; that is, what a
+// failover could lose at this moment.
 //
 //   log     ... 40 | 41 42 43 | 44 45 46 47 | 48
 //                  └ commit   └ segment boundary

@@ -8,8 +8,8 @@
 // their current one. So a failing host is looked up repeatedly, and a working host is not looked up
 // at all.
 //
-// gRPC's own resolver cannot do this: each channel begins without an address, asks
-// again only after it lost its connection, and bypasses nsswitch.conf.
+// gRPC's own resolver cannot do this: each channel begins without an address, asks again only after
+// it lost its connection, and bypasses nsswitch.conf.
 //
 // Time: passed in as an argument.
 // Thread-safety: thread-safe. No method blocks.
@@ -32,8 +32,8 @@ namespace vigil::replication {
 
 class Resolver {
  public:
-  // The minimum interval between look-ups of a host. DescribeDnsFailure() reports a look-up that takes
-  // longer than this.
+  // The minimum interval between look-ups of a host. DescribeDnsFailure() reports a look-up that
+  // takes longer than this.
   static constexpr absl::Duration kLookUpPeriod = absl::Seconds(1);
   // How long a failing endpoint stays in use after its last answer: twice the longest ping period.
   // Refused connections to this endpoint show the sentinel that the process has died. The host's
@@ -52,7 +52,8 @@ class Resolver {
   Resolver();
   explicit Resolver(LookUp look_up);
 
-  // Returns the endpoint to dial, or "" if none is known yet. DescribeDnsFailure() then gives the reason.
+  // Returns the endpoint to dial, or "" if none is known yet. DescribeDnsFailure() then gives the
+  // reason.
   std::string Resolve(const std::string& address, MonoTime now);
 
   // Returns all endpoints from the host's last successful look-up. The list is empty if the address

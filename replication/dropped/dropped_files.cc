@@ -227,9 +227,8 @@ absl::StatusOr<DroppedFiles::Losses> DroppedFiles::FindLosses(size_t nth, const 
   return losses;
 }
 
-// Calls visit(record) for each lost record of an item: one that neither came
-// back nor is in an earlier item. (A record that came back and was dropped
-// again is in both items.)
+// Calls visit(record) for each lost record of an item: one that neither came back nor is in an
+// earlier item. (A record that came back and was dropped again is in both items.)
 absl::Status DroppedFiles::ForEachLost(
     size_t nth, const Losses& losses, absl::FunctionRef<void(const engine::EncodedRecord&)> visit) {
   DroppedReader reader(SourceOf(items_[nth]));

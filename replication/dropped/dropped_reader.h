@@ -1,5 +1,5 @@
-// DroppedReader: reads the records of a DroppedTail, from a file or from
-// memory, a megabyte at a time.
+// DroppedReader: reads the records of a DroppedTail, from a file or from memory, a megabyte at a
+// time.
 //
 // Thread-compatible.
 #ifndef VIGIL_REPLICATION_DROPPED_DROPPED_READER_H_

@@ -14,8 +14,8 @@
 // The peers of a Unix socket cannot be distinguished. The table counts them as authenticated,
 // because the permissions of the socket's directory control who may connect.
 //
-// Thread-safety: Authenticated(), OwnEndpoint() and NoteFloodOfCalls() are thread-safe. All other methods must be
-// called from a single thread.
+// Thread-safety: Authenticated(), OwnEndpoint() and NoteFloodOfCalls() are thread-safe. All other
+// methods must be called from a single thread.
 #ifndef VIGIL_REPLICATION_NET_CONNECTION_TABLE_H_
 #define VIGIL_REPLICATION_NET_CONNECTION_TABLE_H_
 

@@ -1,5 +1,5 @@
-// Authentication over gRPC: both ends of proto/admission.proto, and the check
-// with which every handler of every other service begins.
+// Authentication over gRPC: both ends of proto/admission.proto, and the check with which every
+// handler of every other service begins.
 #ifndef VIGIL_REPLICATION_NET_GRPC_AUTHENTICATION_H_
 #define VIGIL_REPLICATION_NET_GRPC_AUTHENTICATION_H_
 
@@ -64,8 +64,8 @@ std::unique_ptr<Authenticator> MakeAuthenticator(const Credentials& credentials,
                                                  std::string address, const Clock& clock,
                                                  Logger logger);
 
-// The client side of authentication. RequestSessionToken makes two calls to obtain a session token for
-// later calls on the same connection. Use it only if Security::requires_authentication().
+// The client side of authentication. RequestSessionToken makes two calls to obtain a session token
+// for later calls on the same connection. Use it only if Security::requires_authentication().
 //
 // Calls `done` once, as UnaryCaller::Call does. The error is kUnauthenticated if either side
 // rejected the other. It is kUnavailable if the peer redirects to another address, which the next

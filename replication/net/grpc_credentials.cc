@@ -34,8 +34,7 @@ std::optional<std::string> HostOf(const std::string& address) {
   return HostIn(address);
 }
 
-// Checks the certificate of the member that was dialled, at the end of the
-// handshake.
+// Checks the certificate of the member that was dialled, at the end of the handshake.
 class DialledVerifier final : public tls::ExternalCertificateVerifier {
  public:
   DialledVerifier(std::string authority, std::optional<std::string> host)

@@ -1,5 +1,5 @@
-// Makes all gRPC channels and server credentials: insecure, or TLS with the
-// current material of a Credentials.
+// Makes all gRPC channels and server credentials: insecure, or TLS with the current material of a
+// Credentials.
 //
 // Each side checks the other's certificate in the TLS handshake. So no data is sent to an untrusted
 // peer, and no data from such a peer reaches HTTP/2. A dialling node that rejects a certificate can

@@ -63,8 +63,8 @@ class UnaryCaller {
 
   const GrpcConnection& connection() const { return connection_; }
 
-  // Calls `done` once, on a thread of the loop, and at the latest a moment after
-  // the deadline or Cancel(). REQUIRES: the connection has a channel.
+  // Calls `done` once, on a thread of the loop, and at the latest a moment after the deadline or
+  // Cancel(). REQUIRES: the connection has a channel.
   void Call(const std::string& path, const std::string& request, const std::string& session_token,
             std::function<void(UnaryResult)> done);
   // Cancels the current call and all later calls. Does not block.

@@ -1,5 +1,5 @@
-// ListeningSockets: the sockets on which a node listens; one for each IP address
-// of its host name, or a Unix socket.
+// ListeningSockets: the sockets on which a node listens; one for each IP address of its host name,
+// or a Unix socket.
 //
 // Thread-safety: descriptors() may be called concurrently with Stop().
 // Lifetime: the destructor stops and closes the sockets.
@@ -31,8 +31,8 @@ class ListeningSockets {
   ListeningSockets(const ListeningSockets&) = delete;
   ListeningSockets& operator=(const ListeningSockets&) = delete;
 
-  // Refuses connections from now on, wakes a thread that waits for one, and
-  // removes the file of a Unix socket. Idempotent.
+  // Refuses connections from now on, wakes a thread that waits for one, and removes the file of a
+  // Unix socket. Idempotent.
   void Stop();
 
   // Returns the endpoints (dns/address.h) to which the sockets are bound.

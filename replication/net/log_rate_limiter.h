@@ -1,5 +1,5 @@
-// LogRateLimiter: keeps the log readable when peers try again and again. A line
-// that was logged within the last minute is not logged again.
+// LogRateLimiter: keeps the log readable when peers try again and again. A line that was logged
+// within the last minute is not logged again.
 //
 // Thread-safety: thread-compatible. Memory: bounded.
 #ifndef VIGIL_REPLICATION_NET_LOG_RATE_LIMITER_H_

@@ -28,8 +28,8 @@
 
 namespace vigil::replication {
 
-// A stream to or from another member. The shell numbers inbound streams, the
-// core outbound ones (kOutboundLink).
+// A stream to or from another member. The shell numbers inbound streams, the core outbound ones
+// (kOutboundLink).
 using LinkId = uint64_t;
 // This bit is set in the IDs that the core assigns, so that they never collide with the shell's
 // IDs.
@@ -187,8 +187,8 @@ struct ReopenGate {};  // Admits writes again, in the same epoch.
 // ReplicationBegun.
 struct ReplicateDurably {};
 
-// Appends a configuration while the gate is open for writers. Answered by
-// ConfigurationAppended before any other event.
+// Appends a configuration while the gate is open for writers. Answered by ConfigurationAppended
+// before any other event.
 struct AppendConfiguration {
   std::string record;
 };
@@ -261,9 +261,9 @@ struct Apply {
   LinkId link = 0;
   std::string records;
 };
-// Saves the records above `after`, which the group does not have, so that they
-// can be handed to the application. They count as dropped only once the next
-// CommitStaging has succeeded. `history` names their epochs.
+// Saves the records above `after`, which the group does not have, so that they can be handed to the
+// application. They count as dropped only once the next CommitStaging has succeeded. `history`
+// names their epochs.
 struct KeepDropped {
   LinkId link = 0;
   uint64_t after = 0;

@@ -4,16 +4,15 @@
 //   fence quorum  F = N - C + 1    C + F > N: any F members include a holder of
 //                                  any write that C members hold
 //
-// A change of members takes two configurations. While the joint one is in
-// force, each quorum is needed twice: among the old voters and among the new
-// ones.
+// A change of members takes two configurations. While the joint one is in force, each quorum is
+// needed twice: among the old voters and among the new ones.
 //
 //   {a b c} ──▶ joint {a b c} and {a b c d} ──▶ {a b c d}
 //                                         └ appended when the joint one is committed
 //
-// `members` in the options is only the first configuration. The first promotion
-// records it in the log with the members' identities. From then on a node is
-// recognized by its identity, not by its name alone.
+// `members` in the options is only the first configuration. The first promotion records it in the
+// log with the members' identities. From then on a node is recognized by its identity, not by its
+// name alone.
 #ifndef VIGIL_REPLICATION_PROTOCOL_CONFIGURATION_H_
 #define VIGIL_REPLICATION_PROTOCOL_CONFIGURATION_H_
 
@@ -65,8 +64,7 @@ struct Configuration {
   int commit_quorum() const { return size() / 2 + 1; }
   int fence_quorum() const { return size() - commit_quorum() + 1; }
 
-  // Finds a voter. If an old and a new voter have the same name, finds the new
-  // one.
+  // Finds a voter. If an old and a new voter have the same name, finds the new one.
   const Member* Find(std::string_view name) const;
   const Member* Find(NodeId id) const;  // Returns nullptr if `id` is zero.
   bool IsReader(NodeId id) const;

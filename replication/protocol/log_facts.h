@@ -1,5 +1,4 @@
-// LogFacts: what a reader of this node's log must know besides the log
-// itself.
+// LogFacts: what a reader of this node's log must know besides the log itself.
 //
 // While `generation` stays the same, the log is only appended to. A reader therefore fetches
 // LogFacts before and after reading. If the generation is unchanged and `replacing` is false, the

@@ -117,8 +117,8 @@ struct PromoteRequest {
   // True if the member is unsuitable as master, but no suitable member has as recent a log. An
   // interim master takes no writes. It replicates its log, and then hands over.
   bool interim = false;
-  // Recorded with the epoch record, and in force at once: the members with new
-  // identities, or the survivors of a forced recovery.
+  // Recorded with the epoch record, and in force at once: the members with new identities, or the
+  // survivors of a forced recovery.
   std::optional<Configuration> next_configuration = {};
   // Describes which acknowledged writes may be missing, and why. Empty if no committed write can be
   // missing.

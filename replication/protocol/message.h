@@ -133,8 +133,7 @@ struct Records {
   uint64_t end = 0;    // the master's last index
   uint64_t sync = 0;   // a writer waits until the replica has synced this index
   uint64_t round = 0;  // The ReadIndex round that the replica must echo (read_index.h).
-  // The replica's reads up to the number `read` must see the log up to
-  // `read_index`.
+  // The replica's reads up to the number `read` must see the log up to `read_index`.
   uint64_t read = 0;
   uint64_t read_index = 0;
   int64_t sent_ns = 0;  // The send time on the sender's monotonic clock, or 0 if unknown.

@@ -49,14 +49,14 @@ struct Options {
   // If true, `policy.spared` (which keys are exempt from eviction) is only the initial value for a
   // new group, and this node never asks to change the recorded value.
   bool inherits_spared = false;
-  // The interval of heartbeats on a quiet stream, in both directions. If the two
-  // ends differ, the slower one answers the heartbeats of the other.
+  // The interval of heartbeats on a quiet stream, in both directions. If the two ends differ, the
+  // slower one answers the heartbeats of the other.
   absl::Duration heartbeat = absl::Milliseconds(100);
   // The maximum interval between ticks, however long `heartbeat` is. Deadlines, redials and the end
   // of a sync are handled at ticks.
   absl::Duration tick_max = absl::Milliseconds(100);
-  // A stream on which nothing arrives for this long is closed. A replica that
-  // is catching up doubles its timeout each time, up to 16 times this.
+  // A stream on which nothing arrives for this long is closed. A replica that is catching up
+  // doubles its timeout each time, up to 16 times this.
   absl::Duration link_timeout = absl::Seconds(1);
   // How long to wait for the first message from a dialled master. link_timeout applies if it is
   // longer. The nodes may have to authenticate first (authentication.h), and with a short timeout a
@@ -73,9 +73,8 @@ struct Options {
   // The initial and the maximum back-off before a replica dials its master again.
   absl::Duration redial_min = absl::Milliseconds(20);
   absl::Duration redial_max = absl::Milliseconds(500);
-  // Approximate size of one message of the stream: large enough that the cost
-  // of a message does not matter, small enough that a heartbeat does not wait
-  // for it.
+  // Approximate size of one message of the stream: large enough that the cost of a message does not
+  // matter, small enough that a heartbeat does not wait for it.
   size_t message_bytes = 256 << 10;
   // The maximum number of bytes in flight on a stream. gRPC's buffers on the replica take three
   // times as much memory.

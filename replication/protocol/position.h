@@ -7,8 +7,8 @@
 //   history   (1,a) from 1      (3,b) from 120        (4,a) from 121
 //   index     1 ............ 119  120                 121 ....... last
 //
-// Two nodes with equal (lineage, epoch, index) hold the same prefix of records
-// (Raft's log matching property, with epochs for terms).
+// Two nodes with equal (lineage, epoch, index) hold the same prefix of records (Raft's log matching
+// property, with epochs for terms).
 #ifndef VIGIL_REPLICATION_PROTOCOL_POSITION_H_
 #define VIGIL_REPLICATION_PROTOCOL_POSITION_H_
 
@@ -43,8 +43,8 @@ struct Epoch {
   explicit operator bool() const { return number != 0; }
 };
 
-// The epoch and index of a record. The position of a node is that of its last
-// record. {} is before all others.
+// The epoch and index of a record. The position of a node is that of its last record. {} is before
+// all others.
 struct Position {
   Epoch epoch;
   uint64_t index = 0;

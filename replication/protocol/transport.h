@@ -1,8 +1,8 @@
 // Transport: the interface through which members exchange streams of messages.
 //
-// A link is one stream, ordered and reliable while it lives. Each end sends one
-// message at a time and receives on one thread. There is back-pressure in both
-// directions: Send waits for the peer, and OnMessage may make the peer wait.
+// A link is one stream, ordered and reliable while it lives. Each end sends one message at a time
+// and receives on one thread. There is back-pressure in both directions: Send waits for the peer,
+// and OnMessage may make the peer wait.
 #ifndef VIGIL_REPLICATION_PROTOCOL_TRANSPORT_H_
 #define VIGIL_REPLICATION_PROTOCOL_TRANSPORT_H_
 
@@ -15,8 +15,7 @@
 namespace vigil::replication {
 
 // One end of a stream. Thread-safe.
-// Lifetime: the destructor closes the link, and waits until no handler call is
-// running.
+// Lifetime: the destructor closes the link, and waits until no handler call is running.
 class Link {
  public:
   virtual ~Link() = default;

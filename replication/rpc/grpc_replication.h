@@ -1,5 +1,5 @@
-// The stream between a replica and its master over gRPC: both ends of the
-// service in proto/replication.proto.
+// The stream between a replica and its master over gRPC: both ends of the service in
+// proto/replication.proto.
 #ifndef VIGIL_REPLICATION_RPC_GRPC_REPLICATION_H_
 #define VIGIL_REPLICATION_RPC_GRPC_REPLICATION_H_
 

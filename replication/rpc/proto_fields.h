@@ -1,5 +1,5 @@
-// Copies plain values to and from protobuf messages. Each message has one table
-// of its fields, which serves both directions:
+// Copies plain values to and from protobuf messages. Each message has one table of its fields,
+// which serves both directions:
 //
 //   VIGIL_PROTO_FIELDS(v1::Member, F(name, ReadWord), F(id))
 //

@@ -65,8 +65,7 @@ class FeedSource {
   FeedSource(Feed feed, size_t message_bytes, engine::Engine& engine, const FeedMarks& marks)
       : feed_(std::move(feed)), message_bytes_(message_bytes), engine_(engine), marks_(marks) {}
 
-  // Sends the next few messages, if there are any. May wait for the disk, and
-  // for locked keys.
+  // Sends the next few messages, if there are any. May wait for the disk, and for locked keys.
   Progress SendNext(const Wanted& wanted, Send send);
   // Sends at most one message, with up to `message_bytes` from the in-memory log. Never blocks.
   // REQUIRES: follows_log().

@@ -7,12 +7,11 @@
 //                                                            ▼
 //                                                        vigil-feed
 //
-// A message costs both ends far more than a record in it, and waking a thread
-// costs as much. So a writer that waits for the replicas sends the log itself
-// if no records are in flight. Otherwise its records gather until those in
-// flight are acknowledged, and the thread that receives the acknowledgement
-// sends them. A single writer thus sends at once, while 64 writers share
-// messages. Records that nobody waits for, and heartbeats, are sent by Pace().
+// A message costs both ends far more than a record in it, and waking a thread costs as much. So a
+// writer that waits for the replicas sends the log itself if no records are in flight. Otherwise
+// its records gather until those in flight are acknowledged, and the thread that receives the
+// acknowledgement sends them. A single writer thus sends at once, while 64 writers share messages.
+// Records that nobody waits for, and heartbeats, are sent by Pace().
 //
 // The replica defers acknowledging a SendWith() message unless somebody is waiting for the
 // acknowledgement. A later message requests it: either the next Pace(), or a SendWith() once
@@ -25,9 +24,9 @@
 // again and gets a full sync.
 //
 // Thread-safety: thread-safe. Only the destructor blocks.
-// Invariant: records that are read after Close() are never sent. The core
-// closes a master's links before a newer master's records enter the log, so no
-// record is ever sent under an epoch that is not its own.
+// Invariant: records that are read after Close() are never sent. The core closes a master's links
+// before a newer master's records enter the log, so no record is ever sent under an epoch that is
+// not its own.
 #ifndef VIGIL_REPLICATION_STREAM_FEEDER_H_
 #define VIGIL_REPLICATION_STREAM_FEEDER_H_
 

@@ -1,14 +1,12 @@
-// LinkTable: the streams of one member: a Feeder to every replica, an AckSender
-// to the master.
+// LinkTable: the streams of one member: a Feeder to every replica, an AckSender to the master.
 //
 // A closed stream is destroyed only once its destructor would not block, so the replicator never
 // waits for a peer.
 //
-// Thread-safety: Accept(), Acknowledged(), SendLogNow(), SendToQuorumNow(), SendLogTo(),
-// feeds() and Pace() may be called from any thread, the rest by the thread that
-// runs the core.
-// Lifetime: the arguments of the constructor must outlive it. The destructor
-// closes everything and waits for the threads.
+// Thread-safety: Accept(), Acknowledged(), SendLogNow(), SendToQuorumNow(), SendLogTo(), feeds()
+// and Pace() may be called from any thread, the rest by the thread that runs the core.
+// Lifetime: the arguments of the constructor must outlive it. The destructor closes everything and
+// waits for the threads.
 #ifndef VIGIL_REPLICATION_STREAM_LINK_TABLE_H_
 #define VIGIL_REPLICATION_STREAM_LINK_TABLE_H_
 

@@ -1,10 +1,9 @@
 // FailureDetector: decides whether one peer is subjectively down.
 //
-// A peer is down if it has given no valid answer for down_after. With
-// fast_fail, a peer that has answered before is also down after two refused
-// connections in a row. The second refused ping must have been sent after the
-// first refusal was known, because one broken connection refuses every ping in
-// flight on it.
+// A peer is down if it has given no valid answer for down_after. With fast_fail, a peer that has
+// answered before is also down after two refused connections in a row. The second refused ping must
+// have been sent after the first refusal was known, because one broken connection refuses every
+// ping in flight on it.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_SENTINEL_DETECTION_FAILURE_DETECTOR_H_
@@ -41,8 +40,8 @@ class FailureDetector {
   // refusals.
   void Failed() { refusals_ = 0; }
 
-  // Gives the peer a full down_after from `now`: after a stall of this process,
-  // and when the peer was promoted.
+  // Gives the peer a full down_after from `now`: after a stall of this process, and when the peer
+  // was promoted.
   // REQUIRES: the peer is not down (only an answer ends that).
   void Restart(MonoTime now) {
     refusals_ = 0;

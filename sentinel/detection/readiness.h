@@ -18,8 +18,8 @@
 
 namespace vigil::sentinel {
 
-// True if this node has a vote, holds what the master had committed at its last answer, and is
-// in touch with every member that is up.
+// True if this node has a vote, holds what the master had committed at its last answer, and is in
+// touch with every member that is up.
 bool IsEstablished(const Topology& topology, MonoTime now);
 
 }  // namespace vigil::sentinel

@@ -1,10 +1,9 @@
-// Tilt: notices that this sentinel itself stalled (a stopped process, a frozen
-// machine, a slow disk). Its time-outs then measured its own sleep, not the
-// silence of its peers.
+// Tilt: notices that this sentinel itself stalled (a stopped process, a frozen machine, a slow
+// disk). Its time-outs then measured its own sleep, not the silence of its peers.
 //
-// From then on the sentinel suspects nobody until every peer but the read replicas
-// has answered or failed a ping that was sent since, or down_after has passed. Redis
-// suspects nobody for 30 s instead.
+// From then on the sentinel suspects nobody until every peer but the read replicas has answered or
+// failed a ping that was sent since, or down_after has passed. Redis suspects nobody for 30 s
+// instead.
 //
 //   now ............ armed ......|threshold|......... woken: TILT
 //

@@ -1,9 +1,9 @@
 // Topology: the members of the group, and the view (the state) that each of them last reported.
 //
 // Which members count. A member counts if its identity is the recorded one.
-// Before a configuration is recorded, the name is enough: that is how a group
-// forms. A member that came back without its identity still answers, but its
-// answers do not count. Nor do those of a member whose directory is an old copy.
+// Before a configuration is recorded, the name is enough: that is how a group forms. A member that
+// came back without its identity still answers, but its answers do not count. Nor do those of a
+// member whose directory is an old copy.
 //
 // Which member is master. A member's *promise* is the epoch below which it rejects masters. The
 // *standing master* is the reachable member that reports itself master of an epoch which is not
@@ -69,16 +69,15 @@ struct PingLog {
   uint64_t sent = 0;                // The newest ping sent.
   uint64_t answered = 0;            // The newest ping with a valid answer.
   uint64_t settled = 0;             // The newest ping with an answer or a failure.
-  // Pongs to pings up to this number may be older than the member's latest
-  // answer to another question. They only prove that the member is alive.
+  // Pongs to pings up to this number may be older than the member's latest answer to another
+  // question. They only prove that the member is alive.
   uint64_t outdated = 0;
   // The opinion in pongs up to this number is ignored, because the peer's own ping may have carried
   // a newer opinion.
   uint64_t opinion_outdated = 0;
 };
 
-// One member with its sentinel. They are one process: they live and die
-// together.
+// One member with its sentinel. They are one process: they live and die together.
 struct Instance {
   std::string name;
   std::string address;
@@ -120,8 +119,7 @@ class Topology {
   };
   News Learn(Instance& instance, const replication::MemberView& view, MonoTime now);
 
-  // Learns the configuration from a node of the group that this node joins, or
-  // returns to.
+  // Learns the configuration from a node of the group that this node joins, or returns to.
   void Adopt(const replication::MemberView& view);
   // Returns this node's view if this node has to introduce itself to `peer`, because the peer's
   // configuration does not name this node as the newest one does. Such a peer was away or has lost
@@ -161,8 +159,7 @@ class Topology {
   // Records that a joining node cannot follow a master of an epoch below `epoch`. The record
   // expires, so the node has to repeat its report.
   void RecordJoinerPromise(const Epoch& epoch, MonoTime now);
-  // This node is a master whose disk hangs. (With a disk that has failed, it
-  // would be a replica.)
+  // This node is a master whose disk hangs. (With a disk that has failed, it would be a replica.)
   bool own_disk_hangs() const {
     const auto& view = own().view;
     return view.has_value() && view->role == replication::Role::kMaster && !view->healthy;
@@ -179,8 +176,8 @@ class Topology {
   const Instance* Find(std::string_view name) const;
   int size() const { return static_cast<int>(instances_.size()); }
 
-  // The configuration recorded in the log with the greatest position, of those
-  // that are IsOurs(). If none is recorded: that of the options (version 0).
+  // The configuration recorded in the log with the greatest position, of those that are IsOurs().
+  // If none is recorded: that of the options (version 0).
   const replication::Configuration& configuration() const { return configuration_; }
   // Returns true if the configuration in `view` may be one of this group. It must have this node's
   // lineage (replication ID), share a node with this node's configuration, and not predate a forced
@@ -241,8 +238,8 @@ class Topology {
   // Returns a reachable master whose configuration expels this node, or nullptr.
   const Instance* ExpellingMaster() const;
 
-  // The newest epoch known to have had a master, and the name of that master
-  // ("" if not known). The epoch never goes back.
+  // The newest epoch known to have had a master, and the name of that master ("" if not known). The
+  // epoch never goes back.
   const Epoch& newest_epoch() const { return newest_epoch_; }
   const std::string& newest_master() const { return newest_master_; }
   // The master that was known before newest_master(), or "" if there is none.

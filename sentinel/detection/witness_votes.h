@@ -23,8 +23,8 @@ class WitnessVotes {
   bool watched() const { return watched_; }
   // Returns the number of witnesses whose votes have not expired.
   int size() const { return static_cast<int>(heard_.size()); }
-  // Returns the lowest quorum that a witness demands. Returns 1 if all votes have expired, and 0
-  // if no witness has spoken since this node started.
+  // Returns the lowest quorum that a witness demands. Returns 1 if all votes have expired, and 0 if
+  // no witness has spoken since this node started.
   int quorum() const;
   // Returns the longest validity among the votes, which bounds how outdated a vote can be.
   absl::Duration validity() const;

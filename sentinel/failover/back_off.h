@@ -1,6 +1,6 @@
-// BackOff: how long to wait after a failed attempt. The pause doubles from a
-// base to a maximum. A random extra of up to half the pause keeps two sentinels
-// that failed together from colliding again.
+// BackOff: how long to wait after a failed attempt. The pause doubles from a base to a maximum. A
+// random extra of up to half the pause keeps two sentinels that failed together from colliding
+// again.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_SENTINEL_FAILOVER_BACK_OFF_H_

@@ -1,9 +1,8 @@
 // Ballot: counts the answers to one round of votes or pre-votes.
 //
-// A candidate wins with the votes of a majority of all members, reachable or
-// not, and of at least `quorum`. During a change of members it needs a majority
-// of the old members and one of the new. A vote counts only if the voter has
-// the identity that is recorded for its name.
+// A candidate wins with the votes of a majority of all members, reachable or not, and of at least
+// `quorum`. During a change of members it needs a majority of the old members and one of the new. A
+// vote counts only if the voter has the identity that is recorded for its name.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_SENTINEL_FAILOVER_BALLOT_H_

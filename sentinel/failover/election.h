@@ -1,5 +1,5 @@
-// Election: this sentinel's part in electing the leader of the next failover,
-// as a voter and as a candidate.
+// Election: this sentinel's part in electing the leader of the next failover, as a voter and as a
+// candidate.
 //
 //            odown, and an attempt is allowed
 //    idle ──────────────────────────────────────▶ delay     (random)

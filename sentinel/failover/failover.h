@@ -14,12 +14,12 @@
 //   reconf_replicas                ▼
 //        they follow ───────────▶ none
 //
-// Every step but the last can abort: it takes longer than failover_timeout, a
-// member refuses, or too few members are left.
+// Every step but the last can abort: it takes longer than failover_timeout, a member refuses, or
+// too few members are left.
 //
-// An abort ends the epoch. Promote is sent to only one member per epoch, and
-// after any doubt (a time-out, a refusal) the next attempt has a new epoch. So
-// a lost answer costs time, but never makes two masters.
+// An abort ends the epoch. Promote is sent to only one member per epoch, and after any doubt (a
+// time-out, a refusal) the next attempt has a new epoch. So a lost answer costs time, but never
+// makes two masters.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_SENTINEL_FAILOVER_FAILOVER_H_
@@ -56,11 +56,10 @@ class Failover {
   Failover(const Options& options, Topology& topology, Outbox& outbox)
       : options_(options), topology_(topology), outbox_(outbox) {}
 
-  // Begins the failover of `epoch`. Only views that answer ping number
-  // `fresh_from` or a later one count. explanation() starts with `reasons`: who
-  // saw the master down, and who voted.
-  // REQUIRES: state() == kNone; this sentinel's vote for `epoch` is saved;
-  // `epoch` was never begun before.
+  // Begins the failover of `epoch`. Only views that answer ping number `fresh_from` or a later one
+  // count. explanation() starts with `reasons`: who saw the master down, and who voted.
+  // REQUIRES: state() == kNone; this sentinel's vote for `epoch` is saved; `epoch` was never begun
+  // before.
   // With a `successor` this is a handover: the local member is a master that has drained its
   // writes, and the successor is promoted unless another member has a newer log.
   void Begin(const Epoch& epoch, uint64_t fresh_from, std::string reasons, MonoTime now,

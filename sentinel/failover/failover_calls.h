@@ -1,5 +1,4 @@
-// FailoverCalls: the calls of Admin::Failover that wait on this node, which need
-// not be the master.
+// FailoverCalls: the calls of Admin::Failover that wait on this node, which need not be the master.
 //
 //   Add ─▶ fresh views ─▶ is there a successor? ─▶ request() ─▶ it is master, and
 //                           │ no                                takes writes

@@ -1,5 +1,5 @@
-// Handover: the steps by which the sentinel of a master passes the role to another
-// member, with no write lost (Redis' FAILOVER, Raft's leadership transfer).
+// Handover: the steps by which the sentinel of a master passes the role to another member, with no
+// write lost (Redis' FAILOVER, Raft's leadership transfer).
 //
 //                                none ◀─────────────────────────────────┐
 //                                  │ it is asked to, or the own member   │

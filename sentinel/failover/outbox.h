@@ -1,5 +1,4 @@
-// Outbox: where the parts of the core put their actions, in the order of
-// execution.
+// Outbox: where the parts of the core put their actions, in the order of execution.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_SENTINEL_FAILOVER_OUTBOX_H_

@@ -13,8 +13,8 @@
 //                  first have to copy what it lacks, and would then hold the
 //                  same. The model in tests/model has this rule.)
 //
-// The first rule fences formed members only. Fencing an unformed one would gain
-// nothing, and would stop a working master from syncing it.
+// The first rule fences formed members only. Fencing an unformed one would gain nothing, and would
+// stop a working master from syncing it.
 #ifndef VIGIL_SENTINEL_FAILOVER_REPLICA_SELECTION_H_
 #define VIGIL_SENTINEL_FAILOVER_REPLICA_SELECTION_H_
 
@@ -61,9 +61,8 @@ struct Selection {
 Selection SelectReplica(PromotionRule rule, const replication::Configuration& configuration,
                         const std::vector<replication::MemberView>& promised);
 
-// The configuration that a promotion records. If none is recorded yet, it is
-// `configuration` with the identities that the members answered with; else it
-// is `configuration` unchanged.
+// The configuration that a promotion records. If none is recorded yet, it is `configuration` with
+// the identities that the members answered with; else it is `configuration` unchanged.
 replication::Configuration ConfigurationToRecord(
     const replication::Configuration& configuration,
     const std::vector<replication::MemberView>& promised);

@@ -1,9 +1,9 @@
 // Plans a promotion for which the recorded members have no quorum: who takes part, and what may be
 // lost. These are pure functions of the members' answers.
 //
-// A member is *wiped* if another identity answers under its name and address: it
-// has a new disk, or has restarted without a directory. Two processes cannot share
-// an address, so the old identity is gone, and to wait for it saves nothing.
+// A member is *wiped* if another identity answers under its name and address: it has a new disk, or
+// has restarted without a directory. Two processes cannot share an address, so the old identity is
+// gone, and to wait for it saves nothing.
 //
 // With N members and a fence quorum of F, each kind of consent needs these answers:
 //

@@ -1,15 +1,14 @@
-// Voter: gives this sentinel's vote, once per epoch number, and remembers the
-// highest number it has seen.
+// Voter: gives this sentinel's vote, once per epoch number, and remembers the highest number it has
+// seen.
 //
-// The voter grants a vote if the number is above every number that it voted in,
-// and not below any epoch that it has seen, and if both candidate and voter are
-// members. For a pre-vote the voter itself must also see the master down. A
-// pre-vote changes no state, so an isolated sentinel does not raise the epoch
-// (Raft's pre-vote, Ongaro's thesis section 9.6).
+// The voter grants a vote if the number is above every number that it voted in, and not below any
+// epoch that it has seen, and if both candidate and voter are members. For a pre-vote the voter
+// itself must also see the master down. A pre-vote changes no state, so an isolated sentinel does
+// not raise the epoch (Raft's pre-vote, Ongaro's thesis section 9.6).
 //
 // Thread-safety: thread-compatible.
-// Invariant: a vote is saved before anyone learns of it (the caller puts
-// SaveState before the answer when `must_save` says so).
+// Invariant: a vote is saved before anyone learns of it (the caller puts SaveState before the
+// answer when `must_save` says so).
 #ifndef VIGIL_SENTINEL_FAILOVER_VOTER_H_
 #define VIGIL_SENTINEL_FAILOVER_VOTER_H_
 
@@ -46,8 +45,7 @@ class Voter {
 
   VoteDecision Evaluate(const VoteRequest& request, NodeId candidate, const Circumstances& now);
 
-  // Votes for this sentinel in a new epoch and returns its number. The caller
-  // must save the state.
+  // Votes for this sentinel in a new epoch and returns its number. The caller must save the state.
   uint64_t VoteForSelf();
 
   // Notes an epoch number. Returns true if it is the highest seen so far.

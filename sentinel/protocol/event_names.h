@@ -1,6 +1,5 @@
-// The names of the events that a sentinel announces to users. They are Redis'
-// names, with "replica" where Redis says "slave"; names that Redis does not
-// have are marked.
+// The names of the events that a sentinel announces to users. They are Redis' names, with "replica"
+// where Redis says "slave"; names that Redis does not have are marked.
 //
 // The text of an event about an instance begins as in Redis; details follow:
 //   master <name> <ip> <port>

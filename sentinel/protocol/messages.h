@@ -24,15 +24,15 @@ namespace vigil::sentinel {
 // What a sentinel thinks of the master.
 struct Opinion {
   bool master_down = false;
-  // The newest epoch that had a master, as far as this sentinel knows, and the
-  // name of that master (empty: not known). `master_down` is about this master.
+  // The newest epoch that had a master, as far as this sentinel knows, and the name of that master
+  // (empty: not known). `master_down` is about this master.
   Epoch epoch;
   std::string master;
   friend bool operator==(const Opinion&, const Opinion&) = default;
 };
 
-// Asks the master of `epoch` to hand over. It means nothing to a later master,
-// so it can be repeated, and arrive late.
+// Asks the master of `epoch` to hand over. It means nothing to a later master, so it can be
+// repeated, and arrive late.
 struct HandoverRequest {
   Epoch epoch;
   std::string target;  // The name of the successor, or empty for the best member.
@@ -56,8 +56,8 @@ struct WitnessVote {
 struct Ping {
   uint64_t epoch = 0;  // highest epoch number that the caller has seen
   Opinion opinion;
-  // The caller's view. Sent to a node that does not know the caller, because the
-  // caller became a member while that node was away.
+  // The caller's view. Sent to a node that does not know the caller, because the caller became a
+  // member while that node was away.
   std::optional<replication::MemberView> introduction = {};
   // The epoch that the caller has promised, if it wants to join but that promise forbids it to
   // follow the present master. Otherwise zero.

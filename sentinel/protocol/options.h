@@ -30,9 +30,8 @@ struct Options {
   // This node's identity, shared by its member and its sentinel. Not zero.
   NodeId id;
 
-  // All members, this one included. Used until the group has recorded its
-  // members. Identities may be zero. Empty: this node joins a group, through
-  // `join`.
+  // All members, this one included. Used until the group has recorded its members. Identities may
+  // be zero. Empty: this node joins a group, through `join`.
   std::vector<replication::Member> members;
 
   // Addresses of nodes that know the group which this node joins.
@@ -50,28 +49,25 @@ struct Options {
   // exists, this node sends the list to the other members, whose options may have only `join`.
   bool restored = false;
 
-  // What the wall clock showed when the monotonic one showed zero. Only the epoch of
-  // an unclean election depends on it (UncleanPlan::EpochFloor).
+  // What the wall clock showed when the monotonic one showed zero. Only the epoch of an unclean
+  // election depends on it (UncleanPlan::EpochFloor).
   WallTime clock_origin;
   WallTime WallTimeAt(MonoTime now) const { return {clock_origin.ms + now.ns / 1'000'000}; }
 
   // How many sentinels must see the master down. 0: a majority of the members.
-  // If the group shrinks below that number, all of them must. Range: 0 to
-  // members.size().
+  // If the group shrinks below that number, all of them must. Range: 0 to members.size().
   int quorum = 0;
 
   // How long a peer may be silent before it is subjectively down.
   absl::Duration down_after = absl::Seconds(1);
 
-  // How long a step of a failover may take, and the longest pause between
-  // attempts.
+  // How long a step of a failover may take, and the longest pause between attempts.
   absl::Duration failover_timeout = absl::Seconds(10);
 
   // Whether a peer is down at once after two refused connections in a row.
   bool fast_fail = true;
 
-  // How long the group waits for missing members or directories before an
-  // unclean election.
+  // How long the group waits for missing members or directories before an unclean election.
   absl::Duration unclean_election_after = absl::InfiniteDuration();
 
   // How long the group may be without a quorum before this node takes over (continues alone). A
@@ -97,17 +93,17 @@ struct Options {
   absl::Duration ping_timeout() const { return 4 * ping_period(); }
   // How long a peer's opinion of the master counts: five ping periods, as in Redis.
   absl::Duration opinion_validity() const { return 5 * ping_period(); }
-  // How soon to ping again after a refused connection. Long enough that the
-  // next ping tries a new connection.
+  // How soon to ping again after a refused connection. Long enough that the next ping tries a new
+  // connection.
   absl::Duration refusal_retry() const { return std::min(ping_period(), absl::Milliseconds(20)); }
   // A timer that is later than this means that this process itself stalled.
   // Timers less than 25 ms late are normal on a loaded machine.
   absl::Duration tilt_threshold() const {
     return std::min(absl::Seconds(2), std::max(absl::Milliseconds(25), down_after / 4));
   }
-  // The longest random delay before a candidacy. It keeps sentinels that see
-  // the master die in the same millisecond from splitting the votes. It is
-  // short, because writes wait for it, and a tie costs only a pre-vote.
+  // The longest random delay before a candidacy. It keeps sentinels that see the master die in the
+  // same millisecond from splitting the votes. It is short, because writes wait for it, and a tie
+  // costs only a pre-vote.
   absl::Duration candidacy_delay_max() const {
     return std::min(absl::Seconds(1), std::max(absl::Milliseconds(10), down_after / 40));
   }

@@ -1,5 +1,5 @@
-// PersistentState: what a sentinel must remember after a restart. If it voted
-// twice in one epoch number, two leaders could win.
+// PersistentState: what a sentinel must remember after a restart. If it voted twice in one epoch
+// number, two leaders could win.
 //
 // On disk it is readable text with a checksum:
 //

@@ -67,8 +67,8 @@ struct SaveFailed {
   std::string why;
 };
 
-// The operator asks for a forced recovery. It is tried for `timeout`, whenever
-// Status::recovery has exactly these survivors.
+// The operator asks for a forced recovery. It is tried for `timeout`, whenever Status::recovery has
+// exactly these survivors.
 struct RecoveryAsked {
   std::vector<replication::Member> survivors;
   absl::Duration timeout;

@@ -1,5 +1,4 @@
-// Transport and Answerer: the ports through which a sentinel asks its peers,
-// and is asked by them.
+// Transport and Answerer: the ports through which a sentinel asks its peers, and is asked by them.
 #ifndef VIGIL_SENTINEL_PROTOCOL_TRANSPORT_H_
 #define VIGIL_SENTINEL_PROTOCOL_TRANSPORT_H_
 
@@ -23,8 +22,8 @@ struct AskResult {
 class Transport {
  public:
   virtual ~Transport() = default;
-  // Does not block. `done` is called once, on a thread of the transport, soon
-  // after `timeout` at the latest. The destructor waits for all these calls.
+  // Does not block. `done` is called once, on a thread of the transport, soon after `timeout` at
+  // the latest. The destructor waits for all these calls.
   virtual void Ask(const std::string& address, const Question& question, absl::Duration timeout,
                    std::function<void(AskResult)> done) = 0;
   // The addresses that DNS lists for `address`, as far as they are known. Does not block.

@@ -52,8 +52,7 @@ Failure FailureOf(const absl::Status& why) {
 
 grpc::ChannelArguments ArgumentsForPings() {
   grpc::ChannelArguments arguments;
-  // Retry a refused connection at nearly every ping. By default gRPC waits a
-  // second or more.
+  // Retry a refused connection at nearly every ping. By default gRPC waits a second or more.
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 20);
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 100);
   // Despite its name: how long one attempt to connect may take.

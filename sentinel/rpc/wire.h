@@ -1,7 +1,6 @@
 // Converts between the plain values of messages.h and the protobuf messages of
 // proto/sentinel.proto. Messages from outside are validated here: their
-// kind must be known, their names well-formed, and their numbers small enough
-// to be incremented.
+// kind must be known, their names well-formed, and their numbers small enough to be incremented.
 #ifndef VIGIL_SENTINEL_RPC_WIRE_H_
 #define VIGIL_SENTINEL_RPC_WIRE_H_
 

@@ -17,8 +17,8 @@ using replication::Role;
 
 namespace {
 
-// As in Redis, a replica is not promoted if it lost its master this many times down_after
-// before the sentinels did: it lacks too many writes.
+// As in Redis, a replica is not promoted if it lost its master this many times down_after before
+// the sentinels did: it lacks too many writes.
 constexpr int kOutdatedAfter = 10;
 
 auto RankOfMaster(const MemberView& view) {

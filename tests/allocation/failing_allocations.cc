@@ -45,7 +45,8 @@ extern "C" void* __wrap_mmap(void* at, size_t bytes, int protection, int flags, 
   return MAP_FAILED;
 }
 
-// Those for arrays call these, or are AddressSanitizer's in pairs. g++ warns if it sees malloc and delete meet.
+// Those for arrays call these, or are AddressSanitizer's in pairs. g++ warns if it sees malloc and
+// delete meet.
 [[gnu::noinline]] void* operator new(size_t bytes, const std::nothrow_t&) noexcept {
   return vigil::MustFail(bytes) ? nullptr : std::malloc(std::max<size_t>(bytes, 1));
 }

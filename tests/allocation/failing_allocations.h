@@ -1,6 +1,8 @@
-// FailingAllocations: lets the nth call of operator new or mmap fail, as SQLite's tests do with malloc.
+// FailingAllocations: lets the nth call of operator new or mmap fail, as SQLite's tests do with
+// malloc.
 //
-// Thread-safety: one object at a time. Allocations of all threads count, unless `which` says otherwise.
+// Thread-safety: one object at a time. Allocations of all threads count, unless `which` says
+// otherwise.
 #ifndef VIGIL_TESTS_ALLOCATION_FAILING_ALLOCATIONS_H_
 #define VIGIL_TESTS_ALLOCATION_FAILING_ALLOCATIONS_H_
 

@@ -23,7 +23,8 @@ inline constexpr int kApplicationKeys = 100'000;
 inline std::string ApplicationKey(uint64_t number) { return absl::StrCat("key:", number); }
 inline std::string ApplicationValue() { return std::string(100, 'v'); }
 
-// A cache is asked for these keys, by Zipf's distribution. About a fifth of them fit into its memory.
+// A cache is asked for these keys, by Zipf's distribution. About a fifth of them fit into its
+// memory.
 inline constexpr int kCacheKeys = 300'000;
 inline constexpr int kCacheMib = 64;
 inline constexpr int kCacheTtlSeconds = 600;

@@ -1,5 +1,5 @@
-// benchmark_member: a process with one member of the measured group. It takes
-// commands on stdin and reports on stdout (member_message.h).
+// benchmark_member: a process with one member of the measured group. It takes commands on stdin and
+// reports on stdout (member_message.h).
 #include <unistd.h>
 
 #include <atomic>
@@ -30,8 +30,8 @@
 namespace vigil::bench::member {
 namespace {
 
-// Each sample takes CPU time from the group that is being measured. At 2,000
-// samples a second that is one percent of a core.
+// Each sample takes CPU time from the group that is being measured. At 2,000 samples a second that
+// is one percent of a core.
 constexpr absl::Duration kAgePeriod = absl::Microseconds(500);
 
 class AgeWatch {

@@ -1,5 +1,5 @@
-// The messages between a measurement and a member that runs in a process of its
-// own: one line each, through the pipes of the member's stdin and stdout.
+// The messages between a measurement and a member that runs in a process of its own: one line each,
+// through the pipes of the member's stdin and stdout.
 //
 //   measurement ── Command ──▶ stdin   benchmark_member
 //   measurement ◀── Report ── stdout   benchmark_member
@@ -17,8 +17,8 @@
 
 namespace vigil::bench::member {
 
-// The command line of the process. The measurement's own member takes the same
-// options. Zero means the default.
+// The command line of the process. The measurement's own member takes the same options. Zero means
+// the default.
 struct MemberOptions : process::NodeConfig {
   int priority = 100;
   uint64_t unreplicated_mib = 0;
@@ -61,15 +61,14 @@ inline Options ToOptions(const MemberOptions& o) {
 
 // ---- Commands ---------------------------------------------------------------
 
-// Asks for the member's state; the answer is MemberState. A member reports
-// nothing without being asked: the measurement does not read all the time, and
-// a full pipe would block the member.
+// Asks for the member's state; the answer is MemberState. A member reports nothing without being
+// asked: the measurement does not read all the time, and a full pipe would block the member.
 struct GetState {
   static constexpr std::string_view kVerb = "get_state";
 };
 
-// Measures repeatedly, until GetAge, how old the value of `key` is. The writer
-// of `key` sets it to its clock (MonoNs).
+// Measures repeatedly, until GetAge, how old the value of `key` is. The writer of `key` sets it to
+// its clock (MonoNs).
 struct WatchAge {
   static constexpr std::string_view kVerb = "watch_age";
   std::string key;
@@ -95,8 +94,8 @@ struct GetWritten {
   auto Fields() { return std::tie(after_ns); }
 };
 
-// Sets `count` values of `bytes` bytes with kMemory, to the keys `first`,
-// `first` + 1, ... (workload.h). The answer is Filled.
+// Sets `count` values of `bytes` bytes with kMemory, to the keys `first`, `first` + 1, ...
+// (workload.h). The answer is Filled.
 struct FillKeys {
   static constexpr std::string_view kVerb = "fill";
   uint64_t first = 0;
@@ -108,8 +107,7 @@ struct FillKeys {
 // ---- Reports ----------------------------------------------------------------
 
 struct MemberState : process::NodeState {
-  // How long the last full sync or rewind took, from the master's answer to the
-  // Hello.
+  // How long the last full sync or rewind took, from the master's answer to the Hello.
   int64_t synced_ns = 0;
   auto Fields() { return std::tuple_cat(NodeState::Fields(), std::tie(synced_ns)); }
 };
@@ -130,8 +128,8 @@ struct Written {
   // The last write that was accepted before `after_ns`, in MonoNs.
   int64_t last_before_ns = 0;
   uint64_t accepted_after = 0;  // writes accepted after `after_ns`
-  // Accepted writes that are neither in the data nor were handed back
-  // (Options::on_dropped_writes), and those that were handed back.
+  // Accepted writes that are neither in the data nor were handed back (Options::on_dropped_writes),
+  // and those that were handed back.
   uint64_t missing = 0;
   uint64_t handed_back = 0;
   auto Fields() {

@@ -1,9 +1,8 @@
-// MemberProcess: a member of the measured group in a process of its own
-// (benchmark_member).
+// MemberProcess: a member of the measured group in a process of its own (benchmark_member).
 //
 // Thread-safety: none. Use it from one thread, which must outlive the object.
-// Lifetime: the destructor kills the process. Errors: end the measurement
-// (must.h), after the member's log went to stderr.
+// Lifetime: the destructor kills the process. Errors: end the measurement (must.h), after the
+// member's log went to stderr.
 #ifndef VIGIL_TESTS_BENCHMARKS_MEMBER_PROCESS_H_
 #define VIGIL_TESTS_BENCHMARKS_MEMBER_PROCESS_H_
 
@@ -47,8 +46,8 @@ class MemberProcess {
   }
 
   member::MemberState GetState();
-  // Sends GetState every two milliseconds until `done` returns true. `what`
-  // names the condition in the error message.
+  // Sends GetState every two milliseconds until `done` returns true. `what` names the condition in
+  // the error message.
   member::MemberState Await(const std::string& what,
                             const std::function<bool(const member::MemberState&)>& done,
                             absl::Duration timeout = absl::Seconds(60));

@@ -1,6 +1,5 @@
-// MemberWriter: an application that writes to one node all the time, whatever
-// happens to the node. Afterwards it reports what became of each write that the
-// node accepted.
+// MemberWriter: an application that writes to one node all the time, whatever happens to the node.
+// Afterwards it reports what became of each write that the node accepted.
 //
 // Thread-safety: one thread; OnDropped() may be called from any thread.
 // Lifetime: the node must outlive the writing.
@@ -26,8 +25,8 @@ class MemberWriter {
   ~MemberWriter() { Stop(); }
 
   void Start(Node& node, int pause_us);
-  // Stops writing, and counts what became of the writes. REQUIRES: the node
-  // holds all data of its group.
+  // Stops writing, and counts what became of the writes. REQUIRES: the node holds all data of its
+  // group.
   Written Account(const Node& node, int64_t after_ns);
 
   void OnDropped(const DroppedWrites& dropped);

@@ -1,5 +1,5 @@
-// Ours: a vigil::Node as an application opens it, as the only member of its
-// group and so its master.
+// Ours: a vigil::Node as an application opens it, as the only member of its group and so its
+// master.
 #ifndef VIGIL_TESTS_BENCHMARKS_OURS_H_
 #define VIGIL_TESTS_BENCHMARKS_OURS_H_
 
@@ -21,8 +21,8 @@ Options OneMember(const std::string& data_dir = "");
 // Opens a node and waits until it accepts writes. An error ends the process.
 std::unique_ptr<Node> OpenMaster(const Options& options);
 
-// Sets the smallest log that is allowed, for measurements of memory: 1 MiB,
-// which allows values of up to 512 KiB.
+// Sets the smallest log that is allowed, for measurements of memory: 1 MiB, which allows values of
+// up to 512 KiB.
 Options WithSmallLog(Options options);
 
 // Get and Set with the signatures that the peers have.

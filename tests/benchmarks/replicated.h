@@ -1,6 +1,6 @@
-// Replicated: a group whose master is a node of this process, and whose
-// replicas run in processes of their own, connected over TCP on the loopback
-// device. All of them share the cores of this machine.
+// Replicated: a group whose master is a node of this process, and whose replicas run in processes
+// of their own, connected over TCP on the loopback device. All of them share the cores of this
+// machine.
 //
 // Thread-safety: none. Use it from one thread, which must outlive the object.
 // Lifetime: the destructor ends the whole group.
@@ -22,8 +22,8 @@
 
 namespace vigil::bench {
 
-// Options for a member at each address of `network`, with directories below
-// `dir` unless that is empty. The first member is to become the first master.
+// Options for a member at each address of `network`, with directories below `dir` unless that is
+// empty. The first member is to become the first master.
 std::vector<member::MemberOptions> GroupOptions(const process::Network& network,
                                                 const std::string& dir);
 // The same on free ports of the loopback device.
@@ -33,10 +33,9 @@ class Replicated {
  public:
   using Change = std::function<void(member::MemberOptions&)>;
 
-  // Returns when all replicas follow. Data and logs go to a directory in
-  // `parent`. With `on_disk` every member has a data directory. `change` may
-  // change the options of each member. With a `round_trip`, the members reach each
-  // other through proxies that delay all bytes.
+  // Returns when all replicas follow. Data and logs go to a directory in `parent`. With `on_disk`
+  // every member has a data directory. `change` may change the options of each member. With a
+  // `round_trip`, the members reach each other through proxies that delay all bytes.
   Replicated(int replicas, const std::string& parent, bool on_disk, const Change& change = {},
              absl::Duration round_trip = {});
 

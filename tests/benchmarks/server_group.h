@@ -1,6 +1,6 @@
-// ServerGroup: one server, or a master with two replicas, of redis-server or of
-// vigil-server, which are started with the same files. They have an append-only
-// file that is synced every second, and hold the keys that redis-benchmark uses.
+// ServerGroup: one server, or a master with two replicas, of redis-server or of vigil-server, which
+// are started with the same files. They have an append-only file that is synced every second, and
+// hold the keys that redis-benchmark uses.
 //
 // Thread-safety: none. Errors end this process.
 #ifndef VIGIL_TESTS_BENCHMARKS_SERVER_GROUP_H_
@@ -40,8 +40,8 @@ class ServerGroup {
 
   pid_t master_pid() const { return servers_[0]->pid(); }
 
-  // What redis-benchmark measures of `command`: "get" or "set" of the keys, or a
-  // whole command, in which __rand_int__ hardly ever repeats.
+  // What redis-benchmark measures of `command`: "get" or "set" of the keys, or a whole command, in
+  // which __rand_int__ hardly ever repeats.
   Throughput Benchmark(const std::string& command, int requests, int pipeline,
                        int clients = kConnections);
   // How many SETs `clients` connections get answered in `time`, one at a time each. `by_wait`:

@@ -1,5 +1,5 @@
-// Tests of wrong directories, ports in use and garbage from the network. Each
-// causes an error that names the problem; nothing is lost, and nothing crashes.
+// Tests of wrong directories, ports in use and garbage from the network. Each causes an error that
+// names the problem; nothing is lost, and nothing crashes.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <netinet/in.h>
@@ -188,8 +188,7 @@ TEST_F(BadInput, OtherMembersThanTheDirectoryWasFormedWithAreRefused) {
 
 // ---- garbage ----------------------------------------------------------------
 
-// Sends `bytes` to the port, and reads until the other side closes the
-// connection.
+// Sends `bytes` to the port, and reads until the other side closes the connection.
 void Throw(int port, const std::string& bytes) {
   const UniqueFd fd(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   const sockaddr_in address = Loopback(port);

@@ -1,5 +1,5 @@
-// Tests of the parts of the three-node demo that need no node. A demo that
-// reports no loss must be able to detect one.
+// Tests of the parts of the three-node demo that need no node. A demo that reports no loss must be
+// able to detect one.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

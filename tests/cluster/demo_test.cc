@@ -1,5 +1,5 @@
-// Runs the three-node demo, with SIGKILL and SIGSTOP, with fixed seeds, and
-// checks the promised recovery times.
+// Runs the three-node demo, with SIGKILL and SIGSTOP, with fixed seeds, and checks the promised
+// recovery times.
 #include <gtest/gtest.h>
 
 #include <filesystem>
@@ -25,8 +25,7 @@ class DemoRun : public ProgramRun {
       : ProgramRun(VIGIL_DEMO_BINARY, arguments) {}
 };
 
-// Runs the demo with the given arguments, and checks what must hold in every
-// run.
+// Runs the demo with the given arguments, and checks what must hold in every run.
 class Demo : public testing::Test {
  protected:
   void Run(std::vector<std::string> arguments) {
@@ -64,8 +63,8 @@ TEST_F(Demo, MasterPausedThreeTimes) {
 }
 
 TEST_F(Demo, ReplicaKilledTwice) {
-  // A long down_after, so that a replica on a busy machine does not take a slow
-  // master for a dead one.
+  // A long down_after, so that a replica on a busy machine does not take a slow master for a dead
+  // one.
   Run({"--fault=replica", "--rounds=2", "--seed=13", "--down-after=2s"});
   EXPECT_EQ(run_->Number("failovers"), 0);
   EXPECT_LT(run_->Number("gap_ms_median"), 1000);
@@ -86,8 +85,8 @@ TEST_F(Demo, FiveNodesLoseTwo) {
   EXPECT_GE(run_->Number("failovers"), 1);
 }
 
-// The demo itself fails if a write does. With a long down_after, so that a busy
-// machine causes no other failover.
+// The demo itself fails if a write does. With a long down_after, so that a busy machine causes no
+// other failover.
 TEST_F(Demo, PlannedHandovers) {
   Run({"--fault=handover", "--rounds=2", "--seed=20", "--down-after=5s"});
   EXPECT_EQ(run_->Number("failovers"), 2);

@@ -1,5 +1,4 @@
-// Runs a part of a test in a process of its own, which may find that this machine
-// cannot run it.
+// Runs a part of a test in a process of its own, which may find that this machine cannot run it.
 #ifndef VIGIL_TESTS_CLUSTER_FRESH_PROCESS_H_
 #define VIGIL_TESTS_CLUSTER_FRESH_PROCESS_H_
 
@@ -29,8 +28,8 @@ inline void EnterSandboxOrSkip() {
   if (!entered.ok()) ExitAsSkipped(std::string(entered.message()));
 }
 
-// Runs the test anew in a fresh process, up to this call, and there `body`, which
-// must exit with status 0, or call ExitAsSkipped. A skip does not end the caller.
+// Runs the test anew in a fresh process, up to this call, and there `body`, which must exit with
+// status 0, or call ExitAsSkipped. A skip does not end the caller.
 inline void ExpectExitsCleanly(const std::function<void()>& body) {
   GTEST_FLAG_SET(death_test_style, "threadsafe");
   bool skipped = false;

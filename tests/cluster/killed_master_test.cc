@@ -1,6 +1,5 @@
-// Tests of a master that writes while it is alone, is killed with SIGKILL, and
-// returns. It hands back exactly the writes that survived on its disk and are
-// not in the group's log.
+// Tests of a master that writes while it is alone, is killed with SIGKILL, and returns. It hands
+// back exactly the writes that survived on its disk and are not in the group's log.
 #include <gtest/gtest.h>
 
 #include <cstdint>
@@ -117,8 +116,7 @@ TEST(NodeKilled, AMasterThatWroteAloneHandsBackWhatItsDiskKept) {
   }
   {
     const std::lock_guard lock(mu);
-    // The process may have been killed after its last write, but before it
-    // printed the line for it.
+    // The process may have been killed after its last write, but before it printed the line for it.
     if (handed_back.size() == expected.size() + 1) {
       handed_back.erase(absl::StrCat("w", writer.written().rbegin()->first + 1));
     }

@@ -48,8 +48,7 @@ class LiveGroup {
 };
 
 // Waits until one of the nodes is master and all others have acknowledged its log.
-// Only then can each of them answer every read, and be elected. Returns the
-// master's index, or -1.
+// Only then can each of them answer every read, and be elected. Returns the master's index, or -1.
 int AwaitGroup(std::vector<std::unique_ptr<LiveNode>>& nodes);
 
 }  // namespace vigil::test

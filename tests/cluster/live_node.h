@@ -12,9 +12,9 @@
 
 namespace vigil::test {
 
-// Options of node number `index` of a group on these ports of 127.0.0.1. The
-// nodes are called "a", "b", ..., and each has a data directory of its name
-// below `folder`. If `folder` is empty they keep their data in memory only.
+// Options of node number `index` of a group on these ports of 127.0.0.1. The nodes are called "a",
+// "b", ..., and each has a data directory of its name below `folder`. If `folder` is empty they
+// keep their data in memory only.
 Options OptionsOf(const std::vector<int>& ports, size_t index, const std::string& folder);
 
 // The options of all nodes of such a group, on free ports.
@@ -44,8 +44,8 @@ class LiveNode {
   Subscription roles_;
 };
 
-// Waits until one of the nodes is master, and returns its index, or -1 after
-// `timeout`. Closed nodes are null.
+// Waits until one of the nodes is master, and returns its index, or -1 after `timeout`. Closed
+// nodes are null.
 int AwaitMaster(std::vector<std::unique_ptr<LiveNode>>& nodes,
                 absl::Duration timeout = absl::Seconds(20));
 

@@ -1,6 +1,6 @@
-// The program that killed_master_test kills: a node that writes without end once
-// it is master. It prints a line "number index" for each write. Every hundredth
-// waits for the disk, which then has all before it, too.
+// The program that killed_master_test kills: a node that writes without end once it is master. It
+// prints a line "number index" for each write. Every hundredth waits for the disk, which then has
+// all before it, too.
 //
 //   lone_writer <folder> <index of the node> <port>...
 

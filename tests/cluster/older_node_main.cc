@@ -1,5 +1,5 @@
-// A node of an older protocol, for upgrade_test: the same library, but for one function. It
-// prints "open" or the error, and then why its master refuses it, if that does. SIGTERM closes it.
+// A node of an older protocol, for upgrade_test: the same library, but for one function. It prints
+// "open" or the error, and then why its master refuses it, if that does. SIGTERM closes it.
 //
 //   older_node <protocol> <folder> <index of the node> <port>...
 

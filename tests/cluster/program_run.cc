@@ -37,8 +37,7 @@ ProgramRun::ProgramRun(const std::string& program, const std::vector<std::string
 }
 
 ProgramRun::~ProgramRun() {
-  // Terminate it first, so that it removes its files. If that fails, Child's
-  // destructor kills it.
+  // Terminate it first, so that it removes its files. If that fails, Child's destructor kills it.
   process_->Terminate();
   AwaitEnd(absl::Seconds(20));
 }

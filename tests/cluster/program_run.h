@@ -19,8 +19,8 @@ class ProgramRun {
   // Ends the program if it still runs, and removes the folder.
   ~ProgramRun();
 
-  // Waits until the program prints a line with `text`. Returns false if the
-  // program ends before, or after `timeout`.
+  // Waits until the program prints a line with `text`. Returns false if the program ends before, or
+  // after `timeout`.
   bool AwaitLine(const std::string& text, absl::Duration timeout);
 
   // Waits until the output of the program ends, and kills it after `timeout`.
@@ -39,8 +39,7 @@ class ProgramRun {
   std::string Field(const std::string& name) const;
   double Number(const std::string& name) const;  // NaN if there is none
 
-  // The pids of the nodes: processes whose command line contains this run's
-  // folder.
+  // The pids of the nodes: processes whose command line contains this run's folder.
   std::vector<int> Nodes() const;
   // Returns false if their number does not become `count` soon.
   bool AwaitNodes(size_t count) const;

@@ -1,5 +1,5 @@
-// The recipes of docs/recovery.md, as an operator follows them. Each has a test that
-// is named after it, and that runs exactly the commands which the recipe has.
+// The recipes of docs/recovery.md, as an operator follows them. Each has a test that is named after
+// it, and that runs exactly the commands which the recipe has.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -104,8 +104,8 @@ class Recipe : public testing::Test {
               RecipesOfTheGuide()[testing::UnitTest::GetInstance()->current_test_info()->name()]);
   }
 
-  // Runs a command as the recipe spells it. `keys` stand for what the operator would
-  // do at the terminal. Returns "exit status: output".
+  // Runs a command as the recipe spells it. `keys` stand for what the operator would do at the
+  // terminal. Returns "exit status: output".
   std::string Cli(const std::string& command, const std::vector<std::string>& keys = {}) {
     run_.insert(command);
     std::vector<std::string> words = absl::StrSplit(absl::StrReplaceAll(command, places_), ' ');
@@ -242,8 +242,8 @@ TEST_F(Recipe, ThereWasAFailoverAndNobodyKnowsWhy) {
     EXPECT_EQ(node(i).admin().GetOptions().sentinel.down_after, absl::Seconds(5));
   }
 
-  // Regression test: a master that is stopped may take the report of its handover
-  // along. Then the failover before it was called the last.
+  // Regression test: a master that is stopped may take the report of its handover along. Then the
+  // failover before it was called the last.
   const auto stopped = static_cast<size_t>(group_.AwaitNextMaster());
   const std::string name = group_.options(stopped).node_id;
   group_.Close(stopped);

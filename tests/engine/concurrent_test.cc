@@ -1,9 +1,9 @@
-// Tests of an engine that many threads use at once: owners that write keys of
-// their own, tellers that move money between the same accounts, a keeper that
-// fills, swaps and flushes databases, readers, a replica that follows,
-// checkpoints, and a running clock. Each thread checks what must hold for it.
-// At the end, and after a kill or a power cut, the engine must have exactly
-// what the owners' journals say.
+// Tests of an engine that many threads use at once: owners that write keys of their own, tellers
+// that move money between the same accounts, a keeper that fills, swaps and flushes databases,
+// readers, a replica that follows, checkpoints, and a running clock. Each thread checks what must
+// hold for it.
+// At the end, and after a kill or a power cut, the engine must have exactly what the owners'
+// journals say.
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -169,8 +169,8 @@ void OpenAccounts(Engine& engine) {
   ASSERT_TRUE(MutateMany(engine, batch, kForever).ok());
 }
 
-// Half of the transfers are compare-and-set. If another thread came first, such
-// a transfer is refused as a whole.
+// Half of the transfers are compare-and-set. If another thread came first, such a transfer is
+// refused as a whole.
 void Transfer(Engine& engine, Random& random, std::atomic<uint64_t>& refused) {
   const std::string from = Account(random.Uniform(kAccounts));
   const std::string to = Account(random.Uniform(kAccounts));
@@ -229,8 +229,7 @@ void RequireOneRound(const Engine& engine, int database) {
   ASSERT_EQ(engine.KeyCount(database) % kKept, 0u);
 }
 
-// Applies the master's next records to the replica. Returns false if there are
-// no more.
+// Applies the master's next records to the replica. Returns false if there are no more.
 bool Follow(const Engine& master, Engine& replica) {
   const auto slice = master.ReadLog(replica.last_index() + 1, 20'000);
   EXPECT_TRUE(slice.ok()) << slice.status();

@@ -1,10 +1,9 @@
-// EngineCrash: the tests of kills and power cuts at random moments of a random
-// workload, with fixed seeds. The recovered data are exactly those after some
-// write, and no write up to the last one that was reported as durable (or as
-// persisted, after a kill) is missing.
+// EngineCrash: the tests of kills and power cuts at random moments of a random workload, with fixed
+// seeds. The recovered data are exactly those after some write, and no write up to the last one
+// that was reported as durable (or as persisted, after a kill) is missing.
 //
-// The test of each disk includes this file, and instantiates the tests with a
-// way to make such a disk.
+// The test of each disk includes this file, and instantiates the tests with a way to make such a
+// disk.
 #ifndef VIGIL_TESTS_ENGINE_ENGINE_CRASH_H_
 #define VIGIL_TESTS_ENGINE_ENGINE_CRASH_H_
 
@@ -26,8 +25,8 @@
 
 namespace vigil::engine {
 
-// A disk on which an engine can crash. After that, nothing that the engine
-// still writes reaches what the next one opens.
+// A disk on which an engine can crash. After that, nothing that the engine still writes reaches
+// what the next one opens.
 class CrashDisk {
  public:
   virtual ~CrashDisk() = default;

@@ -1,6 +1,5 @@
-// EngineTest: a fixture with an engine on a MemoryDisk, or without a disk. The
-// periodic threads are off, so that the test decides when a checkpoint or an
-// expiry happens.
+// EngineTest: a fixture with an engine on a MemoryDisk, or without a disk. The periodic threads are
+// off, so that the test decides when a checkpoint or an expiry happens.
 #ifndef VIGIL_TESTS_ENGINE_ENGINE_FIXTURE_H_
 #define VIGIL_TESTS_ENGINE_ENGINE_FIXTURE_H_
 
@@ -111,8 +110,7 @@ class EngineTest : public ::testing::Test {
     }
   }
 
-  // Applies the log after `index` to `content`, and compares it with the
-  // engine.
+  // Applies the log after `index` to `content`, and compares it with the engine.
   void ExpectExact(Content content, uint64_t index) {
     while (index < engine_->last_index()) {
       const auto slice = engine_->ReadLog(index + 1, 1 << 20);

@@ -1,5 +1,5 @@
-// Tests of the write gate: only its holder may write, closing it is final, and
-// the memory for waiting writes is bounded.
+// Tests of the write gate: only its holder may write, closing it is final, and the memory for
+// waiting writes is bounded.
 #include <gtest/gtest.h>
 
 #include <algorithm>

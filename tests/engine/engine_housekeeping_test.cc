@@ -1,5 +1,5 @@
-// Tests of the housekeeper: it expires keys, frees flushed memory and compacts
-// sparse pages in bounded steps, and finishes all of it.
+// Tests of the housekeeper: it expires keys, frees flushed memory and compacts sparse pages in
+// bounded steps, and finishes all of it.
 #include <gtest/gtest.h>
 #include <unistd.h>
 
@@ -91,8 +91,7 @@ TEST_F(HousekeepingTest, TheExpirerWaitsForTheGate) {
   Set(1, {1});
   log_.CloseGate();
   Expirer expirer(data_, log_, clock_, nullptr);
-  // Nothing more can be done now. A finished round must rest, not retry at
-  // once.
+  // Nothing more can be done now. A finished round must rest, not retry at once.
   EXPECT_TRUE(expirer.RunUntil(MonoTime::InfiniteFuture()));
   EXPECT_EQ(expirer.expired(), 0u);
   log_.OpenGate({});

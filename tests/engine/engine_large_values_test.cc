@@ -1,5 +1,5 @@
-// Tests of large values. A command copies them while nothing is locked, and what a
-// writer leaves over is freed in the background.
+// Tests of large values. A command copies them while nothing is locked, and what a writer leaves
+// over is freed in the background.
 #include <gtest/gtest.h>
 #include <sys/resource.h>
 
@@ -62,8 +62,7 @@ long PageFaultsOfThisThread() {
   return usage.ru_minflt;
 }
 
-// The sizes are around those from which cells, and records, are copied in
-// advance.
+// The sizes are around those from which cells, and records, are copied in advance.
 TEST_F(EngineLargeValues, AreSetLikeSmallOnes) {
   OpenMasterOnDisk();
   const WallTime later{clock_.Wall().ms + 3'600'000};
@@ -120,8 +119,8 @@ TEST_F(EngineLargeValues, ABatchTakesItsMemoryWhileNoShardIsLocked) {
   ExpectThatAReplicaGetsTheSame();
 }
 
-// A key expires between the attempts, so the values move within the record. Or the record
-// outgrows its memory.
+// A key expires between the attempts, so the values move within the record. Or the record outgrows
+// its memory.
 TEST_F(EngineLargeValues, TheSecondAttemptOfABatchMayMakeAnotherRecord) {
   for (const size_t appended_to : {0, 10, 100'000}) {
     for (const size_t entry_bytes : {10, 100'000}) {

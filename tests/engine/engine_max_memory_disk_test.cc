@@ -57,8 +57,8 @@ TEST_F(EngineMaxMemoryOnDisk, DeletingOrFlushingFreesMemoryAtOnce) {
   for (int i = 0; i < keys / 4; ++i) ASSERT_TRUE(Write(i).ok()) << i;
 }
 
-// The engine is over its limit from the start, as after a restart with a lower
-// max_memory, or on a new master.
+// The engine is over its limit from the start, as after a restart with a lower max_memory, or on a
+// new master.
 TEST_F(EngineMaxMemoryOnDisk, TheNextWriterDoesNotEvictAnInheritedSurplus) {
   Open(Eviction::kS3Fifo, 4 * kMemoryLimit);
   const int keys = FillAndCheckpoint();

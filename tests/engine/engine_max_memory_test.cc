@@ -136,8 +136,7 @@ TEST_F(EngineMaxMemory, AWriteThatIsNotAppliedEvictsNothing) {
   EXPECT_EQ(engine_->KeyCount(0), keys);
 }
 
-// Regression test: the oldest key was evicted for its own increment, which then
-// began again at 1.
+// Regression test: the oldest key was evicted for its own increment, which then began again at 1.
 TEST_F(EngineMaxMemory, AWriteDoesNotEvictItsOwnKeys) {
   for (const Eviction policy : {kAllkeysLru, kAllkeysLfu, kAllkeysRandom, kVolatileTtl, kS3Fifo}) {
     SCOPED_TRACE(static_cast<int>(policy));
@@ -371,8 +370,8 @@ TEST_F(EngineMaxMemory, WritersTogetherAreOverTheLimitByAWriteEachAtMost) {
   EXPECT_EQ(used(), engine_->status().bytes.used()) << "the meter has drifted";
 }
 
-// Regression test: it was added up shard by shard, so memory that was freed in one
-// and then taken in another counted twice.
+// Regression test: it was added up shard by shard, so memory that was freed in one and then taken
+// in another counted twice.
 TEST_F(EngineMaxMemory, TheMemoryInUseIsReportedAsOfOneMoment) {
   Open(kNoEviction);
   ASSERT_TRUE(Write(Key(0), kMaxMemory * 6 / 10).ok());

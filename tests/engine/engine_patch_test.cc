@@ -1,5 +1,5 @@
-// Tests of patches: what they cost, and who may see them. That they survive crashes,
-// full syncs and rewinds is shown by the model and the simulation.
+// Tests of patches: what they cost, and who may see them. That they survive crashes, full syncs and
+// rewinds is shown by the model and the simulation.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

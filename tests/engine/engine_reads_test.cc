@@ -1,5 +1,5 @@
-// Tests of reads with concurrent writers: several keys as of one moment, and
-// pinned values. And of which single reads are in the slow log.
+// Tests of reads with concurrent writers: several keys as of one moment, and pinned values. And of
+// which single reads are in the slow log.
 #include <gtest/gtest.h>
 
 #include <algorithm>

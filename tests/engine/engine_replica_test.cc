@@ -1,5 +1,5 @@
-// Tests of an engine as a replica: it applies a master's records, and stages
-// the second data set of a full sync.
+// Tests of an engine as a replica: it applies a master's records, and stages the second data set of
+// a full sync.
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -167,8 +167,8 @@ TEST_F(EngineReplica, StagingRefusesWhatIsNotRecords) {
   EXPECT_TRUE(engine_->StageLog(SetRecords(21, 23)).ok());
 }
 
-// The snapshot read the key before the record that deletes it, but its entry
-// arrives after that record.
+// The snapshot read the key before the record that deletes it, but its entry arrives after that
+// record.
 TEST_F(EngineReplica, AnEntryDoesNotComeBackAfterTheRecordThatDeletesIt) {
   OpenOnDisk();
   ASSERT_TRUE(engine_->BeginStaging(20).ok());

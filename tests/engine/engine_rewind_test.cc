@@ -1,5 +1,5 @@
-// Tests of rewinds, which replace the tail of an engine's log by that of
-// another engine, the master. model_test.cc has long random runs.
+// Tests of rewinds, which replace the tail of an engine's log by that of another engine, the
+// master. model_test.cc has long random runs.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -65,8 +65,8 @@ class EngineRewindOfALittleLog : public EngineRewind {
   EngineRewindOfALittleLog() { options_.log_memory_bytes = 1 << 20; }
 };
 
-// A node that was away for a while needs everything that its group has changed
-// since. While that is less than the data set, a full sync would cost more.
+// A node that was away for a while needs everything that its group has changed since. While that is
+// less than the data set, a full sync would cost more.
 TEST_F(EngineRewindOfALittleLog, MayTakeMoreThanTheLogInMemoryIfTheDataSetIsLarge) {
   const std::string value(64 << 10, 'v');
   const size_t values = options_.log_memory_bytes / value.size() * 4;
@@ -157,8 +157,7 @@ TEST_F(EngineRewind, ReplacesWhatTheTailTouchedAndContinues) {
   ExpectLikeMaster();
 }
 
-// The log since the common index may empty and swap databases: only the tail
-// must not.
+// The log since the common index may empty and swap databases: only the tail must not.
 TEST_F(EngineRewind, AppliesTheFlushesAndSwapsOfTheGroup) {
   engine_->OpenGate({});
   Set("mine", "v");
@@ -281,8 +280,8 @@ TEST(Rewind, KeepsTheLastEffectOfEachKey) {
                                       "c of the tail 3@14", "d of the tail gone@0", "e 5@16"}));
 }
 
-// Regression test: the keys came in the order of a hash table, which differs
-// between processes, so that a seed of the simulation had several runs.
+// Regression test: the keys came in the order of a hash table, which differs between processes, so
+// that a seed of the simulation had several runs.
 TEST(Rewind, AsksInTheOrderOfTheKeys) {
   Rewind rewind(LogRing(0), kPlenty, kPlenty);
   std::string tail;

@@ -1,5 +1,5 @@
-// Tests of an engine whose disk fails: it reports the failure, promises nothing
-// more, and still serves reads.
+// Tests of an engine whose disk fails: it reports the failure, promises nothing more, and still
+// serves reads.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
-// Tests of database swaps with concurrent writers: a batch, or a flush of
-// everything, sees the databases as of a single moment.
+// Tests of database swaps with concurrent writers: a batch, or a flush of everything, sees the
+// databases as of a single moment.
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -15,8 +15,8 @@ namespace {
 
 constexpr int kLast = kProtectedDatabase - 1;
 
-// Swaps the first and the last database after each write, until it is destroyed. Not more
-// often: a write that meets a swap begins again, and a slow one might never end.
+// Swaps the first and the last database after each write, until it is destroyed. Not more often: a
+// write that meets a swap begins again, and a slow one might never end.
 class Swapper {
  public:
   explicit Swapper(Engine& engine)
@@ -47,8 +47,8 @@ class EngineSwap : public EngineTest {
     options_.log_memory_bytes = 256 << 20;  // keeps the whole log
     OpenMasterInMemory();
   }
-  // Sets the same key in both databases in one batch, with enough other
-  // mutations in between for a swap to happen meanwhile.
+  // Sets the same key in both databases in one batch, with enough other mutations in between for a
+  // swap to happen meanwhile.
   void SetInBoth(const std::string& key) {
     std::vector<Mutation> batch = {{.key = key, .value = "v"}};
     for (int i = 0; i < 100; ++i) batch.push_back({.kind = Mutation::Kind::kCheck, .key = "c"});

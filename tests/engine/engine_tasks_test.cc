@@ -1,5 +1,4 @@
-// Tests of what an engine reports about its long-running work, and about what
-// writers wait for.
+// Tests of what an engine reports about its long-running work, and about what writers wait for.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -125,8 +124,8 @@ TEST(FlushTask, ReportsTheInitialTotalAndWhatIsErasedSince) {
   EXPECT_THAT(tasks.list(), IsEmpty()) << "it has ended";
 }
 
-// One flush at a time: if the housekeeper notices a flush in the middle of a
-// round, some of it is already erased.
+// One flush at a time: if the housekeeper notices a flush in the middle of a round, some of it is
+// already erased.
 TEST_F(EngineTasks, ErasingFlushedKeysIsATask) {
   options_.housekeeping_period = absl::Milliseconds(1);
   Open();

@@ -235,8 +235,7 @@ TEST_F(EngineTest, MetaInMemory) {
   EXPECT_EQ(engine_->ReadMeta("vote"), "7");
 }
 
-// Sets `keys` keys in turn, and deletes every `nth` instead, until the thread is
-// stopped.
+// Sets `keys` keys in turn, and deletes every `nth` instead, until the thread is stopped.
 std::jthread Churn(Engine& engine, int keys, int nth) {
   return std::jthread([&engine, keys, nth](std::stop_token stop) {
     for (int i = 0; !stop.stop_requested(); ++i) {
@@ -250,9 +249,8 @@ std::jthread Churn(Engine& engine, int keys, int nth) {
   });
 }
 
-// The guarantee that full syncs rely on: a snapshot includes every key that
-// exists during all of it, and the snapshot plus the log since its begin is the
-// data set.
+// The guarantee that full syncs rely on: a snapshot includes every key that exists during all of
+// it, and the snapshot plus the log since its begin is the data set.
 TEST_F(EngineTest, ASnapshotUnderWritesPlusTheLogIsExact) {
   options_.log_memory_bytes = 256 << 20;
   OpenMasterInMemory();

@@ -347,8 +347,8 @@ class EngineTransactionMemory : public EngineTransaction {
     options_.max_memory = kMaxMemory;
     OpenMasterInMemory();
   }
-  // Each step holds `bytes` or more. Expects the transaction to fail before they
-  // add up to more than max_memory.
+  // Each step holds `bytes` or more. Expects the transaction to fail before they add up to more
+  // than max_memory.
   void ExpectRefused(size_t bytes, Mode mode,
                      const std::function<void(Transaction&, std::string)>& step) {
     size_t steps = 0;

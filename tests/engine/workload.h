@@ -1,10 +1,9 @@
-// Workload: a sequence of writes that depends only on a seed. So another
-// process, or the same test after a crash, knows write number n and the data
-// set after it.
+// Workload: a sequence of writes that depends only on a seed. So another process, or the same test
+// after a crash, knows write number n and the data set after it.
 //
-// A third of the writes are transactions. They change several keys of two
-// databases, publish messages, and now and then flush or swap the databases. Each
-// begins with a call on a collection. Some steps write entries and marks of a cache.
+// A third of the writes are transactions. They change several keys of two databases, publish
+// messages, and now and then flush or swap the databases. Each begins with a call on a collection.
+// Some steps write entries and marks of a cache.
 //
 // The engine must do no housekeeping, which would add records.
 #ifndef VIGIL_TESTS_ENGINE_WORKLOAD_H_
@@ -84,8 +83,8 @@ class Workload {
                 {ContentOf(engine, 0), ContentOf(engine, 1), CacheWorkload::ContentIn(engine)});
   }
 
-  // Applies a write to `engine`, and checks its index. Returns false if the
-  // engine refuses it because its storage failed.
+  // Applies a write to `engine`, and checks its index. Returns false if the engine refuses it
+  // because its storage failed.
   static bool Perform(const Write& write, Engine& engine) {
     if (!write.is_transaction) {
       const absl::StatusOr<uint64_t> index = DoAlone(write.steps[0], engine);

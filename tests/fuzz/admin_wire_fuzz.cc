@@ -1,5 +1,5 @@
-// Messages of the admin service: what is taken as one goes back on the wire, and is
-// taken again. The first byte chooses the method.
+// Messages of the admin service: what is taken as one goes back on the wire, and is taken again.
+// The first byte chooses the method.
 #include <memory>
 #include <string>
 #include <vector>

@@ -1,6 +1,5 @@
-// A whole engine behind the decoder: whatever well-formed records another node sends,
-// by the log or in a full sync, no memory is harmed, and the same log gives the same
-// data set twice.
+// A whole engine behind the decoder: whatever well-formed records another node sends, by the log or
+// in a full sync, no memory is harmed, and the same log gives the same data set twice.
 #include "engine/concurrency/clock.h"
 #include "engine/engine.h"
 #include "tests/fuzz/fuzz_target.h"

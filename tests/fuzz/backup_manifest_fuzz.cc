@@ -1,5 +1,5 @@
-// A backup's manifest: there is one text for each, so what decodes is encoded to the
-// very same bytes.
+// A backup's manifest: there is one text for each, so what decodes is encoded to the very same
+// bytes.
 #include "engine/storage/backup_manifest.h"
 #include "tests/fuzz/fuzz_target.h"
 

@@ -1,5 +1,5 @@
-// The formats of caches. The input is tried as each of them: what is decoded is encoded as the
-// same again, and a new mark lowers no other mark of its bucket.
+// The formats of caches. The input is tried as each of them: what is decoded is encoded as the same
+// again, and a new mark lowers no other mark of its bucket.
 #include "engine/base/coding.h"
 #include "engine/record/cache_entry.h"
 #include "engine/record/cache_marks.h"

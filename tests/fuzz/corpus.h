@@ -1,5 +1,5 @@
-// Corpus: the inputs that fuzzing was led to, kept beside the target in
-// corpus/<target>.txt, a line of base64 each. tests/fuzz/run --keep adds to them.
+// Corpus: the inputs that fuzzing was led to, kept beside the target in corpus/<target>.txt, a line
+// of base64 each. tests/fuzz/run --keep adds to them.
 #ifndef VIGIL_TESTS_FUZZ_CORPUS_H_
 #define VIGIL_TESTS_FUZZ_CORPUS_H_
 

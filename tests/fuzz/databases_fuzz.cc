@@ -1,6 +1,6 @@
-// What the engine notes about its databases, as another node or a disk may say it: any
-// map gives numbers, one that is a permutation gives its inverse, and a key flushes the
-// database that it names.
+// What the engine notes about its databases, as another node or a disk may say it: any map gives
+// numbers, one that is a permutation gives its inverse, and a key flushes the database that it
+// names.
 #include <algorithm>
 
 #include "engine/record/databases.h"

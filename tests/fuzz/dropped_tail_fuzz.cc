@@ -1,5 +1,5 @@
-// A file of dropped writes: a head that decodes is encoded to what decodes to the same,
-// and reading on after it ends, whatever comes.
+// A file of dropped writes: a head that decodes is encoded to what decodes to the same, and reading
+// on after it ends, whatever comes.
 #include "engine/record/record.h"
 #include "replication/dropped/dropped_reader.h"
 #include "replication/dropped/dropped_tail.h"

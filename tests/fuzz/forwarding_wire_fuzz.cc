@@ -1,5 +1,5 @@
-// Messages about forwarded writes: what is taken as one goes back on the wire, and comes
-// back as the same.
+// Messages about forwarded writes: what is taken as one goes back on the wire, and comes back as
+// the same.
 #include "tests/fuzz/fuzz_target.h"
 #include "vigil/internal/forward/answer_coding.h"
 #include "vigil/internal/forward/wire.h"

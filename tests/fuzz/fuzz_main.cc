@@ -14,8 +14,7 @@ const vigil::fuzz::Target* target = nullptr;
 
 }  // namespace
 
-// The seeds and the corpus that is kept go into the first directory that is named, if it
-// is empty.
+// The seeds and the corpus that is kept go into the first directory that is named, if it is empty.
 extern "C" int LLVMFuzzerInitialize(int* argc, char*** argv) {
   const char* const name = std::getenv("VIGIL_FUZZ_TARGET");
   for (const vigil::fuzz::Target& each : vigil::fuzz::Targets()) {

@@ -1,8 +1,8 @@
 // A fuzz target: what one decoder must do with any bytes at all.
 //
-// Each target is one file, NAME_fuzz.cc, that adds itself to the table. All are linked
-// with fuzz_main.cc (clang's libFuzzer looks for bytes that break one) and with
-// replay_test.cc (an ordinary test that tries the seeds and their neighbours).
+// Each target is one file, NAME_fuzz.cc, that adds itself to the table. All are linked with
+// fuzz_main.cc (clang's libFuzzer looks for bytes that break one) and with replay_test.cc (an
+// ordinary test that tries the seeds and their neighbours).
 #ifndef VIGIL_TESTS_FUZZ_FUZZ_TARGET_H_
 #define VIGIL_TESTS_FUZZ_FUZZ_TARGET_H_
 

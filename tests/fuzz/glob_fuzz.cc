@@ -1,5 +1,5 @@
-// Globs: the same answer as the obvious recursion, and never after a long time (the
-// fuzzer's time limit holds that for the texts that are too long for the recursion).
+// Globs: the same answer as the obvious recursion, and never after a long time (the fuzzer's time
+// limit holds that for the texts that are too long for the recursion).
 #include <algorithm>
 
 #include "engine/record/glob.h"

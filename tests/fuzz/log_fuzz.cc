@@ -1,5 +1,5 @@
-// Stored blobs of the log: what a collector cuts out of them is a run of whole
-// records from the place asked for, and no more than asked for.
+// Stored blobs of the log: what a collector cuts out of them is a run of whole records from the
+// place asked for, and no more than asked for.
 #include "engine/log/change_filter.h"
 #include "engine/storage/log_collector.h"
 #include "tests/fuzz/fuzz_target.h"
@@ -9,8 +9,8 @@
 namespace vigil::fuzz::log_fuzz {
 namespace {
 
-// | from u8 | bytes_max u16 | (size u8, body)* |, where the first byte of a body says
-// whether it is sealed, and whether a new blob begins behind it.
+// | from u8 | bytes_max u16 | (size u8, body)* |, where the first byte of a body says whether it is
+// sealed, and whether a new blob begins behind it.
 struct Blobs {
   uint64_t from;
   size_t bytes_max;

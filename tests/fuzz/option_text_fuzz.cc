@@ -1,5 +1,4 @@
-// Options as text, "name value": what is taken as a value is written as a text that
-// means the same.
+// Options as text, "name value": what is taken as a value is written as a text that means the same.
 #include "tests/fuzz/fuzz_target.h"
 #include "vigil/internal/option_table.h"
 

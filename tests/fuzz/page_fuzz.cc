@@ -1,5 +1,5 @@
-// The head and the pages of a collection, as a list of strings: whatever they are, the
-// tree stays within them, and comes to an end.
+// The head and the pages of a collection, as a list of strings: whatever they are, the tree stays
+// within them, and comes to an end.
 #include "engine/base/coding.h"
 #include "engine/tree/tree.h"
 #include "tests/engine/tree/stored_pages.h"

@@ -1,5 +1,5 @@
-// Records and batches: nothing but a record decodes, and what decodes is encoded to
-// what decodes to the same.
+// Records and batches: nothing but a record decodes, and what decodes is encoded to what decodes to
+// the same.
 #include "engine/record/patch.h"
 #include "engine/record/record.h"
 #include "tests/fuzz/fuzz_target.h"

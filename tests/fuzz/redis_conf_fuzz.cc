@@ -1,5 +1,5 @@
-// redis.conf, sentinel.conf and a server's placement: whatever is read can be made
-// into options, and what is written is read as the same.
+// redis.conf, sentinel.conf and a server's placement: whatever is read can be made into options,
+// and what is written is read as the same.
 #include "tests/fuzz/fuzz_target.h"
 #include "vigil/redis/config/config.h"
 #include "vigil/redis/config/deployment.h"

@@ -1,5 +1,5 @@
-// The rewriting of redis.conf and sentinel.conf. The input is the old file, a "|", and
-// what commands have set, in the form of a file. The next start must read just that.
+// The rewriting of redis.conf and sentinel.conf. The input is the old file, a "|", and what
+// commands have set, in the form of a file. The next start must read just that.
 #include "tests/fuzz/fuzz_target.h"
 #include "vigil/redis/config/rewrite.h"
 

@@ -1,5 +1,5 @@
-// Each target without a fuzzer, for any compiler: its seeds, each of their
-// beginnings, each of their bits the other way round, and its corpus.
+// Each target without a fuzzer, for any compiler: its seeds, each of their beginnings, each of
+// their bits the other way round, and its corpus.
 #include <gtest/gtest.h>
 
 #include <ostream>

@@ -1,5 +1,5 @@
-// Messages between master and replica: what is taken as one goes back on the wire,
-// and comes back as the same.
+// Messages between master and replica: what is taken as one goes back on the wire, and comes back
+// as the same.
 #include "replication/rpc/wire.h"
 #include "tests/fuzz/fuzz_target.h"
 

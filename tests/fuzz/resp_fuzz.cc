@@ -1,5 +1,5 @@
-// Requests of Redis clients: the same commands however the bytes are cut up, and
-// each survives being written again, as an array and as an inline command.
+// Requests of Redis clients: the same commands however the bytes are cut up, and each survives
+// being written again, as an array and as an inline command.
 #include <algorithm>
 
 #include "tests/fuzz/fuzz_target.h"

@@ -1,5 +1,5 @@
-// A rewind between nodes that do not trust each other's bytes: it takes entries only of
-// keys that it asked for, log only without a gap, and never more than its bound.
+// A rewind between nodes that do not trust each other's bytes: it takes entries only of keys that
+// it asked for, log only without a gap, and never more than its bound.
 #include <set>
 
 #include "engine/record/patch.h"

@@ -1,5 +1,5 @@
-// Rows of the database: what decodes as a blob of the log or as a superblock
-// is encoded to the very same bytes.
+// Rows of the database: what decodes as a blob of the log or as a superblock is encoded to the very
+// same bytes.
 #include "engine/record/record.h"
 #include "engine/rocksdb/files/schema.h"
 #include "engine/rocksdb/rows.h"

@@ -1,5 +1,5 @@
-// Write-ahead logs as they are read at opening: whatever the bytes are, the end of the
-// records lies in them, and a second reading says the same.
+// Write-ahead logs as they are read at opening: whatever the bytes are, the end of the records lies
+// in them, and a second reading says the same.
 #include <cstdint>
 
 #include "engine/rocksdb/wal/manifest.h"

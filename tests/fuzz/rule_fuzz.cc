@@ -1,9 +1,9 @@
-// Any arguments for any rule, on filled keys of every type. A rule that fails, or only
-// reads, changes nothing. After any other, the trees are well formed and as reported.
+// Any arguments for any rule, on filled keys of every type. A rule that fails, or only reads,
+// changes nothing. After any other, the trees are well formed and as reported.
 //
-// The input is a tuple: the first key, and then the value of a Mutation::kRule. The
-// arguments are the value of the command, too. If the first key begins with the name of the cache,
-// it is of kCacheDatabase, and the value is what follows the first argument.
+// The input is a tuple: the first key, and then the value of a Mutation::kRule. The arguments are
+// the value of the command, too. If the first key begins with the name of the cache, it is of
+// kCacheDatabase, and the value is what follows the first argument.
 #include <map>
 
 #include "tests/engine/cache/cache_writes.h"

@@ -1,5 +1,5 @@
-// Sealed: puts the size and the right checksum in front of any bytes, so that a
-// fuzzer, which cannot guess a checksum, gets at what is behind it.
+// Sealed: puts the size and the right checksum in front of any bytes, so that a fuzzer, which
+// cannot guess a checksum, gets at what is behind it.
 #ifndef VIGIL_TESTS_FUZZ_SEALED_H_
 #define VIGIL_TESTS_FUZZ_SEALED_H_
 

@@ -1,5 +1,5 @@
-// Questions and answers between sentinels: what is taken as one goes back on the wire,
-// and comes back as the same.
+// Questions and answers between sentinels: what is taken as one goes back on the wire, and comes
+// back as the same.
 #include "sentinel/rpc/wire.h"
 #include "tests/fuzz/fuzz_target.h"
 

@@ -1,5 +1,5 @@
-// What a status of a write carries, after it went through whatever an application does
-// with statuses: what is read as a receipt or a master is written as the same again.
+// What a status of a write carries, after it went through whatever an application does with
+// statuses: what is read as a receipt or a master is written as the same again.
 #include "absl/strings/cord.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "vigil/internal/write/write_errors.h"

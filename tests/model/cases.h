@@ -1,5 +1,4 @@
-// Case: one search, and the violation that it must find. Cases() is the table
-// that model_test runs.
+// Case: one search, and the violation that it must find. Cases() is the table that model_test runs.
 #ifndef VIGIL_TESTS_MODEL_CASES_H_
 #define VIGIL_TESTS_MODEL_CASES_H_
 

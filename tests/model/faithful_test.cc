@@ -31,8 +31,8 @@ History HistoryOf(const Log& log) {
   return history;
 }
 
-// `log`, followed by records of `first` and of every second epoch above it. The
-// epochs in between belong to the other branch.
+// `log`, followed by records of `first` and of every second epoch above it. The epochs in between
+// belong to the other branch.
 Log Grown(Log log, Epoch first, std::mt19937& random) {
   for (Epoch epoch = first; epoch <= kEpochs; epoch += 2) {
     // The epochs of a log never fall.

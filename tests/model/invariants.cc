@@ -5,9 +5,8 @@
 namespace vigil::model {
 namespace {
 
-// Invariant 2: "Two nodes with the same (epoch, index) hold the same prefix."
-// So every record, with all before it, must be what the master of its epoch
-// streamed.
+// Invariant 2: "Two nodes with the same (epoch, index) hold the same prefix." So every record, with
+// all before it, must be what the master of its epoch streamed.
 bool IsMadeOfStreams(const State& state, const Log& log) {
   Epoch after = 0;
   for (int i = log.size(); i > 0; --i) {
@@ -27,8 +26,8 @@ bool IsForgotten(const Model& model, const State& state, Epoch epoch) {
          });
 }
 
-// Every member that has not promised a higher epoch can follow this master, and
-// is synced if it has lost something.
+// Every member that has not promised a higher epoch can follow this master, and is synced if it has
+// lost something.
 bool MasterCanGoOn(const Model& model, const State& state, int master) {
   const Member& self = state.members[master];
   Members replicas = 0;
@@ -76,8 +75,7 @@ Violation Check(const Model& model, const State& state) {
       return Violation::kTwoContents;
     }
   }
-  // Invariant 3: "A write acknowledged at kQuorum is in every later master's
-  // data."
+  // Invariant 3: "A write acknowledged at kQuorum is in every later master's data."
   for (Epoch older = 1; older < model.scope.epochs; ++older) {
     // With unclean elections, only kQuorumDurable is promised.
     const Log acknowledged =

@@ -1,8 +1,8 @@
 // Log: the log of a modelled member: at most eight records, in one 64-bit word.
 //
-// A record is one byte: {epoch, kind, target}. As in protocol.md, its (epoch,
-// index) determines its content. Two records with the same (epoch, index) and
-// different content are the violation that invariants.h looks for.
+// A record is one byte: {epoch, kind, target}. As in protocol.md, its (epoch, index) determines its
+// content. Two records with the same (epoch, index) and different content are the violation that
+// invariants.h looks for.
 #ifndef VIGIL_TESTS_MODEL_LOG_H_
 #define VIGIL_TESTS_MODEL_LOG_H_
 
@@ -11,8 +11,7 @@
 
 namespace vigil::model {
 
-// An epoch (number and leader) as an ordinal from 1; 0: none. Scope::NumberOf
-// returns the number.
+// An epoch (number and leader) as an ordinal from 1; 0: none. Scope::NumberOf returns the number.
 using Epoch = uint8_t;
 inline constexpr int kEpochs = 5;
 inline constexpr int kRecords = 8;
@@ -22,8 +21,8 @@ enum class Kind : uint8_t { kEpochRecord, kWrite, kJoint, kFinal };
 struct Record {
   Epoch epoch = 0;
   Kind kind = Kind::kEpochRecord;
-  // kJoint, kFinal: an index of Scope::targets. kEpochRecord: the new identities
-  // that it records (Member::new_identity).
+  // kJoint, kFinal: an index of Scope::targets. kEpochRecord: the new identities that it records
+  // (Member::new_identity).
   uint8_t target = 0;
   friend bool operator==(const Record&, const Record&) = default;
 };
@@ -62,8 +61,8 @@ class Log {
   uint64_t bytes_ = 0;  // record i in byte i - 1; no record is 0
 };
 
-// "In the last epoch that both histories share, the smaller of their last
-// indexes in it." The same decision as vigil::CommonIndex.
+// "In the last epoch that both histories share, the smaller of their last indexes in it." The same
+// decision as vigil::CommonIndex.
 int CommonIndex(const Log& a, const Log& b);
 
 // The history of `a`, a list of (epoch, first index), begins that of `b`.

@@ -9,8 +9,8 @@ int CommitCount(int members) { return members / 2 + 1; }
 
 }  // namespace
 
-// Unless the scope is a bootstrap, every node has the epoch record of the first
-// epoch, and it is committed. Newcomers have caught up that far.
+// Unless the scope is a bootstrap, every node has the epoch record of the first epoch, and it is
+// committed. Newcomers have caught up that far.
 State Model::Initial() const {
   State state;
   state.left = scope.budget;

@@ -8,8 +8,7 @@
 
 namespace vigil::model {
 
-// The old and the new members of a joint configuration. Outside of a change
-// both are the same.
+// The old and the new members of a joint configuration. Outside of a change both are the same.
 struct Configuration {
   Members of_old = 0;
   Members of_new = 0;

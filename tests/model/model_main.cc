@@ -1,5 +1,4 @@
-// Runs one search, or the whole table, from the command line. See
-// tests/model/run.
+// Runs one search, or the whole table, from the command line. See tests/model/run.
 #include <chrono>
 #include <cstdlib>
 #include <iostream>

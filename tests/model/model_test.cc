@@ -1,5 +1,5 @@
-// Runs the table of cases.h: the design is safe in every scope, and each rule
-// is needed in at least one.
+// Runs the table of cases.h: the design is safe in every scope, and each rule is needed in at least
+// one.
 //
 //   model_test --gtest_filter='*unformed_counts*'
 //   tests/model/run --variant unformed_counts      # the trace

@@ -35,8 +35,8 @@ constexpr Step kJointWithoutB[] = {kChangeWithoutB[0],
 constexpr Step kPowerCutOfMaster[] = {{.action = Action::kWrite, .member = 0, .epoch = 1},
                                       {.action = Action::kPowerCut, .member = 0, .number = 2}};
 
-// B and C commit in epoch 2. C is wiped, and is formed again by A, which still
-// takes itself for master. B loses power, and is promoted by the all-members rule.
+// B and C commit in epoch 2. C is wiped, and is formed again by A, which still takes itself for
+// master. B loses power, and is promoted by the all-members rule.
 constexpr Step kWipedFollowsOldMaster[] = {
     {.action = Action::kFence, .member = 1, .epoch = 2},
     {.action = Action::kFence, .member = 2, .epoch = 2},

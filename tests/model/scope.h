@@ -26,8 +26,8 @@ struct Scope {
   bool fsync = false;       // durable records are distinguished from held ones
   // Not our design but Raft's: a change is one record, and F a majority.
   bool raft_changes = false;
-  // A wiped member answers at its address under a new identity. Otherwise it is
-  // gone, and a newcomer is another node. REQUIRES: at most two wipes.
+  // A wiped member answers at its address under a new identity. Otherwise it is gone, and a
+  // newcomer is another node. REQUIRES: at most two wipes.
   bool wiped_return = false;
   // A wiped member is opened with the first members; otherwise with `join`.
   bool listed = false;

@@ -87,8 +87,8 @@ class Searcher {
     return false;
   }
 
-  // The same path, with one name for each node. The states in `path` are
-  // sorted, so node B of one state may be C in the next.
+  // The same path, with one name for each node. The states in `path` are sorted, so node B of one
+  // state may be C in the next.
   std::vector<Moves::Move> Replay(const std::vector<State>& path) const {
     std::vector<Moves::Move> trace = prefix_;
     State at = start_;

@@ -1,5 +1,5 @@
-// Search: visits every state of a model, breadth first, so that the first
-// violation found has the shortest trace. It keeps whole states, not hashes.
+// Search: visits every state of a model, breadth first, so that the first violation found has the
+// shortest trace. It keeps whole states, not hashes.
 //
 // Time: some 4 us a state. Memory: some 300 bytes a state.
 #ifndef VIGIL_TESTS_MODEL_SEARCH_H_

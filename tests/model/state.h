@@ -1,10 +1,9 @@
 // State: the whole of a modelled group, as one value.
 //
-// It includes the messages in flight. Answers, Promotes, welcomes and the
-// streams of masters are never removed. That models loss (nobody reads them),
-// delay, duplication and reordering at once. Everything about a member is
-// stored in that member. So a permutation of `members` is the same state with
-// other names, and Sort turns all of them into one.
+// It includes the messages in flight. Answers, Promotes, welcomes and the streams of masters are
+// never removed. That models loss (nobody reads them), delay, duplication and reordering at once.
+// Everything about a member is stored in that member. So a permutation of `members` is the same
+// state with other names, and Sort turns all of them into one.
 #ifndef VIGIL_TESTS_MODEL_STATE_H_
 #define VIGIL_TESTS_MODEL_STATE_H_
 
@@ -35,8 +34,8 @@ enum class Violation : uint8_t {
 
 // What has passed between one member and the leader and master of one epoch.
 struct Dealings {
-  // With the leader. The member's answer to Fence. `stale`: the member has
-  // restarted since, so it has another nonce.
+  // With the leader. The member's answer to Fence. `stale`: the member has restarted since, so it
+  // has another nonce.
   Position answered_at;
   // The position in the Promote, if one was sent to this member.
   Position promote_at;
@@ -51,8 +50,8 @@ struct Dealings {
   uint8_t promote_records = 0;     // new identities, as in Record::target
   // With the master, while it is master: the last index acknowledged to it.
   uint8_t acked = 0;
-  // Where the master's log ended when it read the nonce of this start of the
-  // member; 0: it has not read it.
+  // Where the master's log ended when it read the nonce of this start of the member; 0: it has not
+  // read it.
   uint8_t formed_at = 0;
 };
 
@@ -72,12 +71,11 @@ struct Member {
   uint8_t confirmed : 1 = 0;  // has answered the read's round
   uint8_t drained : 1 = 0;    // a master that has begun to hand over
   uint8_t unused : 2 = 0;
-  // Scope::wiped_return. The bit that stands for its new identity in an epoch
-  // record (0: it has its first one), and what the old identity had promised.
+  // Scope::wiped_return. The bit that stands for its new identity in an epoch record (0: it has its
+  // first one), and what the old identity had promised.
   uint8_t new_identity = 0;
   Epoch lost_promise = 0;
-  // Scope::replicas_commit. Like `begun`, but as the replicas know it: a wipe does
-  // not clear it.
+  // Scope::replicas_commit. Like `begun`, but as the replicas know it: a wipe does not clear it.
   uint8_t reported = 0;
   uint8_t padding[2] = {};
 
@@ -99,8 +97,8 @@ struct Budget {
   uint8_t reads = 0;
 };
 
-// The most that the master of an epoch has said of itself. Like its stream, this
-// may still be delivered at any time.
+// The most that the master of an epoch has said of itself. Like its stream, this may still be
+// delivered at any time.
 struct Report {
   uint8_t held = 0;
   uint8_t has_committed = 0;
@@ -108,15 +106,15 @@ struct Report {
 
 struct State {
   std::array<Member, kMembers> members{};
-  // By epoch: all that its master has ever appended. Any prefix of it may still
-  // be delivered at any time.
+  // By epoch: all that its master has ever appended. Any prefix of it may still be delivered at any
+  // time.
   std::array<Log, kEpochs + 1> streams{};
   // How far each stream was acknowledged at kQuorum by its master, or read.
   std::array<uint8_t, kEpochs + 1> committed{};
   // How far it was acknowledged at kQuorumDurable.
   std::array<uint8_t, kEpochs + 1> durably{};
-  // Scope::replicas_commit. How far a replica has acknowledged a stream at kQuorum,
-  // if that was beyond `committed`. No master knows of it.
+  // Scope::replicas_commit. How far a replica has acknowledged a stream at kQuorum, if that was
+  // beyond `committed`. No master knows of it.
   std::array<uint8_t, kEpochs + 1> concluded{};
   std::array<Report, kEpochs + 1> reports{};
   Budget left;

@@ -1,5 +1,5 @@
-// Step: one transition. Moves: the transitions out of one state, each with the
-// state that it leads to.
+// Step: one transition. Moves: the transitions out of one state, each with the state that it leads
+// to.
 #ifndef VIGIL_TESTS_MODEL_STEP_H_
 #define VIGIL_TESTS_MODEL_STEP_H_
 

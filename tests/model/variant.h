@@ -1,5 +1,5 @@
-// Variant: the protocol with rules left out. Each switch leaves out one rule;
-// all false is the design.
+// Variant: the protocol with rules left out. Each switch leaves out one rule; all false is the
+// design.
 #ifndef VIGIL_TESTS_MODEL_VARIANT_H_
 #define VIGIL_TESTS_MODEL_VARIANT_H_
 

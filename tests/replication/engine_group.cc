@@ -12,8 +12,7 @@
 namespace vigil::replication {
 namespace {
 
-// Far longer than a loaded machine needs under a sanitizer. It only expires if
-// something hangs.
+// Far longer than a loaded machine needs under a sanitizer. It only expires if something hangs.
 constexpr absl::Duration kPatience = absl::Seconds(30);
 
 MonoTime In(absl::Duration d) { return SystemClock().Mono() + d; }

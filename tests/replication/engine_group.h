@@ -1,7 +1,6 @@
-// EngineGroup: Replicators with real engines on in-memory disks, connected by
-// an in-process network. The test acts as their sentinel: it fences, promotes,
-// and tells replicas whom to follow. It always waits for a condition, with a
-// deadline.
+// EngineGroup: Replicators with real engines on in-memory disks, connected by an in-process
+// network. The test acts as their sentinel: it fences, promotes, and tells replicas whom to follow.
+// It always waits for a condition, with a deadline.
 #ifndef VIGIL_TESTS_REPLICATION_ENGINE_GROUP_H_
 #define VIGIL_TESTS_REPLICATION_ENGINE_GROUP_H_
 
@@ -24,8 +23,7 @@ namespace vigil::replication {
 struct GroupOptions {
   int members = 3;
   Options replication = {.heartbeat = absl::Milliseconds(10)};
-  // A flush locks all shards at once, and ThreadSanitizer supports 64 locks per
-  // thread.
+  // A flush locks all shards at once, and ThreadSanitizer supports 64 locks per thread.
   engine::EngineOptions engine{.shards = 16};
   bool without_disk = false;
   bool watched = true;  // see Replicator::Start
@@ -33,8 +31,8 @@ struct GroupOptions {
   std::string folder;
 };
 
-// A small log in memory and none on disk, so that a replica that was away needs
-// a full sync; and small messages, so that the sync needs many of them.
+// A small log in memory and none on disk, so that a replica that was away needs a full sync; and
+// small messages, so that the sync needs many of them.
 GroupOptions LittleLog();
 
 // No master considers itself isolated, however slow a loaded machine is.
@@ -77,9 +75,8 @@ class EngineGroup {
 
     // Sets a key, and returns the index of the record.
     uint64_t Set(const std::string& key, const std::string& value);
-    // Waits until the record at `index` is committed. Returns false after
-    // `timeout`, or if the epoch in which it was written (by default the
-    // present one) ends.
+    // Waits until the record at `index` is committed. Returns false after `timeout`, or if the
+    // epoch in which it was written (by default the present one) ends.
     bool AwaitCommit(uint64_t index, absl::Duration timeout,
                      std::optional<Epoch> written_in = {}) const;
     ReplicatorStatus status() const { return replicator->status(); }
@@ -100,8 +97,8 @@ class EngineGroup {
   void Follow(Node& node, Node& master, const Epoch& epoch);
   // Fences all members, promotes the first, and makes the others its replicas.
   void Bootstrap();
-  // Fences the nodes `alive`, promotes the one with the greatest position, and
-  // makes the others its replicas. Returns the index of the new master.
+  // Fences the nodes `alive`, promotes the one with the greatest position, and makes the others its
+  // replicas. Returns the index of the new master.
   size_t FailOver(const Epoch& epoch, const std::vector<size_t>& alive = {1, 2});
 
   // Cuts the first of three nodes off from the others, and reconnects it.
@@ -110,8 +107,8 @@ class EngineGroup {
 
   // Waits until `condition` is true. Returns false after a generous deadline.
   bool Eventually(const std::function<bool()>& condition);
-  // Waits until both have the same log, and have reported that: a newcomer is
-  // formed a moment after it has the last record.
+  // Waits until both have the same log, and have reported that: a newcomer is formed a moment after
+  // it has the last record.
   bool AreLevel(Node& a, Node& b);
 
  private:

@@ -1,5 +1,4 @@
-// Tests of which data_dir a member accepts as its own, and of the errors for
-// others.
+// Tests of which data_dir a member accepts as its own, and of the errors for others.
 #include "replication/identity.h"
 
 #include <gmock/gmock.h>

@@ -1,5 +1,5 @@
-// Tests that the memory of waiting events is bounded while the replicator's
-// thread hangs on its disk.
+// Tests that the memory of waiting events is bounded while the replicator's thread hangs on its
+// disk.
 #include "replication/inbox.h"
 
 #include <thread>

@@ -23,8 +23,7 @@ constexpr Epoch kFirst{1, NodeId{9}};
 constexpr Epoch kSecond{2, NodeId{9}};
 
 // Writes `keys` values, and goes on until the log no longer has the first of them.
-// A number of writes does not ensure that: the log is cut later, and only between
-// blobs.
+// A number of writes does not ensure that: the log is cut later, and only between blobs.
 bool WriteMoreThanTheLogKeeps(EngineGroup& group, EngineGroup::Node& master, int keys = 3000,
                               size_t value_bytes = 100) {
   const uint64_t first = master.engine->last_index() + 1;
@@ -37,8 +36,8 @@ bool WriteMoreThanTheLogKeeps(EngineGroup& group, EngineGroup::Node& master, int
   });
 }
 
-// Forms the group, and closes c while the master writes more than its log
-// keeps. So c needs a full sync when it returns.
+// Forms the group, and closes c while the master writes more than its log keeps. So c needs a full
+// sync when it returns.
 bool LeaveCBehind(EngineGroup& group, int keys = 3000, size_t value_bytes = 100) {
   group.Bootstrap();
   if (!group.AreLevel(group[0], group[2])) return false;
@@ -119,8 +118,8 @@ TEST(Replicator, APromotionIsAnnouncedOnlyOnceTheNodeIsMaster) {
   EXPECT_EQ(found.get_future().get(), std::pair(Role::kMaster, kFirst));
 }
 
-// No heartbeat and no waiting call wakes the replicator here. It checks the log
-// by itself while there are writes, and the first write after a pause wakes it.
+// No heartbeat and no waiting call wakes the replicator here. It checks the log by itself while
+// there are writes, and the first write after a pause wakes it.
 TEST(Replicator, WithoutADiskItFollowsTheLog) {
   GroupOptions options;
   options.members = 1;
@@ -230,8 +229,8 @@ TEST(Replicator, AFullSyncWhileWritingIsExact) {
   group.Close(group[2]);
   ASSERT_TRUE(WriteMoreThanTheLogKeeps(group, group[0]));
   std::atomic<bool> stop = false;
-  // It ends at some time: a writer that is faster than a full sync can make it
-  // begin again and again.
+  // It ends at some time: a writer that is faster than a full sync can make it begin again and
+  // again.
   std::thread writer([&] {
     for (int i = 0; !stop && i < 50'000; ++i) {
       group[0].Set("key" + std::to_string(i % 4000), std::to_string(i));
@@ -255,8 +254,8 @@ TEST(Replicator, AFullSyncContinuesAfterABrokenStream) {
   options.engine.log_memory_bytes = 4 << 20;
   EngineGroup group(options);
   ASSERT_TRUE(LeaveCBehind(group, 8000, 1000));
-  // Limit the writes to what the master's log holds. Otherwise the full sync
-  // would have to begin again.
+  // Limit the writes to what the master's log holds. Otherwise the full sync would have to begin
+  // again.
   std::atomic<int> writes = 0;
   std::atomic<bool> stop = false;
   std::thread writer([&] {
@@ -293,8 +292,7 @@ TEST(Replicator, ALogReaderLearnsOfTheSwitchAfterAResumedSync) {
   ASSERT_TRUE(LeaveCBehind(group, 16'000, 1000));
   EngineGroup::Node& c = group[2];
   ASSERT_TRUE(ReopenAndHangInSync(group, c));
-  // Break the stream in the middle of the sync, and refuse a new one for a
-  // while.
+  // Break the stream in the middle of the sync, and refuse a new one for a while.
   group.network().Refuse("a:1", "c:1", true);
   group.network().Cut("a:1", "c:1");
   c.disk->Hang(false);
@@ -313,8 +311,7 @@ TEST(Replicator, TwoFullSyncsAtOnceShareTheSnapshot) {
   for (size_t i : {1, 2}) ASSERT_TRUE(group.AreLevel(group[0], group[i]));
   for (size_t i : {1, 2}) group.Close(group[i]);
   ASSERT_TRUE(WriteMoreThanTheLogKeeps(group, group[0], 16'000, 1000));
-  // The second full sync begins in the middle of the first, which is suspended
-  // there.
+  // The second full sync begins in the middle of the first, which is suspended there.
   for (size_t i : {1, 2}) EXPECT_TRUE(ReopenAndHangInSync(group, group[i]));
   group[1].disk->Hang(false);
   EXPECT_TRUE(group.Eventually([&] { return group[0].engine->shared_snapshot_chunks() > 0; }));
@@ -332,8 +329,7 @@ TEST(Replicator, AFenceInMidSyncFallsBackToTheOldDataSet) {
   FreezeInSync(group, c);
   Reopen(group, c);
   ASSERT_TRUE(group.Eventually([&] { return c.status().syncing; }));
-  // Read this only now: c may first have followed until the log that it needed
-  // was trimmed.
+  // Read this only now: c may first have followed until the log that it needed was trimmed.
   const uint64_t last = c.engine->last_index();
 
   const FenceReply fenced = group.Fence(c, kSecond);
@@ -346,8 +342,7 @@ TEST(Replicator, AFenceInMidSyncFallsBackToTheOldDataSet) {
   ExpectThatCCatchesUp(group);
 }
 
-// The same without memory for two data sets: the old one comes back from the
-// disk.
+// The same without memory for two data sets: the old one comes back from the disk.
 TEST(Replicator, AFenceInMidSyncBringsBackTheOldDataThatWereFreed) {
   EngineGroup group(LittleLog());
   group.Bootstrap();
@@ -379,8 +374,8 @@ TEST(Replicator, AFenceInMidSyncBringsBackTheOldDataThatWereFreed) {
   ExpectThatCCatchesUp(group);
 }
 
-// The replicator's thread, which sends the acknowledgements, waits for the
-// disk, but the master still gets signs of life from the replica.
+// The replicator's thread, which sends the acknowledgements, waits for the disk, but the master
+// still gets signs of life from the replica.
 TEST(Replicator, AReplicaThatItsDiskHoldsUpInAFullSyncIsNotGivenUp) {
   GroupOptions options = LittleLog();
   options.replication.link_timeout = absl::Milliseconds(500);
@@ -419,8 +414,7 @@ TEST(Replicator, ReplicasThatApplyALargeRecordAreNotSilent) {
   }
 }
 
-// A read asks both replicas for an echo, on the calling thread if it is its
-// turn.
+// A read asks both replicas for an echo, on the calling thread if it is its turn.
 TEST(Replicator, AReplicaThatHangsHoldsNoReadUp) {
   GroupOptions options;
   options.replication.link_timeout = absl::Hours(1);
@@ -439,8 +433,7 @@ TEST(Replicator, AReplicaThatHangsHoldsNoReadUp) {
   group.network().Freeze("c:1", false);
 }
 
-// Only a master continues in memory. A replica that cannot store records is of
-// no use.
+// Only a master continues in memory. A replica that cannot store records is of no use.
 TEST(Replicator, AReplicaThatContinuesInMemoryIsOutWhenItsDiskFails) {
   GroupOptions options;
   options.engine.on_storage_failure = OnStorageFailure::kContinueInMemory;
@@ -530,8 +523,7 @@ class OldMaster : public testing::Test {
     };
   }
 
-  // Makes writes that reach no replica, some of them to keys that all nodes
-  // have.
+  // Makes writes that reach no replica, some of them to keys that all nodes have.
   void WriteAlone(int writes) {
     for (int i = 0; i < writes; ++i) {
       const std::string key = (i % 2 == 0 ? "key" : "lost") + std::to_string(i);
@@ -696,9 +688,8 @@ TEST(Replicator, ASlowReplicaCostsTheMasterNoMemory) {
   EXPECT_TRUE(group.AreLevel(group[0], group[2]));
 }
 
-// Regression test of a deadlock. Destroying a link waits for its handler, which
-// waited for room in the inbox, but only the thread that destroyed the link
-// could make room.
+// Regression test of a deadlock. Destroying a link waits for its handler, which waited for room in
+// the inbox, but only the thread that destroyed the link could make room.
 TEST(Replicator, ALinkIsEndedWhileItsDataWaits) {
   GroupOptions options;
   options.replication.message_bytes = 1 << 20;

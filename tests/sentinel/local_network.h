@@ -1,5 +1,5 @@
-// LocalNetwork: a transport inside one process, for tests of the shells. It has
-// no ports and no delay.
+// LocalNetwork: a transport inside one process, for tests of the shells. It has no ports and no
+// delay.
 #ifndef VIGIL_TESTS_SENTINEL_LOCAL_NETWORK_H_
 #define VIGIL_TESTS_SENTINEL_LOCAL_NETWORK_H_
 
@@ -21,8 +21,7 @@ class LocalNetwork final : public Transport {
     answerers_[address] = answerer;
   }
 
-  // Refuses connections to `address` from now on. Call this before the answerer
-  // is destroyed.
+  // Refuses connections to `address` from now on. Call this before the answerer is destroyed.
   void Detach(const std::string& address) {
     MutexLock lock(mu_);
     answerers_.erase(address);

@@ -1,5 +1,5 @@
-// ModelMember: a minimal model of a member, with only the rules that sentinels
-// rely on. Its log is a list of the epochs of its records.
+// ModelMember: a minimal model of a member, with only the rules that sentinels rely on. Its log is
+// a list of the epochs of its records.
 //
 // Restart() keeps the durable fields; Wipe() loses everything.
 #ifndef VIGIL_TESTS_SENTINEL_MODEL_MEMBER_H_
@@ -18,8 +18,7 @@ class ModelMember {
   ModelMember(std::string name, std::string address, NodeId id);
 
   void Restart(uint64_t nonce);
-  // The machine loses power, and with it the last `records` records. The member
-  // knows that.
+  // The machine loses power, and with it the last `records` records. The member knows that.
   void LoseTail(size_t records);
   void Wipe(NodeId new_id);
   void SetHealthy(bool healthy);
@@ -38,9 +37,8 @@ class ModelMember {
   // Appends records. REQUIRES: is_master().
   void Write(int records);
   void SetReaders(std::vector<replication::Member> readers);
-  // Copies the log of `master` to this replica, if the rules allow it, and
-  // tells the master of a higher promise. Returns whether this replica now has
-  // the master's log.
+  // Copies the log of `master` to this replica, if the rules allow it, and tells the master of a
+  // higher promise. Returns whether this replica now has the master's log.
   bool SyncFrom(ModelMember& master);
 
   bool is_master() const { return role_ == replication::Role::kMaster; }

@@ -1,5 +1,5 @@
-// Tests of the shell, with real threads and the real clock. They never wait for
-// time to pass, only for events.
+// Tests of the shell, with real threads and the real clock. They never wait for time to pass, only
+// for events.
 #include "sentinel/monitor.h"
 
 #include <future>
@@ -29,8 +29,7 @@ using replication::ReplicaOfRequest;
 
 constexpr absl::Duration kTestTimeout = absl::Seconds(20);  // for the test, not for a node
 
-// Collects the announcements of all nodes, such as "a +sdown ...", and can wait
-// for one.
+// Collects the announcements of all nodes, such as "a +sdown ...", and can wait for one.
 class EventLog {
  public:
   void Write(std::string line) {
@@ -72,8 +71,8 @@ class EventLog {
   std::vector<std::string> lines_ ABSL_GUARDED_BY(mu_);
 };
 
-// A ModelMember behind a MemberPort. It copies the log of its master as soon as
-// it has one, and can be told to answer no question.
+// A ModelMember behind a MemberPort. It copies the log of its master as soon as it has one, and can
+// be told to answer no question.
 class MemberBehindPort final : public replication::MemberPort {
  public:
   using Peers = std::map<std::string, MemberBehindPort*>;
@@ -220,8 +219,8 @@ TEST(Monitor, ThreeElectAMasterAndReplaceIt) {
   TestNode b("b", group);
   TestNode c("c", group);
   for (TestNode* node : {&a, &b, &c}) node->monitor().Start();
-  // The end of a failover is not enough. On a busy machine a second election may have begun,
-  // whose leader has no data yet.
+  // The end of a failover is not enough. On a busy machine a second election may have begun, whose
+  // leader has no data yet.
   for (const char* name : {"b", "c"})
     ASSERT_TRUE(group.events.WaitFor(name, "+switch-master g - 0 127.0.0.1 7001"));
   ASSERT_TRUE(test::Eventually([&] {

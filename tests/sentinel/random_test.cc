@@ -1,7 +1,6 @@
-// Tests with random faults that depend on a seed: lost messages, pauses,
-// crashes (also between saving a vote and sending it), power losses and
-// partitions. SimCluster checks the safety rules during the run. At the end the
-// faults stop, and a master must be elected in bounded time.
+// Tests with random faults that depend on a seed: lost messages, pauses, crashes (also between
+// saving a vote and sending it), power losses and partitions. SimCluster checks the safety rules
+// during the run. At the end the faults stop, and a master must be elected in bounded time.
 //
 // To repeat a seed: VIGIL_SEED=17 sentinel_test
 #include <cstdlib>
@@ -18,9 +17,8 @@ namespace {
 
 constexpr uint64_t kSeeds = simulation::kSlow ? 50 : 300;
 constexpr absl::Duration kFaults = absl::Seconds(20);
-// The limit after the last fault: a back-off of up to failover_timeout (2 s)
-// and half as much again, down_after for an unused promise, and a second
-// attempt if the first was disturbed.
+// The limit after the last fault: a back-off of up to failover_timeout (2 s) and half as much
+// again, down_after for an unused promise, and a second attempt if the first was disturbed.
 constexpr absl::Duration kRecovery = absl::Seconds(10);
 
 class Chaos {
@@ -100,9 +98,8 @@ class Chaos {
   }
 
   // The machine stops, not only the process, so the end of the log may be lost.
-  // Only one machine at a time: after two such losses a formed member may be
-  // behind an unformed one, and then no member is promoted until an operator
-  // copies the tail.
+  // Only one machine at a time: after two such losses a formed member may be behind an unformed
+  // one, and then no member is promoted until an operator copies the tail.
   void LosePower(const std::string& name) {
     if (!cluster_.running(name)) return;
     for (const std::string& other : names_) {

@@ -1,5 +1,5 @@
-// Tests of whole groups with read replicas: how many pings they cost, and that what the
-// sentinels know stays right although those take turns (gossip.h).
+// Tests of whole groups with read replicas: how many pings they cost, and that what the sentinels
+// know stays right although those take turns (gossip.h).
 #include <algorithm>
 #include <string>
 #include <vector>

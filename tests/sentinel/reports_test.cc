@@ -1,5 +1,4 @@
-// Tests of what sentinels pass on for people, and of options that change while
-// they run.
+// Tests of what sentinels pass on for people, and of options that change while they run.
 #include <string>
 #include <vector>
 

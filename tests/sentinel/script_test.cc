@@ -1,6 +1,5 @@
-// Runs every script in testdata/*.txt: conversations of sentinels in virtual
-// time, with the event lines that are expected. testdata/README.md describes
-// the language.
+// Runs every script in testdata/*.txt: conversations of sentinels in virtual time, with the event
+// lines that are expected. testdata/README.md describes the language.
 #include <algorithm>
 #include <filesystem>
 #include <fstream>

@@ -1,5 +1,5 @@
-// Tests of the coordinator: whom it accepts, where it passes each event, and
-// what it drops. The scripts test whole conversations.
+// Tests of the coordinator: whom it accepts, where it passes each event, and what it drops. The
+// scripts test whole conversations.
 #include "sentinel/sentinel.h"
 
 #include <string>
@@ -71,8 +71,8 @@ TEST_F(SentinelTest, PingsEveryPeerEveryPeriod) {
   EXPECT_THAT(Only<Ask>(Pass(125)), SizeIs(2));
 }
 
-// Regression test: a group that could not elect a master pinged the last one
-// again with each of its answers.
+// Regression test: a group that could not elect a master pinged the last one again with each of its
+// answers.
 TEST_F(SentinelTest, PingsTheMasterAtOnceWhenAPeerBeginsToMissIt) {
   Pass(0);
   ReceivePong(Formed("c", {kOne, 5}), 1);
@@ -147,9 +147,8 @@ TEST_F(SentinelTest, AnswersAPingWithItsMember) {
   EXPECT_EQ(std::get<Pong>(*replies[0].answer).view.position, own_.position);
 }
 
-// This includes a node that believes to be a member. Regression test: a node
-// that had been removed while it was down was refused as a stranger, and so
-// never learned of its removal.
+// This includes a node that believes to be a member. Regression test: a node that had been removed
+// while it was down was refused as a stranger, and so never learned of its removal.
 TEST_F(SentinelTest, ANonMemberIsAnsweredButItsReportsAreIgnored) {
   const auto actions = Receive({"g", "x", {99}, Ping{.epoch = 77, .opinion = {}}});
   const auto replies = Only<SendReply>(actions);
@@ -196,8 +195,8 @@ TEST(SentinelOfANewcomer, SaysOnceWhyItIsRefused) {
   EXPECT_THAT(Lines(sentinel.Step(refused, own, At(2))), IsEmpty());
 }
 
-// Regression test: a node that had promised a higher epoch in a failover that
-// failed, and was then removed, could not come back before the next failover.
+// Regression test: a node that had promised a higher epoch in a failover that failed, and was then
+// removed, could not come back before the next failover.
 TEST_F(SentinelTest, AJoiningNodeThatCannotFollowTheMasterBringsAFailover) {
   int64_t ms = 0;
   const auto is_down_while = [&](const Question& asks) {
@@ -353,8 +352,8 @@ TEST_F(SentinelTest, AReadReplicaIsNotReportedAsRefused) {
   EXPECT_THAT(sentinel_.status(At(502)).peers.at(1).refusal, HasSubstr("another identity"));
 }
 
-// While this node was down, c was replaced by d, and then b died. So it knows
-// no running member, and would refuse d for ever.
+// While this node was down, c was replaced by d, and then b died. So it knows no running member,
+// and would refuse d for ever.
 TEST_F(SentinelTest, ANewlyAddedMemberIntroducesItself) {
   const MemberView d = Formed("d", {kOne, 9}, {"a", "b", "d"});
   Receive(From("d", Ping{.introduction = d}));

@@ -1,8 +1,7 @@
-// SimCluster: several real sentinel cores, each with a ModelMember, on a
-// virtual network and clock, in one thread. The seed determines everything.
+// SimCluster: several real sentinel cores, each with a ModelMember, on a virtual network and clock,
+// in one thread. The seed determines everything.
 //
-// It checks these rules during the run, and fails the test with its log at the
-// first violation:
+// It checks these rules during the run, and fails the test with its log at the first violation:
 //   - one vote per epoch number and sentinel;
 //   - one Promote per epoch, and one master per epoch;
 //   - a record held by a commit quorum in its master's epoch is in the log of every

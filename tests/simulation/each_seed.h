@@ -17,8 +17,7 @@ namespace vigil::simulation {
 
 class EachSeed {
  public:
-  // Gets each outcome, in the order of the seeds, one at a time. False: no
-  // further seed.
+  // Gets each outcome, in the order of the seeds, one at a time. False: no further seed.
   using Use = std::function<bool(uint64_t seed, const Outcome&)>;
 
   // Returns when `use` has had them all. With a trace it is one run at a time.

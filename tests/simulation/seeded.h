@@ -1,8 +1,8 @@
 // Seeded bugs: likely mistakes, each of which the simulation must find.
 //
-// bugs.txt lists them. seed_bugs.py copies the sources concerned and makes each
-// bug selectable at run time. Only the programs of tests/seeded link the copies;
-// the sources themselves do not know about the bugs.
+// bugs.txt lists them. seed_bugs.py copies the sources concerned and makes each bug selectable at
+// run time. Only the programs of tests/seeded link the copies; the sources themselves do not know
+// about the bugs.
 #ifndef VIGIL_TESTS_SIMULATION_SEEDED_H_
 #define VIGIL_TESTS_SIMULATION_SEEDED_H_
 

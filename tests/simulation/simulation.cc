@@ -44,8 +44,7 @@ Simulation::Simulation(uint64_t seed, const Options& options)
 }
 
 Simulation::~Simulation() {
-  // The parts of a process that just died may still be among the planned
-  // functions.
+  // The parts of a process that just died may still be among the planned functions.
   world_.scheduler.Clear();
   processes_.clear();
   std::error_code ignored;
@@ -293,8 +292,7 @@ void Simulation::Partition(const Process& process) {
   }
 }
 
-// Cuts one machine off from all others. `one_way`: either nobody hears it, or
-// it hears nobody.
+// Cuts one machine off from all others. `one_way`: either nobody hears it, or it hears nobody.
 void Simulation::CutOff(int machine, bool one_way) {
   world_.Fault(one_way ? "one_way_cut_off" : "cut_off",
                processes_[static_cast<size_t>(machine)]->name());
@@ -336,8 +334,8 @@ int Simulation::WipedMembers() const {
   return wiped;
 }
 
-// Whether the others have every record that a quorum holds; with wipes_of_many,
-// whether one of them has any.
+// Whether the others have every record that a quorum holds; with wipes_of_many, whether one of them
+// has any.
 bool Simulation::MayWipe(const Process& process) const {
   if (process.reader()) return true;
   if (process.wiped()) return false;
@@ -349,8 +347,8 @@ bool Simulation::MayWipe(const Process& process) const {
   });
 }
 
-// Now and then members that lost their directory are replaced, as an operator
-// would do it. In the healing phase the group must do that by itself.
+// Now and then members that lost their directory are replaced, as an operator would do it. In the
+// healing phase the group must do that by itself.
 void Simulation::PlanReplacements() {
   world_.scheduler.After(world_.random.Between(absl::Milliseconds(100), absl::Milliseconds(800)),
                          [this] {

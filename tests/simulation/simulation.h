@@ -1,8 +1,7 @@
 // Simulation: one run of a whole group, from one seed.
 //
-// In the safety phase every fault may happen that the FaultProfile allows. In the
-// healing phase there are no more faults, and the group must settle in bounded
-// time (invariant 5 of protocol.md).
+// In the safety phase every fault may happen that the FaultProfile allows. In the healing phase
+// there are no more faults, and the group must settle in bounded time (invariant 5 of protocol.md).
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_SIMULATION_H_
@@ -72,8 +71,8 @@ class Simulation {
   // The master of the highest epoch; nullptr: there is none.
   Process* Master();
   void PlanFaults();
-  // Draws only from the kinds of fault that the profile has. `may_heal`: it may also be the end of a
-  // fault.
+  // Draws only from the kinds of fault that the profile has. `may_heal`: it may also be the end of
+  // a fault.
   void InjectFault(Process& process, bool may_heal);
   void AimAt(const std::string& recovery, int machine);
   void Recover(Process& process);

@@ -121,8 +121,8 @@ std::string Json(const Arguments& arguments, const Sum& sum) {
       "},\"violations\":", sum.violations, "}");
 }
 
-// A crash is a failure, too, and its seed replays it. snprintf is not promised
-// to work here, but the process ends in any case.
+// A crash is a failure, too, and its seed replays it. snprintf is not promised to work here, but
+// the process ends in any case.
 void TellSeed(int signal) {
   char line[64];
   const int bytes = std::snprintf(line, sizeof(line), "crashed; replay with --seed %llu\n",

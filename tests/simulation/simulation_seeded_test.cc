@@ -1,5 +1,5 @@
-// The simulation must find each bug of bugs.txt within kSeedsOfBugMax seeds, and
-// nothing in the same run without the bug.
+// The simulation must find each bug of bugs.txt within kSeedsOfBugMax seeds, and nothing in the
+// same run without the bug.
 #include <cstdint>
 #include <cstdio>
 #include <optional>

@@ -1,6 +1,5 @@
-// Runs whole groups of real cores, engines and sentinels with all kinds of
-// faults. Each run depends only on its seed. tests/simulation/run runs more
-// seeds.
+// Runs whole groups of real cores, engines and sentinels with all kinds of faults. Each run depends
+// only on its seed. tests/simulation/run runs more seeds.
 #include "tests/simulation/simulation.h"
 
 #include <cstdint>
@@ -173,16 +172,16 @@ TEST(Simulation, MembersMayHaveNoDisk) {
   EXPECT_GT(wipes, 0u);
 }
 
-// In these a node without a disk trimmed its log before the checks had read it. A change of
-// timing gives them other runs; LogTap's own test does not depend on that.
+// In these a node without a disk trimmed its log before the checks had read it. A change of timing
+// gives them other runs; LogTap's own test does not depend on that.
 TEST(Simulation, TheChecksSeeRecordsThatTheLogHasTrimmed) {
   for (const uint64_t seed : {9401053, 9702213})
     RunSeeds(
         1, {}, [](const Outcome&) {}, /*first=*/seed);
 }
 
-// Two takeovers got one epoch number, and a transaction that had read under one of them was
-// applied under the other.
+// Two takeovers got one epoch number, and a transaction that had read under one of them was applied
+// under the other.
 TEST(Simulation, TwoEpochsOfOneNumberAreKeptApart) {
   RunSeeds(
       1, {}, [](const Outcome&) {}, /*first=*/5801786);

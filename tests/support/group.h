@@ -1,5 +1,5 @@
-// vigil/testing.h for tests inside namespace vigil, where `testing::` would otherwise
-// no longer find GoogleTest. Link vigil_test_group.
+// vigil/testing.h for tests inside namespace vigil, where `testing::` would otherwise no longer
+// find GoogleTest. Link vigil_test_group.
 #ifndef VIGIL_TESTS_SUPPORT_GROUP_H_
 #define VIGIL_TESTS_SUPPORT_GROUP_H_
 

@@ -1,5 +1,5 @@
-// Both ends of the replication stream with gRPC's blocking calls, for tests and
-// benchmarks that play a peer themselves.
+// Both ends of the replication stream with gRPC's blocking calls, for tests and benchmarks that
+// play a peer themselves.
 #ifndef VIGIL_TESTS_SUPPORT_GRPC_BLOCKING_H_
 #define VIGIL_TESTS_SUPPORT_GRPC_BLOCKING_H_
 

@@ -1,5 +1,6 @@
-// SourceStream: an endless stream of commands for an external replica to follow, as it follows a Redis.
-// The data are a function of the offset, so a command that is skipped or applied twice shows.
+// SourceStream: an endless stream of commands for an external replica to follow, as it follows a
+// Redis. The data are a function of the offset, so a command that is skipped or applied twice
+// shows.
 //
 // It repeats: a flush, an import while the store is loading, further writes, and a promotion.
 // Each write appends its offset to a key. Every other key has expired long ago.

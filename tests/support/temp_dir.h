@@ -1,5 +1,4 @@
-// TempDir: a temporary directory for one test or measurement, removed by the
-// destructor.
+// TempDir: a temporary directory for one test or measurement, removed by the destructor.
 #ifndef VIGIL_TESTS_SUPPORT_TEMP_DIR_H_
 #define VIGIL_TESTS_SUPPORT_TEMP_DIR_H_
 
@@ -31,8 +30,8 @@ class TempDir {
   TempDir(const TempDir&) = delete;
   TempDir& operator=(const TempDir&) = delete;
 
-  // A parent in memory if this machine has one, for tests that create thousands
-  // of files and sync none.
+  // A parent in memory if this machine has one, for tests that create thousands of files and sync
+  // none.
   static std::string FastParent() {
     return access("/dev/shm", W_OK) == 0 ? "/dev/shm"
                                          : std::filesystem::temp_directory_path().string();

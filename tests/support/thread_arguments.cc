@@ -5,8 +5,8 @@
 // cannot single that out: Debian's gRPC has no frame pointers, so the stack of every leak in its
 // core ends in gpr_malloc. (ASAN_OPTIONS=fast_unwind_on_malloc=0 shows the rest of a stack.)
 //
-// A thread of gRPC frees that argument at once, and keeps its pointers on its stack. The sanitizer has
-// been seen to miss those stacks, for an unknown reason. So what they point to is marked, too.
+// A thread of gRPC frees that argument at once, and keeps its pointers on its stack. The sanitizer
+// has been seen to miss those stacks, for an unknown reason. So what they point to is marked, too.
 #include <pthread.h>
 #include <sanitizer/allocator_interface.h>
 #include <sanitizer/lsan_interface.h>

@@ -1,5 +1,5 @@
-// Workbench: one shard, and transactions on it, without an engine or a log. For tests of
-// drafts, trees and rules.
+// Workbench: one shard, and transactions on it, without an engine or a log. For tests of drafts,
+// trees and rules.
 #ifndef VIGIL_TESTS_SUPPORT_WORKBENCH_H_
 #define VIGIL_TESTS_SUPPORT_WORKBENCH_H_
 

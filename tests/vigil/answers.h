@@ -29,8 +29,7 @@ class Answers {
     };
   }
 
-  // Waits until there are `n` results, and returns them. Returns fewer after 30
-  // s.
+  // Waits until there are `n` results, and returns them. Returns fewer after 30 s.
   std::vector<Answer> Await(size_t n) {
     const MonoTime deadline = SystemClock().Mono() + absl::Seconds(30);
     MutexLock lock(mu_);

@@ -1,5 +1,4 @@
-// NodeWriters: the writers of one member of an EngineGroup, connected as in a
-// node.
+// NodeWriters: the writers of one member of an EngineGroup, connected as in a node.
 #ifndef VIGIL_TESTS_VIGIL_NODE_WRITERS_H_
 #define VIGIL_TESTS_VIGIL_NODE_WRITERS_H_
 
@@ -23,8 +22,7 @@ namespace vigil {
 // Lifetime: the node must outlive it.
 class NodeWriters final : public WriteCommands {
  public:
-  // With `forwarding`, a replica forwards its writes to the master; with null
-  // they fail.
+  // With `forwarding`, a replica forwards its writes to the master; with null they fail.
   explicit NodeWriters(replication::EngineGroup::Node& node, const WriterOptions& options = {},
                        InProcessForwarding* forwarding = nullptr)
       : node_(node),

@@ -23,8 +23,7 @@ TEST(Values, AKeyThatWasNotFoundHasNoValue) {
   EXPECT_TRUE(Values().empty());
 }
 
-// Short values, and one that is larger than any block. ASan detects wrong
-// lifetimes.
+// Short values, and one that is larger than any block. ASan detects wrong lifetimes.
 TEST(Values, AViewStaysWhateverIsAddedOrMoved) {
   std::vector<std::string> expected;
   for (size_t i = 0; i < 500; ++i) expected.emplace_back(i % 97, static_cast<char>('a' + i % 26));

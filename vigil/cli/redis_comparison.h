@@ -1,8 +1,8 @@
 // RedisComparison: finds the keys that differ between a Redis master and its replica, while both
 // are changing. It compares types, values, expiries, and the last delivered ids of consumer groups.
 //
-// A key that is written between the two reads seems to differ. So it is only a *suspect*,
-// until it is compared again while nobody writes.
+// A key that is written between the two reads seems to differ. So it is only a *suspect*, until it
+// is compared again while nobody writes.
 #ifndef VIGIL_CLI_REDIS_COMPARISON_H_
 #define VIGIL_CLI_REDIS_COMPARISON_H_
 

@@ -1,5 +1,5 @@
-// What the Redis port and vigil-server need of a node beyond the API. This header is not
-// installed, but a shared libvigil exports what it declares.
+// What the Redis port and vigil-server need of a node beyond the API. This header is not installed,
+// but a shared libvigil exports what it declares.
 #ifndef VIGIL_INTERNAL_HOOKS_H_
 #define VIGIL_INTERNAL_HOOKS_H_
 
@@ -171,9 +171,9 @@ void Borrow(Transaction& transaction, std::string_view bytes);
 // REQUIRES: `transaction` belongs to a node, not to a client.
 bool HasPopped(Transaction& transaction);
 
-// Whether this node is a master that holds more than Options::max_memory and may not
-// evict, as after the limit was lowered. A transaction that adds data is then likely
-// to fail with Reason::kOutOfMemory, so the body can spare itself the work.
+// Whether this node is a master that holds more than Options::max_memory and may not evict, as
+// after the limit was lowered. A transaction that adds data is then likely to fail with
+// Reason::kOutOfMemory, so the body can spare itself the work.
 // REQUIRES: `transaction` belongs to a node, not to a client.
 bool OverMemoryLimit(Transaction& transaction);
 

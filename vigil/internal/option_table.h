@@ -1,5 +1,5 @@
-// The table of a node's options: for each its name, its member, its range, whether it
-// changes at run time, and its directive in redis.conf.
+// The table of a node's options: for each its name, its member, its range, whether it changes at
+// run time, and its directive in redis.conf.
 //
 // Options::Validate, SetOptions, ParseOptions, FormatOptions, the redis.conf parser and CONFIG all
 // loop over this table. All functions are pure.

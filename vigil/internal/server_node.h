@@ -28,8 +28,8 @@ class SharedPort {
   // Called when the node has loaded its data. An error fails the node's start. Returns a descriptor
   // that is readable while Accept has work to do. The port keeps ownership of the descriptor.
   virtual absl::StatusOr<int> Listen() = 0;
-  // Returns the node's new connections, if any: non-blocking sockets from which nothing
-  // has been read. The node closes them.
+  // Returns the node's new connections, if any: non-blocking sockets from which nothing has been
+  // read. The node closes them.
   virtual std::vector<int> Accept() = 0;
   // Notifies the port that this node will not call Accept again.
   virtual void Leave() = 0;

@@ -63,8 +63,8 @@ class StepMachine {
   virtual CallStep Abort(absl::Status why) = 0;
 };
 
-// Cancellable: the interface through which an AsyncOperation is cancelled, by
-// its number. Thread-safe.
+// Cancellable: the interface through which an AsyncOperation is cancelled, by its number.
+// Thread-safe.
 class Cancellable {
  public:
   virtual ~Cancellable() = default;

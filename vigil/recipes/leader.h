@@ -4,8 +4,8 @@
 //     while (!stop.stop_requested()) RunNextTask(token);
 //   });
 //
-// The leader is the holder of the Lock of that name (lock.h). It need not be the master,
-// and stays the leader through a failover. target.h says what all recipes share.
+// The leader is the holder of the Lock of that name (lock.h). It need not be the master, and stays
+// the leader through a failover. target.h says what all recipes share.
 #ifndef VIGIL_RECIPES_LEADER_H_
 #define VIGIL_RECIPES_LEADER_H_
 

@@ -1,5 +1,5 @@
-// Lock: held by at most one caller in a whole group. It renews itself, and is released
-// when its guard goes out of scope.
+// Lock: held by at most one caller in a whole group. It renews itself, and is released when its
+// guard goes out of scope.
 //
 //   auto guard = vigil::Lock(store, "report").Acquire(absl::Minutes(1));
 //   if (!guard.ok()) return guard.status();

@@ -110,8 +110,8 @@ class Queue {
   // Adds a job. Returns kAlreadyExists if a job with this id is waiting, and kInvalidArgument if
   // `data` is larger than kMaxJobBytes.
   absl::Status Push(std::string_view data, const PushOptions& options = {}) const;
-  // Pushes all jobs or none, in this order, as one batch (WriteCommands::Write). Each gets a
-  // random id, so `options.id` must be empty.
+  // Pushes all jobs or none, in this order, as one batch (WriteCommands::Write). Each gets a random
+  // id, so `options.id` must be empty.
   absl::Status PushMany(Items<std::string_view> jobs, const PushOptions& options = {}) const;
 
   // Pops jobs one after the other, runs `handler` for each on this thread, and extends the lease

@@ -1,15 +1,15 @@
-// RedisFollower: makes a store the replica of a running Redis or Valkey, so that an
-// application can move to Vigil without stopping. docs/migrating.md has the procedure.
+// RedisFollower: makes a store the replica of a running Redis or Valkey, so that an application can
+// move to Vigil without stopping. docs/migrating.md has the procedure.
 //
 //   auto follower = vigil::RedisFollower::Attach(*node, {.password = "secret"});
 //   follower->Follow("10.0.0.1:6379");  // once, on the master
 //   ...                                 // stop Redis' writers, and wait for status().offset
 //   follower->Promote();                // the store takes writes
 //
-// Until it is promoted, the store is an external replica of that Redis: it serves reads
-// and refuses writes. The store itself records whom it follows, and how far. So attach a
-// follower to each node of a group whenever it is opened. Whichever node is master then
-// resumes, and each of Redis' writes is applied exactly once.
+// Until it is promoted, the store is an external replica of that Redis: it serves reads and refuses
+// writes. The store itself records whom it follows, and how far. So attach a follower to each node
+// of a group whenever it is opened. Whichever node is master then resumes, and each of Redis'
+// writes is applied exactly once.
 //
 // It is part of the library vigil::redis.
 //
@@ -85,8 +85,8 @@ class RedisFollower {
   //   others               those of a write with Ack::kQuorum
   [[nodiscard]] virtual absl::Status Follow(const std::string& source) = 0;
 
-  // Stops following, for good. OK means that the store takes writes, and that no failover
-  // loses what it has copied. It is no error if the store follows nobody.
+  // Stops following, for good. OK means that the store takes writes, and that no failover loses
+  // what it has copied. It is no error if the store follows nobody.
   //   kFailedPrecondition  this node is not the master, or the copy is incomplete or stopped
   //   others               those of a write with Ack::kQuorum
   [[nodiscard]] virtual absl::Status Promote() = 0;

@@ -4,12 +4,12 @@
 //   auto imported = vigil::ImportRdb(*node, "/var/lib/redis/dump.rdb");
 //   auto exported = vigil::ExportRdb(*client, "dump.rdb");
 //
-// Vigil reads what Redis up to version 8 and Valkey up to version 9 write: strings, lists,
-// sets, sorted sets, hashes and streams, with their expiries and consumer groups; and
-// libraries of functions.
+// Vigil reads what Redis up to version 8 and Valkey up to version 9 write: strings, lists, sets,
+// sorted sets, hashes and streams, with their expiries and consumer groups; and libraries of
+// functions.
 //
-// All calls block, and run their callbacks on the caller's thread. Besides the errors that
-// are listed, they have those of the store's reads and writes.
+// All calls block, and run their callbacks on the caller's thread. Besides the errors that are
+// listed, they have those of the store's reads and writes.
 #ifndef VIGIL_REDIS_RDB_H_
 #define VIGIL_REDIS_RDB_H_
 

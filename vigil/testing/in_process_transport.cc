@@ -160,8 +160,8 @@ class DiallersEnd final : public Link {
   const std::shared_ptr<Stream> stream_;
 };
 
-// The acceptor's end of a stream. It does not own the stream: the acceptor may
-// destroy this end while the stream's own thread is calling it.
+// The acceptor's end of a stream. It does not own the stream: the acceptor may destroy this end
+// while the stream's own thread is calling it.
 class AcceptorsEnd final : public Link {
  public:
   explicit AcceptorsEnd(const std::shared_ptr<Stream>& stream) : stream_(stream) {}
@@ -234,8 +234,7 @@ void InProcessNetwork::Unlisten(const std::string& address) {
 std::unique_ptr<Link> InProcessNetwork::Dial(const std::string& from, const std::string& to,
                                              LinkId link, LinkHandler& handler) {
   auto stream = std::make_shared<Stream>(from, to);
-  // Hold the lock during the call to the acceptor, so that Unlisten() waits
-  // for it.
+  // Hold the lock during the call to the acceptor, so that Unlisten() waits for it.
   MutexLock lock(mu_);
   // Drop finished streams. Their threads have ended, so joining them under the lock is quick.
   streams_.remove_if([](const auto& each) { return each->done(); });

@@ -1,5 +1,5 @@
-// Switchboard: carries calls, each a request and its answer, between the nodes and
-// clients of one process. Requests and answers are closures, so it serves any protocol.
+// Switchboard: carries calls, each a request and its answer, between the nodes and clients of one
+// process. Requests and answers are closures, so it serves any protocol.
 //
 //   Caller::Call ─▶ the listener's thread: the request ─▶ the caller's thread: the answer
 //        └─ a cut, a time-out, the end of either side ──▶ the caller's thread: the fault

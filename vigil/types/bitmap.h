@@ -5,8 +5,8 @@
 //   node->Bitmap("seen:both").StoreAnd({"seen:monday", "seen:tuesday"});
 //   auto users = node->Bitmap("seen:both").Count();
 //
-// Bits beyond the end are 0. A write there lengthens the string, up to
-// Options::max_value_bytes. Of a large bitmap, only the changed bytes are logged.
+// Bits beyond the end are 0. A write there lengthens the string, up to Options::max_value_bytes. Of
+// a large bitmap, only the changed bytes are logged.
 #ifndef VIGIL_TYPES_BITMAP_H_
 #define VIGIL_TYPES_BITMAP_H_
 

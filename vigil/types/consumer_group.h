@@ -1,6 +1,6 @@
-// ConsumerGroupHandle: workers that share the entries of a stream (stream.h). Each entry goes
-// to one consumer, and is *pending* until it is acknowledged. If that consumer dies, another
-// claims the entry.
+// ConsumerGroupHandle: workers that share the entries of a stream (stream.h). Each entry goes to
+// one consumer, and is *pending* until it is acknowledged. If that consumer dies, another claims
+// the entry.
 //
 //   auto workers = node->Stream("jobs").Group("workers");
 //   auto created = workers.Create();

@@ -1,13 +1,12 @@
-// GeoHandle: named places on the earth, under one key. See handle.h for what holds for all
-// handles.
+// GeoHandle: named places on the earth, under one key. See handle.h for what holds for all handles.
 //
 //   auto shops = node->Geo("shops");
 //   shops.Add("harbor", {.longitude = 13.36, .latitude = 38.12});
 //   auto near = shops.Search({.center = here, .radius = 500, .count = 10});
 //
-// The key is a sorted set whose scores are geohashes: SortedSet(key) removes, counts and
-// scans places. A position is stored to within half a meter. The earth counts as a sphere,
-// so a distance may be off by 0.5 %.
+// The key is a sorted set whose scores are geohashes: SortedSet(key) removes, counts and scans
+// places. A position is stored to within half a meter. The earth counts as a sphere, so a distance
+// may be off by 0.5 %.
 #ifndef VIGIL_TYPES_GEO_H_
 #define VIGIL_TYPES_GEO_H_
 
@@ -110,8 +109,8 @@ class GeoHandle : public Handle {
   // Returns the places in an area (GEOSEARCH, GEORADIUS). The cost grows with the number of places
   // in and around the area.
   ReadOf<Target, std::vector<GeoMatch>> Search(const GeoQuery& query) const;
-  // Replaces this key, of any type, by the places that are found in `source`. Returns their
-  // number (GEOSEARCHSTORE).
+  // Replaces this key, of any type, by the places that are found in `source`. Returns their number
+  // (GEOSEARCHSTORE).
   WriteOf<Target, uint64_t> StoreSearch(std::string_view source, const GeoQuery& query,
                                         const GeoStoreOptions& options = {}) const;
 };

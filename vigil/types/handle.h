@@ -80,8 +80,8 @@ struct MemberScanOptions {
 //     cursor = page->cursor;
 //   } while (cursor != 0);
 //
-// A scan returns every element that is there from its beginning to its end, some perhaps
-// twice. A cursor is valid on every node.
+// A scan returns every element that is there from its beginning to its end, some perhaps twice. A
+// cursor is valid on every node.
 template <typename T>
 struct MemberPage {
   std::vector<T> items = {};  // May be empty even if the scan is not complete.

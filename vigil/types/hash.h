@@ -1,5 +1,5 @@
-// HashHandle: a map from fields to values, under one key. See handle.h for what holds for
-// all handles.
+// HashHandle: a map from fields to values, under one key. See handle.h for what holds for all
+// handles.
 //
 //   auto cart = node->Hash("cart:42");
 //   cart.Increment("apples", 3);

@@ -1,5 +1,5 @@
-// HyperLogLogHandle: estimates how many distinct elements it was given, in about 12 KiB at
-// most, with a standard error of 0.81 %. See handle.h for what holds for all handles.
+// HyperLogLogHandle: estimates how many distinct elements it was given, in about 12 KiB at most,
+// with a standard error of 0.81 %. See handle.h for what holds for all handles.
 //
 //   node->HyperLogLog("visitors:monday").Add(address);
 //   auto both_days = node->HyperLogLog("visitors:monday").Count({"visitors:tuesday"});

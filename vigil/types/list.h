@@ -1,12 +1,11 @@
-// ListHandle: a sequence of values, under one key. See handle.h for what holds for all
-// handles.
+// ListHandle: a sequence of values, under one key. See handle.h for what holds for all handles.
 //
 //   node->List("jobs").PushBack("resize 17.png", {.ack = vigil::Ack::kQuorum});
 //   auto job = node->List("jobs").MoveFrontTo("active", {.wait = absl::Seconds(5)});
 //   if (job.ok()) Run(job->value);
 //
-// The front, which Redis calls left, has index 0. The back has index -1. Access by index
-// takes logarithmic time; a search for a value takes linear time.
+// The front, which Redis calls left, has index 0. The back has index -1. Access by index takes
+// logarithmic time; a search for a value takes linear time.
 #ifndef VIGIL_TYPES_LIST_H_
 #define VIGIL_TYPES_LIST_H_
 

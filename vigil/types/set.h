@@ -1,5 +1,5 @@
-// SetHandle: distinct strings without an order, under one key. See handle.h for what holds
-// for all handles.
+// SetHandle: distinct strings without an order, under one key. See handle.h for what holds for all
+// handles.
 //
 //   node->UnorderedSet("online").AddMany({"ann", "bob"});
 //   auto reachable = node->UnorderedSet("friends:eve").Intersection({"online"});

@@ -1,5 +1,5 @@
-// SortedSetHandle: distinct members in the order of their scores, under one key. Members with
-// equal scores are in the order of their bytes. See handle.h for what holds for all handles.
+// SortedSetHandle: distinct members in the order of their scores, under one key. Members with equal
+// scores are in the order of their bytes. See handle.h for what holds for all handles.
 //
 //   auto board = node->SortedSet("scores");
 //   board.Add("ann", 10);

@@ -1,5 +1,5 @@
-// StreamHandle: a log of entries under one key, each with an id and some fields. Reading
-// removes nothing. See handle.h for what holds for all handles.
+// StreamHandle: a log of entries under one key, each with an id and some fields. Reading removes
+// nothing. See handle.h for what holds for all handles.
 //
 //   auto events = node->Stream("events");
 //   auto added = events.Add({{"job", name}}, {.trim = {{.max_size = 10'000}}});

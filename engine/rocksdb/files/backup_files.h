@@ -1,8 +1,8 @@
 // Operations on the files of a backup: reading with a checksum,
 // copying, syncing.
 //
-// Errors: kInternal with the file and the system's message, unless said
-// otherwise; and the error of `limit`, which is checked after each MiB.
+// Errors: kInternal with the file and the system's message, unless said otherwise; and the error of
+// `limit`, which is checked after each MiB.
 #ifndef VIGIL_ENGINE_ROCKSDB_FILES_BACKUP_FILES_H_
 #define VIGIL_ENGINE_ROCKSDB_FILES_BACKUP_FILES_H_
 
@@ -22,8 +22,7 @@ namespace vigil::engine {
 absl::StatusOr<BackupFile> MeasureFile(const std::string& dir, const std::string& name, bool sync,
                                        const Limit& limit, TaskRegistry::Task& task);
 
-// Copies from_dir/name to a new file in to_dir. Its content is durable on
-// return, its name is not.
+// Copies from_dir/name to a new file in to_dir. Its content is durable on return, its name is not.
 absl::StatusOr<BackupFile> CopyFile(const std::string& from_dir, const std::string& to_dir,
                                     const std::string& name, const Limit& limit,
                                     TaskRegistry::Task& task);

@@ -12,18 +12,17 @@
 
 namespace vigil::engine {
 
-// Exclusive ownership of a directory, among all processes and within this one,
-// until the destructor, or until the process has ended. A forked child does not
-// keep it.
+// Exclusive ownership of a directory, among all processes and within this one, until the
+// destructor, or until the process has ended. A forked child does not keep it.
 //
-// RocksDB's own lock does not give that. It is a POSIX record lock, which
-// belongs to the process: a second opener in the same process gets it, too, if
-// it spells the path differently, and closing any descriptor of the file LOCK
-// releases it. flock(2) belongs to one open file, here the directory itself.
+// RocksDB's own lock does not give that. It is a POSIX record lock, which belongs to the process: a
+// second opener in the same process gets it, too, if it spells the path differently, and closing
+// any descriptor of the file LOCK releases it. flock(2) belongs to one open file, here the
+// directory itself.
 class DirectoryLock {
  public:
-  // Creates `dir`, durably, if its parent exists; locks it, without waiting;
-  // and only then checks that files can be created in it.
+  // Creates `dir`, durably, if its parent exists; locks it, without waiting; and only then checks
+  // that files can be created in it.
   //   kFailedPrecondition  somebody else holds the lock; or this process was
   //                        forked while its parent held any; nothing was touched
   //   kPermissionDenied    names the directory and has the system's message
@@ -49,8 +48,7 @@ class DirectoryLock {
 // Returns the kFailedPrecondition for a `dir` that somebody else owns.
 absl::Status DirectoryInUse(const std::string& dir);
 
-// Returns a kDataLoss that says what is damaged in `dir`, and what the
-// operator can do.
+// Returns a kDataLoss that says what is damaged in `dir`, and what the operator can do.
 absl::Status DirectoryDamaged(const std::string& dir, const std::string& what);
 
 // Returns the file name of `path` if the file is directly in `dir`, and otherwise an empty string.

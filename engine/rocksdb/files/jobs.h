@@ -1,9 +1,9 @@
-// RocksDbJobs: a RocksDB environment that runs the background jobs of one
-// database, on two threads of its own: one writes tables, the other compacts.
+// RocksDbJobs: a RocksDB environment that runs the background jobs of one database, on two threads
+// of its own: one writes tables, the other compacts.
 // Each exists only while it has jobs (worker.h).
 //
-// RocksDB's default threads belong to the whole process: there a disk that hangs
-// would hold up the tables of other databases.
+// RocksDB's default threads belong to the whole process: there a disk that hangs would hold up the
+// tables of other databases.
 //
 // Compactions wait until Begin() is called. A newly opened database often has tables to compact.
 // Compacting them at once would slow down the loading of the data, for which the application is

@@ -1,5 +1,4 @@
-// Volume: the file system that holds a data directory, and how much of it a
-// storage may use.
+// Volume: the file system that holds a data directory, and how much of it a storage may use.
 //
 // RocksDB's disk overhead beyond the live data is bounded in units (open.cc). A unit is 16 MiB, or
 // a 64th of a volume below 1 GiB. A storage must not fill its volume, because both freeing space

@@ -10,8 +10,8 @@
 // (wal_stamps.h).
 //
 // Thread-safety: thread-safe.
-// Errors: those of Advance() are ignored. The data are as safe with an older
-// mark, but if synced data are lost, that may not be recognised.
+// Errors: those of Advance() are ignored. The data are as safe with an older mark, but if synced
+// data are lost, that may not be recognised.
 #ifndef VIGIL_ENGINE_ROCKSDB_WAL_SYNCED_MARK_H_
 #define VIGIL_ENGINE_ROCKSDB_WAL_SYNCED_MARK_H_
 

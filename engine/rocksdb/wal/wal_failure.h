@@ -1,5 +1,4 @@
-// WalFailure: remembers the first failed append or sync of a write-ahead log, or
-// of the manifest.
+// WalFailure: remembers the first failed append or sync of a write-ahead log, or of the manifest.
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_ENGINE_ROCKSDB_WAL_WAL_FAILURE_H_

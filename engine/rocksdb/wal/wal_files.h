@@ -1,5 +1,5 @@
-// WalFiles: RocksDB's file system, with four guarantees for its logs: the
-// write-ahead logs, and the manifest, which is the log of its tables.
+// WalFiles: RocksDB's file system, with four guarantees for its logs: the write-ahead logs, and the
+// manifest, which is the log of its tables.
 //
 //   1. Nothing is read beyond a gap. A power cut may take the end of an older
 //      log and leave a newer one whole (wal_sequence.h). Syncing each

@@ -1,6 +1,5 @@
-// The format of RocksDB's write-ahead logs and manifests (LevelDB's
-// doc/log_format.md). A file is a series of blocks. A record is cut into parts, so
-// that none crosses the end of a block:
+// The format of RocksDB's write-ahead logs and manifests (LevelDB's doc/log_format.md). A file is a
+// series of blocks. A record is cut into parts, so that none crosses the end of a block:
 //
 //   | checksum u32 | length u16 | type u8 | content |
 //

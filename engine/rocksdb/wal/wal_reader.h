@@ -6,8 +6,8 @@
 // that ends at the first zeros if only zeros follow, and otherwise a log that is corrupt at that
 // point.
 //
-// If records before this log are missing, it is shown as broken from its
-// beginning (wal_sequence.h).
+// If records before this log are missing, it is shown as broken from its beginning
+// (wal_sequence.h).
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_ENGINE_ROCKSDB_WAL_WAL_READER_H_
@@ -24,9 +24,9 @@
 
 namespace vigil::engine {
 
-// Returns where the records of a block end: where zeros begin, or at the first
-// part of a record that accepts(type, part) refuses, or else the size of the
-// block. Whether the records before are whole is checked by RocksDB.
+// Returns where the records of a block end: where zeros begin, or at the first part of a record
+// that accepts(type, part) refuses, or else the size of the block. Whether the records before are
+// whole is checked by RocksDB.
 size_t RecordsEnd(std::string_view block,
                   absl::FunctionRef<bool(uint8_t type, std::string_view part)> accepts);
 

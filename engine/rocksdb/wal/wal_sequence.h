@@ -1,12 +1,10 @@
-// WalSequence: follows RocksDB's sequence numbers through its write-ahead
-// logs, to find gaps.
+// WalSequence: follows RocksDB's sequence numbers through its write-ahead logs, to find gaps.
 //
 //   log 7: | 1..3 | 4 | 5..9 |        log 8: | 10 | 11..12 |
 //                       └ lost with the power      └ not to be read: 5..9 are missing
 //
-// The logs are a series of files, and a power cut may take the end of one and
-// leave the next one whole. RocksDB reads them one after the other, and would
-// go on beyond the gap.
+// The logs are a series of files, and a power cut may take the end of one and leave the next one
+// whole. RocksDB reads them one after the other, and would go on beyond the gap.
 //
 // Of the logs that RocksDB still has to read, only the last may have no record.
 // So a log without records, before one that has some, has lost them.
@@ -35,9 +33,8 @@ class WalSequence {
     head_.clear();
   }
 
-  // Takes the next part of a record in that log, with RocksDB's type of the
-  // part. Returns false if records before this log are missing, or the type is
-  // damaged.
+  // Takes the next part of a record in that log, with RocksDB's type of the part. Returns false if
+  // records before this log are missing, or the type is damaged.
   bool Add(uint8_t type, std::string_view part) {
     if (!IsWalType(type)) return false;
     if (type == kWalFull || type == kWalFirst) head_.clear();
@@ -56,8 +53,8 @@ class WalSequence {
   }
 
  private:
-  // Each record is a batch. It begins with the sequence number of its first
-  // change and the number of its changes.
+  // Each record is a batch. It begins with the sequence number of its first change and the number
+  // of its changes.
   static constexpr size_t kCountAt = 8;
   static constexpr size_t kHeadBytes = 12;
 

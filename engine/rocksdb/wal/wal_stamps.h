@@ -1,12 +1,11 @@
-// WalStamps: each batch in the write-ahead log says how far the log was synced
-// when it was written.
+// WalStamps: each batch in the write-ahead log says how far the log was synced when it was written.
 //
 //     | 1..3, synced 0 | 4, synced 3 | ??????? | 10, synced 9 |
 //                                      └ not a torn end: 5..9 were synced
 //
 // The file SYNCED (synced_mark.h) may be a second old after a power cut.
-// Stamps become durable with the log itself, at no cost of a sync. So damage is
-// recognised whenever something survives that was written after its sync.
+// Stamps become durable with the log itself, at no cost of a sync. So damage is recognised whenever
+// something survives that was written after its sync.
 //
 // Record boundaries are unknown after a break, so stamps are searched for in the raw bytes. Each
 // stamp begins with a tag, which is a part of the database's random identity. So a stored value

@@ -1,15 +1,14 @@
-// WalWriter: writes a write-ahead log. It hides failures from RocksDB
-// (wal_files.h), and where syncs are small, it writes zeros ahead:
+// WalWriter: writes a write-ahead log. It hides failures from RocksDB (wal_files.h), and where
+// syncs are small, it writes zeros ahead:
 //
 //     | records ......... | zeros ........ |
 //                         size             written ahead
 //
-// When a sync covers bytes that extended the file, the file system must also
-// commit the new size and blocks in its journal. A sync of bytes that
-// replaced zeros takes about two thirds of the time. (fallocate does not
-// help: its blocks count as not written.) But writing the zeros costs time,
-// too, which pays only for many syncs of few bytes each. So after larger
-// syncs none are written.
+// When a sync covers bytes that extended the file, the file system must also commit the new size
+// and blocks in its journal. A sync of bytes that replaced zeros takes about two thirds of the
+// time. (fallocate does not help: its blocks count as not written.) But writing the zeros costs
+// time, too, which pays only for many syncs of few bytes each. So after larger syncs none are
+// written.
 //
 // Readers of the log stop at the zeros (wal_reader.h).
 //
@@ -64,8 +63,8 @@ class WalWriter final : public rocksdb::FSWritableFileOwnerWrapper {
 
   void BeginSync();
 
-  // Writes zeros ahead. Called by Append() and not by Sync(), because nobody else
-  // writes while RocksDB appends.
+  // Writes zeros ahead. Called by Append() and not by Sync(), because nobody else writes while
+  // RocksDB appends.
   void Grow(size_t bytes, const rocksdb::IOOptions& options, rocksdb::IODebugContext* debug);
 
   const std::shared_ptr<WalFailure> failure_;

@@ -27,8 +27,8 @@ constexpr size_t kLockWaitersMax = 1024;
 // encoded as the digit '0' (see IsBlank).
 constexpr int kLockFormat = 1;
 
-// Whether the lock has no state. Version 0.2 stored a text that begins with the ttl, such as
-// "10s". No upgrade rewrites values, so a group may still have such a lock. It is free.
+// Whether the lock has no state. Version 0.2 stored a text that begins with the ttl, such as "10s".
+// No upgrade rewrites values, so a group may still have such a lock. It is free.
 bool IsBlank(const KeyState& lock) {
   return !lock.exists || (!lock.value.empty() && lock.value[0] >= '0' && lock.value[0] <= '9');
 }

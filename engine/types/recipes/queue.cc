@@ -17,8 +17,8 @@
 //   'w' due sequence id              delayed
 //   'x' 0 sequence id                dead
 //
-// Only the timer compares times, and it runs on the master. So whether there is a job to
-// pop does not depend on the clock of the node that asks.
+// Only the timer compares times, and it runs on the master. So whether there is a job to pop does
+// not depend on the clock of the node that asks.
 //
 // The stored data have no format number. A later version's format is recognised by an unknown
 // stage, or by extra fields in a JobState or in the metadata.

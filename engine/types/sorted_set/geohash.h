@@ -1,8 +1,8 @@
 // Geohashes: places as scores, such that near places tend to have near scores.
 //
-// The map is halved 26 times in each direction, and the 52 choices, longitude and latitude
-// in turn, are the bits of the score. So a prefix is a cell of the map, and the places
-// in a cell are a range of scores. The map, the bits and the sphere are those of Redis.
+// The map is halved 26 times in each direction, and the 52 choices, longitude and latitude in turn,
+// are the bits of the score. So a prefix is a cell of the map, and the places in a cell are a range
+// of scores. The map, the bits and the sphere are those of Redis.
 //
 // Pure.
 #ifndef VIGIL_ENGINE_TYPES_SORTED_SET_GEOHASH_H_

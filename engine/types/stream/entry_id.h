@@ -1,8 +1,8 @@
 // EntryId, the id of a stream's entry, and an encoding of numbers as tree keys that sort
 // numerically.
 //
-// In a key, a number is big-endian, and begins with a one bit for each byte after its first,
-// as in UTF-8. So an id from the clock takes seven or eight bytes.
+// In a key, a number is big-endian, and begins with a one bit for each byte after its first, as in
+// UTF-8. So an id from the clock takes seven or eight bytes.
 //
 // Pure.
 #ifndef VIGIL_ENGINE_TYPES_STREAM_ENTRY_ID_H_

@@ -1,5 +1,5 @@
-// Stream: a collection as a log of entries. Tree 0 maps ids to fields; tree 1 belongs to
-// the consumer groups (consumer_group.h).
+// Stream: a collection as a log of entries. Tree 0 maps ids to fields; tree 1 belongs to the
+// consumer groups (consumer_group.h).
 //
 // Entries tend to have the same field names. So the metadata stores the names of the first entry
 // that was added to the empty stream. The nth field of an entry omits its name if that equals the

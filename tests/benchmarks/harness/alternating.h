@@ -1,9 +1,7 @@
-// Alternating: measures ours, peer, ours, peer, ..., and takes the median of
-// each.
+// Alternating: measures ours, peer, ours, peer, ..., and takes the median of each.
 //
-// On a shared machine the speed of the same code varies by half from minute to
-// minute. Alternating exposes both sides to the same minutes, and a single bad
-// minute does not move a median.
+// On a shared machine the speed of the same code varies by half from minute to minute. Alternating
+// exposes both sides to the same minutes, and a single bad minute does not move a median.
 #ifndef VIGIL_TESTS_BENCHMARKS_HARNESS_ALTERNATING_H_
 #define VIGIL_TESTS_BENCHMARKS_HARNESS_ALTERNATING_H_
 

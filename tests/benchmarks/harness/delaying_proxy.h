@@ -1,5 +1,5 @@
-// DelayingProxy: a TCP proxy on the loopback device that holds all bytes for half a round trip,
-// in each direction. It stands for a network between two machines, and needs neither root nor netem.
+// DelayingProxy: a TCP proxy on the loopback device that holds all bytes for half a round trip, in
+// each direction. It stands for a network between two machines, and needs neither root nor netem.
 //
 //   caller ──▶ port ──(half of the round trip)──▶ server_port
 //

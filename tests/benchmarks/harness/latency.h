@@ -1,8 +1,7 @@
-// Latency: a histogram of the durations of many calls, with an error below 1 in
-// 64.
+// Latency: a histogram of the durations of many calls, with an error below 1 in 64.
 //
-// The buckets grow with the value: 64 for each power of two (as in
-// HdrHistogram). Adding a value takes a few nanoseconds and never allocates.
+// The buckets grow with the value: 64 for each power of two (as in HdrHistogram). Adding a value
+// takes a few nanoseconds and never allocates.
 #ifndef VIGIL_TESTS_BENCHMARKS_HARNESS_LATENCY_H_
 #define VIGIL_TESTS_BENCHMARKS_HARNESS_LATENCY_H_
 

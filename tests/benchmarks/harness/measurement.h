@@ -13,8 +13,8 @@ namespace vigil::bench {
 
 // The command-line options that all measurements share.
 struct Settings {
-  // Uses fewer keys, rounds and seconds, to check that everything runs. The
-  // numbers are not comparable to those of a full run.
+  // Uses fewer keys, rounds and seconds, to check that everything runs. The numbers are not
+  // comparable to those of a full run.
   bool quick = false;
 
   // Measures only the rows whose name contains this.
@@ -22,8 +22,7 @@ struct Settings {
   // If not empty, measures only these rows: whole names, separated by commas.
   std::string only;
 
-  // The parent of the data directories. It must be on a real disk: in a tmpfs a
-  // sync costs nothing.
+  // The parent of the data directories. It must be on a real disk: in a tmpfs a sync costs nothing.
   std::string dir = "/var/tmp";
 
   template <typename T>

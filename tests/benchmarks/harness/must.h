@@ -1,5 +1,4 @@
-// Must: ends the process on an error, since whatever is measured after it is
-// meaningless.
+// Must: ends the process on an error, since whatever is measured after it is meaningless.
 #ifndef VIGIL_TESTS_BENCHMARKS_HARNESS_MUST_H_
 #define VIGIL_TESTS_BENCHMARKS_HARNESS_MUST_H_
 

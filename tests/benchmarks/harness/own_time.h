@@ -1,9 +1,9 @@
-// OwnTime: measures how long an operation took, without the time that other
-// processes took from its thread.
+// OwnTime: measures how long an operation took, without the time that other processes took from its
+// thread.
 //
-// If the thread slept meanwhile, this is the wall-clock time, since the thread
-// may have waited for a lock. Otherwise it is the thread's CPU time, which does
-// not advance while another process has the core.
+// If the thread slept meanwhile, this is the wall-clock time, since the thread may have waited for
+// a lock. Otherwise it is the thread's CPU time, which does not advance while another process has
+// the core.
 //
 // Thread-safety: none. Call Begin() and End() on the same thread.
 #ifndef VIGIL_TESTS_BENCHMARKS_HARNESS_OWN_TIME_H_

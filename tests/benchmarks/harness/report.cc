@@ -9,8 +9,8 @@
 
 namespace vigil::bench {
 
-// One line for each row, with its fields separated by tabs. The number of
-// fields tells a measured row from one that was left out.
+// One line for each row, with its fields separated by tabs. The number of fields tells a measured
+// row from one that was left out.
 std::string Report::Encode() const {
   std::string out;
   for (const auto& [row, n] : numbers_) {

@@ -1,5 +1,5 @@
-// ResidentMemory: the bytes of a process that are in RAM, including the
-// overhead of the allocator. This is the memory that a machine runs out of.
+// ResidentMemory: the bytes of a process that are in RAM, including the overhead of the allocator.
+// This is the memory that a machine runs out of.
 #ifndef VIGIL_TESTS_BENCHMARKS_HARNESS_RESIDENT_MEMORY_H_
 #define VIGIL_TESTS_BENCHMARKS_HARNESS_RESIDENT_MEMORY_H_
 
@@ -22,8 +22,8 @@ inline double ResidentBytes(pid_t pid = getpid()) {
   return resident * static_cast<double>(sysconf(_SC_PAGESIZE));
 }
 
-// Without the pages of files, such as code, which the system can drop. A container
-// that has more than its limit of these is killed.
+// Without the pages of files, such as code, which the system can drop. A container that has more
+// than its limit of these is killed.
 inline double AnonymousBytes(pid_t pid = getpid()) {
   double total = 0, resident = 0, of_files = 0;
   std::ifstream("/proc/" + std::to_string(pid) + "/statm") >> total >> resident >> of_files;

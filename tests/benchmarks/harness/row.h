@@ -1,8 +1,7 @@
-// Row: one line of the result: what was measured, against what, and whether the
-// target was met.
+// Row: one line of the result: what was measured, against what, and whether the target was met.
 //
-// A measurement supplies only the numbers. Ratio and verdict are computed here,
-// in the same way for every row.
+// A measurement supplies only the numbers. Ratio and verdict are computed here, in the same way for
+// every row.
 #ifndef VIGIL_TESTS_BENCHMARKS_HARNESS_ROW_H_
 #define VIGIL_TESTS_BENCHMARKS_HARNESS_ROW_H_
 
@@ -45,15 +44,14 @@ struct Row {
   RowSpec spec;
   Numbers numbers;
 
-  // peer / ours for kTimesLower, otherwise ours / peer. nullopt if there is no
-  // peer, or if the divisor is zero.
+  // peer / ours for kTimesLower, otherwise ours / peer. nullopt if there is no peer, or if the
+  // divisor is zero.
   std::optional<double> Ratio() const;
 
   // Whether the target is met; nullopt if there is none.
   std::optional<bool> Ok() const;
 
-  // {"row":"...","ours":N,"peer":N,"ratio":N,"target":N,"ok":true}; a missing
-  // number is null.
+  // {"row":"...","ours":N,"peer":N,"ratio":N,"target":N,"ok":true}; a missing number is null.
   std::string Json() const;
 };
 

@@ -8,10 +8,10 @@
 
 namespace vigil::bench {
 
-// The main function of a suite. Prints to stdout one line of JSON for each row
-// as soon as it is measured, and a table at the end; prints to stderr which
-// rows were left out, and why. Returns the exit status: 1 if a measurement
-// failed, or if a target was missed with --strict; 2 for a bad command line.
+// The main function of a suite. Prints to stdout one line of JSON for each row as soon as it is
+// measured, and a table at the end; prints to stderr which rows were left out, and why. Returns the
+// exit status: 1 if a measurement failed, or if a target was missed with --strict; 2 for a bad
+// command line.
 // REQUIRES: this process has one thread.
 int RunSuite(int argc, char** argv, const std::vector<std::vector<Measurement> (*)()>& suite);
 

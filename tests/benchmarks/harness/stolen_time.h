@@ -1,6 +1,6 @@
-// StolenTime: for how long the host of a virtual machine did not run its cores
-// although they had work. If that is more than 1 % of the time, a 99th
-// percentile says more about the host than about the program.
+// StolenTime: for how long the host of a virtual machine did not run its cores although they had
+// work. If that is more than 1 % of the time, a 99th percentile says more about the host than about
+// the program.
 #ifndef VIGIL_TESTS_BENCHMARKS_HARNESS_STOLEN_TIME_H_
 #define VIGIL_TESTS_BENCHMARKS_HARNESS_STOLEN_TIME_H_
 

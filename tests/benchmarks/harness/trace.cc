@@ -18,8 +18,8 @@ Trace ZipfTrace(double exponent) {
           }};
 }
 
-// One third of the requests belong to scans. Each scan is a third as long as
-// the cache, over keys that are never requested again.
+// One third of the requests belong to scans. Each scan is a third as long as the cache, over keys
+// that are never requested again.
 Keys Scanned(const TraceSize& size) {
   const uint32_t scan = size.cached_keys / 3;
   Zipf ranks(KeySpace(size), 1.0, kSeed);

@@ -7,8 +7,8 @@
 namespace vigil::bench {
 namespace {
 
-// A bijection of 0 .. keys-1 that spreads neighbours. Without it the hottest
-// keys would be those that were stored first, side by side.
+// A bijection of 0 .. keys-1 that spreads neighbours. Without it the hottest keys would be those
+// that were stored first, side by side.
 uint64_t Mixed(uint64_t rank, uint64_t keys) {
   constexpr uint64_t kPrime = 2'654'435'761;  // divides no count that we use
   return rank * kPrime % keys;

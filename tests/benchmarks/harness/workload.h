@@ -1,7 +1,7 @@
 // Workload: the keys that a benchmark requests, in order, and values for them.
 //
-// The keys are stored consecutively in the order of their use, so that fetching
-// a key causes no cache miss: only the store is measured.
+// The keys are stored consecutively in the order of their use, so that fetching a key causes no
+// cache miss: only the store is measured.
 //
 // Thread-safety: const after construction.
 #ifndef VIGIL_TESTS_BENCHMARKS_HARNESS_WORKLOAD_H_
@@ -27,8 +27,8 @@ class Keys {
   static Keys Each(uint64_t keys, size_t key_bytes = kKeyBytes);
   // `count` keys, drawn uniformly from `keys` keys.
   static Keys Uniform(uint64_t keys, size_t count, uint64_t seed);
-  // `count` keys, drawn from `keys` keys by Zipf's distribution. The ranks are
-  // spread over the keys.
+  // `count` keys, drawn from `keys` keys by Zipf's distribution. The ranks are spread over the
+  // keys.
   static Keys Zipfian(uint64_t keys, double exponent, size_t count, uint64_t seed);
   static Keys Of(const std::vector<uint32_t>& numbers);
 
@@ -47,8 +47,8 @@ class Keys {
   std::string bytes_;
 };
 
-// Values of random bytes, which do not compress. They are slices of a pool that
-// is small enough to stay in the CPU cache.
+// Values of random bytes, which do not compress. They are slices of a pool that is small enough to
+// stay in the CPU cache.
 class Values {
  public:
   explicit Values(size_t value_bytes = kValueBytes);

@@ -1,8 +1,8 @@
-// Zipf: draws random ranks 0, 1, 2, ...; rank r has a probability proportional
-// to 1 / (r + 1)^exponent.
+// Zipf: draws random ranks 0, 1, 2, ...; rank r has a probability proportional to 1 / (r +
+// 1)^exponent.
 //
-// Rejection-inversion (Hoermann and Derflinger 1996): constant time and memory
-// for any number of ranks and any exponent above 0, including 1.
+// Rejection-inversion (Hoermann and Derflinger 1996): constant time and memory for any number of
+// ranks and any exponent above 0, including 1.
 //
 // Thread-safety: none. The same seed gives the same ranks.
 #ifndef VIGIL_TESTS_BENCHMARKS_HARNESS_ZIPF_H_

@@ -115,8 +115,7 @@ std::vector<bool> Redis::GetMany(const std::vector<std::string_view>& keys) {
 }
 
 void Redis::SetMany(const std::vector<std::string_view>& keys, std::string_view value) {
-  // Format the commands by hand: hiredis' formatting takes longer than the
-  // server.
+  // Format the commands by hand: hiredis' formatting takes longer than the server.
   std::string commands;
   for (std::string_view key : keys) {
     absl::StrAppend(&commands, "*3\r\n$3\r\nSET\r\n$", key.size(), "\r\n", Abseil(key), "\r\n$",

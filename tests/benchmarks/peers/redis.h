@@ -1,7 +1,7 @@
 // Redis: a redis-server of our own on a unix socket, and one connection to it.
 //
-// It keeps nothing on disk unless it is configured to, and ends with this
-// object or with this process. Thread-safety: none.
+// It keeps nothing on disk unless it is configured to, and ends with this object or with this
+// process. Thread-safety: none.
 #ifndef VIGIL_TESTS_BENCHMARKS_PEERS_REDIS_H_
 #define VIGIL_TESTS_BENCHMARKS_PEERS_REDIS_H_
 
@@ -20,10 +20,9 @@ namespace vigil::bench {
 
 class Redis {
  public:
-  // Starts `program` with its socket in `dir` and the additional arguments
-  // `configuration`, which override the defaults. Returns kUnavailable, with
-  // the reason, if there is no redis-server, or if this program was built
-  // without hiredis.
+  // Starts `program` with its socket in `dir` and the additional arguments `configuration`, which
+  // override the defaults. Returns kUnavailable, with the reason, if there is no redis-server, or
+  // if this program was built without hiredis.
   static absl::StatusOr<std::unique_ptr<Redis>> Start(
       const std::string& dir, const std::vector<std::string>& configuration,
       const std::string& program = PeerServers().front());
@@ -35,8 +34,7 @@ class Redis {
 
   std::optional<std::string> Get(std::string_view key);
 
-  // Runs one command, and returns a numeric reply as decimal digits. An error
-  // ends this process.
+  // Runs one command, and returns a numeric reply as decimal digits. An error ends this process.
   std::string Command(const std::vector<std::string>& words);
   // On a replica: waits until the initial sync with its master has ended.
   void AwaitLink();

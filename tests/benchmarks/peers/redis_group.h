@@ -1,5 +1,5 @@
-// RedisGroup: a master with two replicas and append-only files, and a connection over TCP for
-// each user.
+// RedisGroup: a master with two replicas and append-only files, and a connection over TCP for each
+// user.
 //
 // Thread-safety: each user may have a thread of its own.
 #ifndef VIGIL_TESTS_BENCHMARKS_PEERS_REDIS_GROUP_H_
@@ -22,8 +22,8 @@ namespace vigil::bench {
 
 class RedisGroup {
  public:
-  // With a `round_trip`, users and replicas reach the master through a proxy that delays all
-  // bytes. `configuration` has more arguments for each server.
+  // With a `round_trip`, users and replicas reach the master through a proxy that delays all bytes.
+  // `configuration` has more arguments for each server.
   RedisGroup(const std::string& parent, int users, absl::Duration round_trip = {},
              const std::vector<std::string>& configuration = {}) {
     const std::vector<int> ports = Must(process::FreePorts(2));

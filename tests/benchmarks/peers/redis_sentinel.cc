@@ -21,8 +21,8 @@ namespace {
 
 constexpr size_t kServers = 3;
 
-// Runs the commands on a new connection, and returns the last word or number of the
-// last reply; empty after an error, or after a time-out that adds little to a failover.
+// Runs the commands on a new connection, and returns the last word or number of the last reply;
+// empty after an error, or after a time-out that adds little to a failover.
 std::string Ask(int port, const std::vector<const char*>& commands) {
   constexpr timeval kTimeout{0, 50'000};
   const std::unique_ptr<redisContext, decltype(&redisFree)> context(

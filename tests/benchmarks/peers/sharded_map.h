@@ -1,8 +1,8 @@
-// ShardedMap: what an application would write itself: a fast hash map of
-// strings in 64 shards, each with a reader-writer lock.
+// ShardedMap: what an application would write itself: a fast hash map of strings in 64 shards, each
+// with a reader-writer lock.
 //
-// It has no persistence, replication, expiry or eviction. A key is hashed once
-// for both shard and slot.
+// It has no persistence, replication, expiry or eviction. A key is hashed once for both shard and
+// slot.
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_TESTS_BENCHMARKS_PEERS_SHARDED_MAP_H_
@@ -52,8 +52,8 @@ class ShardedMap {
   static constexpr int kShift = 58;  // the upper 6 bits: the map uses the lower
 
   struct alignas(64) Shard {
-    // Not absl::Mutex: Debian's looks for deadlocks at every lock and unlock,
-    // which would flatter us.
+    // Not absl::Mutex: Debian's looks for deadlocks at every lock and unlock, which would flatter
+    // us.
     mutable std::shared_mutex mu;
     Map map;
   };

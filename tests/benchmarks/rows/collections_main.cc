@@ -1,5 +1,5 @@
-// The suite "collections": memory, speed and stalls of hashes, lists, sets, sorted
-// sets and streams, against the better of Redis and Valkey.
+// The suite "collections": memory, speed and stalls of hashes, lists, sets, sorted sets and
+// streams, against the better of Redis and Valkey.
 #include <algorithm>
 #include <atomic>
 #include <functional>

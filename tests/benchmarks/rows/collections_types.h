@@ -1,5 +1,5 @@
-// The five types of collection, as the suite "collections" uses them: in this
-// process, and by Redis' commands.
+// The five types of collection, as the suite "collections" uses them: in this process, and by
+// Redis' commands.
 #ifndef VIGIL_TESTS_BENCHMARKS_ROWS_COLLECTIONS_TYPES_H_
 #define VIGIL_TESTS_BENCHMARKS_ROWS_COLLECTIONS_TYPES_H_
 

@@ -1,5 +1,5 @@
-// Rows about what the log and the snapshots cost, over whole cycles of both, and what callers
-// feel of it. Keys have 16 bytes, and values 100.
+// Rows about what the log and the snapshots cost, over whole cycles of both, and what callers feel
+// of it. Keys have 16 bytes, and values 100.
 #include <atomic>
 #include <chrono>
 #include <fstream>
@@ -86,8 +86,9 @@ double BytesWritten() {
   return 0;
 }
 
-// At 5,000 writes a second, the log gets a blob for every five of them. This has the same blobs, but
-// does not wait. So many writes come during the snapshot, and only the next one is paid by them.
+// At 5,000 writes a second, the log gets a blob for every five of them. This has the same blobs,
+// but does not wait. So many writes come during the snapshot, and only the next one is paid by
+// them.
 void DiskBytes(const Settings& settings, Report& report, const char* row, uint64_t entries) {
   FilledNode node(settings, settings.Choose(entries, uint64_t{100'000}), row == kBytesFields);
   Must(node->admin().Checkpoint());

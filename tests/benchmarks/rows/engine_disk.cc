@@ -26,8 +26,7 @@ constexpr char kReplay[] = "load_10m_keys_from_log";
 
 constexpr int kThreads = 32;
 
-// Returns the durable writes per second of 32 threads, each of which waits for
-// its own write.
+// Returns the durable writes per second of 32 threads, each of which waits for its own write.
 template <typename Set>
 double DurableRate(const Set& set, const Keys& keys, double seconds) {
   const Values values;
@@ -52,8 +51,8 @@ double DurableRate(const Set& set, const Keys& keys, double seconds) {
   return static_cast<double>(writes) / watch.seconds();
 }
 
-// The same for 32 writers without threads: each begins its next write in the
-// callback of the previous one.
+// The same for 32 writers without threads: each begins its next write in the callback of the
+// previous one.
 class AsyncWriters {
  public:
   AsyncWriters(Node& node, const Keys& keys) : node_(node), keys_(keys) {}
@@ -117,8 +116,8 @@ void Writers(const Settings& settings, Report& report) {
 
 constexpr size_t kLoadKeyBytes = 16;
 
-// Fills a directory and closes the node. With `state` it first writes a snapshot; new keys
-// alone cause none. Returns the seconds that this took.
+// Fills a directory and closes the node. With `state` it first writes a snapshot; new keys alone
+// cause none. Returns the seconds that this took.
 double Create(const Options& options, uint64_t keys, bool state) {
   const Stopwatch watch;
   std::unique_ptr<Node> node = OpenMaster(options);

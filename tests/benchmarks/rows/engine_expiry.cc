@@ -1,6 +1,5 @@
-// Rows about keys that expire at the same time: how soon their memory is
-// returned although nobody reads them, and how much this slows down operations
-// on other keys.
+// Rows about keys that expire at the same time: how soon their memory is returned although nobody
+// reads them, and how much this slows down operations on other keys.
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
@@ -38,9 +37,8 @@ struct Kind {
   }
 };
 
-// Repeats a Get or a Set of a key that does not expire until `done`, which is
-// called every 10 ms, returns true. Returns the longest operation, by OwnTime,
-// in milliseconds.
+// Repeats a Get or a Set of a key that does not expire until `done`, which is called every 10 ms,
+// returns true. Returns the longest operation, by OwnTime, in milliseconds.
 template <typename Done>
 double WorstWhile(Ours& ours, uint64_t stay, Done done) {
   const Values values;
@@ -72,8 +70,8 @@ struct Expiry {
   double worst_ms = 0;  // the longest operation meanwhile
 };
 
-// Both sides have the same number of keys and measure for the same time. The
-// only difference is that with `expire` nine of ten keys expire meanwhile.
+// Both sides have the same number of keys and measure for the same time. The only difference is
+// that with `expire` nine of ten keys expire meanwhile.
 Expiry MeasureExpiry(const Settings& settings, const Kind& kind, bool expire) {
   const uint64_t keys = settings.Choose(1'000'000, 100'000);
   const uint64_t stay = keys / 10;
@@ -97,8 +95,7 @@ Expiry MeasureExpiry(const Settings& settings, const Kind& kind, bool expire) {
   };
   const Stopwatch watch;
   fill(0, stay);
-  // Late enough that the remaining keys are set before they expire, even on a
-  // slow machine.
+  // Late enough that the remaining keys are set before they expire, even on a slow machine.
   const absl::Time at = absl::Now() + absl::Seconds(20 * watch.seconds() + settings.Choose(2, 1));
   if (expire) set.expires_at = at;
   fill(stay, keys);
@@ -106,8 +103,8 @@ Expiry MeasureExpiry(const Settings& settings, const Kind& kind, bool expire) {
   if (absl::Now() > at) Must(absl::DeadlineExceededError("filled too late"));
   std::this_thread::sleep_for(absl::ToChronoNanoseconds(at - absl::Now()));
 
-  // A tenth of the keys stays, and about as much memory may be idle pages. The
-  // share of idle pages is larger in a small store.
+  // A tenth of the keys stays, and about as much memory may be idle pages. The share of idle pages
+  // is larger in a small store.
   const double allowed = settings.Choose(0.2, 0.9);
   constexpr double kSeconds = 3;
   Expiry result;

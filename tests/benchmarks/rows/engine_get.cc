@@ -59,9 +59,8 @@ void Zipfian(const Settings& settings, Report& report) {
   AgainstMaps(settings, report, keys, kZipfSharded, kZipfTbb);
 }
 
-// Returns the rate of all threads together, in million Gets per second. There
-// is one thread for each sequence of keys. The threads share a store, or have
-// one each.
+// Returns the rate of all threads together, in million Gets per second. There is one thread for
+// each sequence of keys. The threads share a store, or have one each.
 template <typename Store>
 double GetRate(const std::vector<Store*>& stores, const std::vector<Keys>& keys) {
   std::latch start(static_cast<ptrdiff_t>(keys.size()) + 1);
@@ -98,8 +97,7 @@ void TwoThreads(const Settings& settings, Report& report) {
         [&] { return GetRate(stores, one); });
   };
   const Medians rate = scaling(std::vector{&ours});
-  // The upper limit of this machine: two cores that other processes use, too,
-  // are less than two.
+  // The upper limit of this machine: two cores that other processes use, too, are less than two.
   const std::unique_ptr<Node> another = OpenMaster(OneMember());
   Ours others(*another);
   Fill(others, count);
@@ -134,8 +132,7 @@ double GetManyRate(const Node& node, const Keys& keys) {
   return rate;
 }
 
-// The same with single Gets. As with GetMany, all values of a batch exist at
-// the same time.
+// The same with single Gets. As with GetMany, all values of a batch exist at the same time.
 double GetsRate(const Node& node, const Keys& keys) {
   size_t bytes = 0;
   size_t reads = 0;

@@ -1,5 +1,5 @@
-// Rows about eviction: the hit ratio of caches of a given size. On a miss the
-// client sets the key, as a cache in front of a slower store would.
+// Rows about eviction: the hit ratio of caches of a given size. On a miss the client sets the key,
+// as a cache in front of a slower store would.
 #include <cstddef>
 #include <map>
 #include <memory>
@@ -49,9 +49,8 @@ class OurCache {
   std::unique_ptr<Node> node_;
 };
 
-// Returns the share of requests that were found. Requests come in batches of
-// 64, so that Redis can be asked through a pipeline; ours gets the same
-// batches.
+// Returns the share of requests that were found. Requests come in batches of 64, so that Redis can
+// be asked through a pipeline; ours gets the same batches.
 template <typename Cache>
 double HitRatio(Cache& cache, const Keys& trace) {
   constexpr size_t kBatch = 64;
@@ -95,8 +94,7 @@ struct Policy {
   bool judged = false;
 };
 
-// Only S3-FIFO, the policy for caches, has targets; the others are for
-// information.
+// Only S3-FIFO, the policy for caches, has targets; the others are for information.
 std::vector<Policy> OurPolicies() {
   return {{"s3fifo", Eviction::kS3Fifo, /*judged=*/true},
           {"allkeys_lru", Eviction::kAllkeysLru},
@@ -115,8 +113,8 @@ std::string RowName(const Trace& trace, const Policy& ours, const std::string& r
   return absl::StrCat("hit_ratio_", trace.name, "_", ours.name, "_vs_", redis);
 }
 
-// Fills the rows against one of Redis' policies. `own` keeps the hit ratios of
-// our policies, so that each runs only once per trace.
+// Fills the rows against one of Redis' policies. `own` keeps the hit ratios of our policies, so
+// that each runs only once per trace.
 void Against(const std::string& redis_policy, const Settings& settings, Report& report,
              const Trace& trace, const Keys& keys, std::map<std::string, double>& own) {
   std::vector<Policy> wanted;
@@ -142,8 +140,8 @@ void Against(const std::string& redis_policy, const Settings& settings, Report& 
 }
 
 void Measure(const Settings& settings, Report& report, const Trace& trace) {
-  // The measured memory of a key in Redis 7. It only fits the shape of the
-  // trace to the size of the cache, and affects no result otherwise.
+  // The measured memory of a key in Redis 7. It only fits the shape of the trace to the size of the
+  // cache, and affects no result otherwise.
   constexpr size_t kBytesPerKey = 216;
   const Keys keys =
       trace.make({.requests = settings.Choose<size_t>(4'000'000, 400'000),

@@ -1,5 +1,4 @@
-// Rows about an idle node: the latency of a single Set, and the CPU time of
-// doing nothing.
+// Rows about an idle node: the latency of a single Set, and the CPU time of doing nothing.
 #include <chrono>
 #include <memory>
 #include <string>
@@ -25,8 +24,8 @@ constexpr char kIdleCpu[] = "idle_node_cpu";
 
 uint64_t IdleKeyCount(const Settings& s) { return s.Choose(1'000'000, 100'000); }
 
-// Returns the median latency in nanoseconds of Sets that are 100 us apart. The
-// thread spins in between, so that its own wake-up is not measured.
+// Returns the median latency in nanoseconds of Sets that are 100 us apart. The thread spins in
+// between, so that its own wake-up is not measured.
 template <typename Store>
 double LoneSetNs(Store& store, const Keys& keys) {
   constexpr int64_t kPauseNs = 100'000;

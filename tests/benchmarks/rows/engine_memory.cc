@@ -1,5 +1,5 @@
-// Rows about memory: the overhead of a key in bytes, and the duration of the
-// operation in which the table grows.
+// Rows about memory: the overhead of a key in bytes, and the duration of the operation in which the
+// table grows.
 #include <algorithm>
 #include <cstdlib>
 #include <functional>
@@ -30,8 +30,7 @@ constexpr size_t kShortKey = 16;
 
 uint64_t GrownKeyCount(const Settings& s) { return s.Choose(10'000'000, 500'000); }
 
-// Returns the resident bytes per key beyond the key, which has 16 bytes, and
-// its value.
+// Returns the resident bytes per key beyond the key, which has 16 bytes, and its value.
 template <typename Store>
 double BytesOverPayload(Store& store, uint64_t keys, size_t value_bytes) {
   const Values values(value_bytes);
@@ -75,9 +74,9 @@ struct Worst {
 
 struct Growth {
   Worst operation;
-  // The longest pause of the same thread while it only read the clock: after
-  // each operation, for as long as that one took. This is what the machine
-  // adds, next to the same work of the other threads.
+  // The longest pause of the same thread while it only read the clock: after each operation, for as
+  // long as that one took. This is what the machine adds, next to the same work of the other
+  // threads.
   double clock_ms = 0;
 };
 
@@ -146,8 +145,7 @@ Growth GrowFromNothing(Store& store, uint64_t keys, const std::vector<Other>& ot
   return {worst, static_cast<double>(longest_pause) / 1e6};
 }
 
-// Runs `grow` several times, each in a process with a fresh heap. It gets the
-// number of the run.
+// Runs `grow` several times, each in a process with a fresh heap. It gets the number of the run.
 std::vector<Growth> Grow(int runs, const std::function<Growth(int)>& grow) {
   std::vector<Growth> all;
   for (int i = 0; i < runs; ++i) {
@@ -168,8 +166,8 @@ std::string Listed(const std::vector<Growth>& runs) {
   });
 }
 
-// A pause that the store makes is in every run. One that the machine makes, for
-// example by running another virtual machine, is not.
+// A pause that the store makes is in every run. One that the machine makes, for example by running
+// another virtual machine, is not.
 const Growth& BestOf(const std::vector<Growth>& runs) {
   return *std::min_element(runs.begin(), runs.end(), [](const Growth& a, const Growth& b) {
     return a.operation.ms < b.operation.ms;

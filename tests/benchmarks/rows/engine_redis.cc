@@ -1,5 +1,4 @@
-// Rows against Redis over its Unix socket, which an application might use
-// instead.
+// Rows against Redis over its Unix socket, which an application might use instead.
 #include <algorithm>
 #include <memory>
 #include <string>

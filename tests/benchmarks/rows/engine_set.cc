@@ -43,8 +43,8 @@ struct Sustained {
   double growth_bytes = 0;  // of resident memory, after the warm-up
 };
 
-// Calls Set without pause for `seconds`, and times each call. Reading the
-// resident memory, once a second, is not part of any timing.
+// Calls Set without pause for `seconds`, and times each call. Reading the resident memory, once a
+// second, is not part of any timing.
 template <typename Store>
 Sustained Sustain(Store& store, const Keys& keys, int seconds, int warm_up_seconds) {
   constexpr int64_t kSecond = 1'000'000'000;
@@ -91,8 +91,7 @@ void Measure(const Settings& settings, Report& report, const Keys& keys, uint64_
     }
   };
 
-  // A run of a minute is too long to alternate: measure the peer before and
-  // after.
+  // A run of a minute is too long to alternate: measure the peer before and after.
   measure_peer();
   Sustained sustained;
   {
@@ -160,12 +159,12 @@ void SetsOfTwoThreads(const Settings& settings, Report& report) {
   report.Add(kSetsOfTwoThreads, {.ours = rates.ours, .peer = rates.peer});
 }
 
-// Memory that may be in use although the data do not grow: the log in memory,
-// and the memtables of log and state, 64 MiB each.
+// Memory that may be in use although the data do not grow: the log in memory, and the memtables of
+// log and state, 64 MiB each.
 constexpr double kGrowthMib = 192;
 
-// The rows of the distributions differ in their names and in two targets: the
-// ratio to the map depends on how much of the map fits into the CPU cache.
+// The rows of the distributions differ in their names and in two targets: the ratio to the map
+// depends on how much of the map fits into the CPU cache.
 Measurement Of(const Names& rows, const std::string& distribution, Target vs_map, double rate_min,
                void (*measure)(const Settings&, Report&)) {
   const RowSpec against_map = {

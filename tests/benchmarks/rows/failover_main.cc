@@ -1,6 +1,5 @@
-// The suite "failover": how long writes pause when the master goes, in three
-// processes on the loopback device. Ours is measured by the three-node demo, which
-// also checks that nothing is lost.
+// The suite "failover": how long writes pause when the master goes, in three processes on the
+// loopback device. Ours is measured by the three-node demo, which also checks that nothing is lost.
 #include <algorithm>
 #include <cstdlib>
 #include <optional>

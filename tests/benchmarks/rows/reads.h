@@ -24,8 +24,7 @@ void Fill(Store& store, uint64_t keys) {
   for (size_t i = 0; i < each.size(); ++i) store.Set(each[i], values[i]);
 }
 
-// Ends the process if a key was not found: a failed lookup is faster than a
-// read.
+// Ends the process if a key was not found: a failed lookup is faster than a read.
 inline void MustHaveRead(size_t bytes, size_t reads) {
   if (bytes != reads * kValueBytes) {
     Must(absl::InternalError("a key was not found"));

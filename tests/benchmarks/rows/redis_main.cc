@@ -1,5 +1,5 @@
-// The suite "redis": vigil-server against the better of Redis and Valkey, through
-// Redis' own clients, with the same files.
+// The suite "redis": vigil-server against the better of Redis and Valkey, through Redis' own
+// clients, with the same files.
 #include <cstdlib>
 #include <functional>
 #include <map>
@@ -29,8 +29,8 @@ bool IsRate(const std::string& row) {
   return (row.starts_with("get_") || row.starts_with("set_")) && !row.ends_with("_p99");
 }
 
-// Each round starts its servers anew, so that the work that one side leaves for
-// the background does not slow the other.
+// Each round starts its servers anew, so that the work that one side leaves for the background does
+// not slow the other.
 void Compare(int rounds, const std::vector<std::string>& peers, Report& report,
              absl::FunctionRef<Sample(const std::string& program)> measure) {
   // By row, and by program.

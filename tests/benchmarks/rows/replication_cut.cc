@@ -1,6 +1,5 @@
-// Rows about a client that writes, without waiting, to a master that is cut off
-// from its group and returns: how long the master accepts writes, and what
-// becomes of them.
+// Rows about a client that writes, without waiting, to a master that is cut off from its group and
+// returns: how long the master accepts writes, and what becomes of them.
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -28,8 +27,7 @@ constexpr char kAccepts[] = "client_writes_during_cut";
 constexpr char kAfter[] = "client_writes_after_return";
 constexpr char kUnreported[] = "client_writes_during_cut_unreported";
 constexpr int kMembers = 3;
-// The default of isolation_timeout. Writes of any Ack must be refused after the
-// same time.
+// The default of isolation_timeout. Writes of any Ack must be refused after the same time.
 constexpr absl::Duration kIsolation = absl::Milliseconds(500);
 
 void SleepSeconds(double seconds) {
@@ -74,8 +72,7 @@ void MeasureCut(const Settings& settings, Report& report) {
   const int64_t healed_at = MonoNs();
   Must((*network)->Heal());
   cut.Await("return", [](const member::MemberState& s) { return s.follows(); });
-  // The client still writes. The dropped writes are reported once the group has
-  // newer records.
+  // The client still writes. The dropped writes are reported once the group has newer records.
   SleepSeconds(settings.Choose(5, 2));
   cut.Send(member::GetWritten{.after_ns = healed_at});
   const auto written = cut.Answer<member::Written>();

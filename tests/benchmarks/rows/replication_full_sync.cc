@@ -1,5 +1,5 @@
-// Rows about full syncs: how long they take, how much they slow down the master, and
-// how much memory they need.
+// Rows about full syncs: how long they take, how much they slow down the master, and how much
+// memory they need.
 #include <algorithm>
 #include <atomic>
 #include <csignal>
@@ -52,8 +52,8 @@ void Fill(Node& node, uint64_t begin, uint64_t end) {
   }
 }
 
-// A master that holds all keys, and one replica that is empty. The log has its
-// default size, so it may reach back to the first write.
+// A master that holds all keys, and one replica that is empty. The log has its default size, so it
+// may reach back to the first write.
 class SyncedGroup {
  public:
   SyncedGroup(const Settings& settings, uint64_t keys, bool on_disk)
@@ -65,8 +65,8 @@ class SyncedGroup {
   Node& master() { return group_.master(); }
   MemberProcess& replica() { return group_.replica(0); }
 
-  // Kills the replica, and removes its data: neither to load them nor to replace
-  // them is a part of the sync.
+  // Kills the replica, and removes its data: neither to load them nor to replace them is a part of
+  // the sync.
   void LeaveBehind() {
     if (replica().runs()) replica().Kill();
     std::filesystem::remove_all(replica().options().data_dir);
@@ -74,9 +74,8 @@ class SyncedGroup {
     std::this_thread::sleep_for(std::chrono::seconds(4));
   }
 
-  // Starts the replica, and calls work() repeatedly until the replica has all
-  // data. Returns the seconds that this took, including the start of the
-  // process.
+  // Starts the replica, and calls work() repeatedly until the replica has all data. Returns the
+  // seconds that this took, including the start of the process.
   double Sync(absl::FunctionRef<void()> work) {
     replica().Restart();
     std::atomic<bool> synced{false};
@@ -93,8 +92,8 @@ class SyncedGroup {
     synced = true;
     worker.join();
     if (state.keys < keys_) Must(absl::InternalError("the replica lacks keys"));
-    // An election now makes the replica a member again. If the next round killed
-    // it meanwhile, the group of two would be left without a master.
+    // An election now makes the replica a member again. If the next round killed it meanwhile, the
+    // group of two would be left without a master.
     while (!master().Set("synced", "", {.ack = Ack::kQuorum}).ok()) {
       if (watch.seconds() > seconds + 60)
         Must(absl::DeadlineExceededError("the replica is no member again"));
@@ -108,8 +107,8 @@ class SyncedGroup {
   Replicated group_;
 };
 
-// The fastest configuration of Redis: nothing touches a disk, and the replica
-// loads the data from the socket.
+// The fastest configuration of Redis: nothing touches a disk, and the replica loads the data from
+// the socket.
 class SyncedRedis {
  public:
   static absl::StatusOr<std::unique_ptr<SyncedRedis>> Start(const std::string& parent,
@@ -218,16 +217,16 @@ void ExtraMemory(const Settings& settings, Report& report) {
   const auto write_for = [&](double seconds) {
     for (const Stopwatch watch; watch.seconds() < seconds;) write();
   };
-  // Write until the memory that this load alone takes has reached its peak: the
-  // log in memory, and RocksDB's memtables.
+  // Write until the memory that this load alone takes has reached its peak: the log in memory, and
+  // RocksDB's memtables.
   write_for(settings.Choose(10, 2));
   // As long as the sync takes, because the load's own peaks come and go.
   PeakMemory before;
   write_for(settings.Choose(20, 2));
   const double without = before.StopMib();
   PeakMemory during;
-  // In a quick run the writer ends: with few cores it is faster than the sync,
-  // which would begin again and again.
+  // In a quick run the writer ends: with few cores it is faster than the sync, which would begin
+  // again and again.
   const uint64_t end = settings.Choose<uint64_t>(UINT64_MAX, next + 500'000);
   const double seconds = group.Sync([&] {
     if (next < end) return write();

@@ -29,8 +29,7 @@ constexpr int kWriters = 64;
 constexpr int kOtherMembers = 2;
 constexpr SetOptions kQuorum = {.ack = Ack::kQuorum};
 
-// After a stall the master refuses quorum writes for a moment. Nothing was
-// applied then.
+// After a stall the master refuses quorum writes for a moment. Nothing was applied then.
 void SetAtQuorum(Node& node, std::string_view key, std::string_view value) {
   absl::Status set;
   do {
@@ -96,8 +95,7 @@ double ThreadsRate(Node& node, const Keys& keys, int seconds) {
   return static_cast<double>(sets) / watch.seconds() / 1e3;
 }
 
-// Writers without threads: each begins its next Set in the callback of the
-// previous one.
+// Writers without threads: each begins its next Set in the callback of the previous one.
 class AsyncWriters {
  public:
   AsyncWriters(Node& node, const Keys& keys) : node_(node), keys_(keys) {}

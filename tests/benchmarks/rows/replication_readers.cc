@@ -1,5 +1,5 @@
-// Rows about a group of three with read replicas: how long those take to come up,
-// and what the group costs while it is idle.
+// Rows about a group of three with read replicas: how long those take to come up, and what the
+// group costs while it is idle.
 #include <time.h>
 
 #include <algorithm>

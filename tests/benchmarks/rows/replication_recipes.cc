@@ -1,5 +1,5 @@
-// Rows about the queue and the lock, beside the same steps as Lua scripts with WAIT 1; and
-// about a lock with many waiters, beside one with few.
+// Rows about the queue and the lock, beside the same steps as Lua scripts with WAIT 1; and about a
+// lock with many waiters, beside one with few.
 #include <atomic>
 #include <functional>
 #include <string>

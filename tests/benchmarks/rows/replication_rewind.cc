@@ -25,8 +25,8 @@ constexpr uint64_t kDropped = 1000;
 
 using Members = std::vector<std::unique_ptr<MemberProcess>>;
 
-// Returns the index of the master, after waiting until a master has committed a
-// record of its epoch.
+// Returns the index of the master, after waiting until a master has committed a record of its
+// epoch.
 size_t AwaitMaster(Members& members) {
   const absl::Time deadline = absl::Now() + absl::Seconds(60);
   while (absl::Now() < deadline) {
@@ -55,8 +55,8 @@ void Fill(MemberProcess& member, uint64_t first, uint64_t count) {
   member.Answer<member::Filled>();
 }
 
-// Returns the milliseconds that one rewind takes. All members hold the same
-// data before and after it.
+// Returns the milliseconds that one rewind takes. All members hold the same data before and after
+// it.
 double Rewind(Members& members, uint64_t round) {
   const size_t old = AwaitMaster(members);
   AwaitInSync(members, old);

@@ -1,5 +1,4 @@
-// The measurements of the suite "replication". Each function has a file of its
-// own.
+// The measurements of the suite "replication". Each function has a file of its own.
 #ifndef VIGIL_TESTS_BENCHMARKS_ROWS_REPLICATION_ROWS_H_
 #define VIGIL_TESTS_BENCHMARKS_ROWS_REPLICATION_ROWS_H_
 

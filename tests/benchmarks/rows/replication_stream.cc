@@ -1,5 +1,5 @@
-// Rows about the stream from a master to two replicas: its throughput, and how
-// old the data are that a replica shows meanwhile.
+// Rows about the stream from a master to two replicas: its throughput, and how old the data are
+// that a replica shows meanwhile.
 #include <algorithm>
 #include <functional>
 #include <memory>
@@ -31,8 +31,8 @@ constexpr char kLag[] = "replica_lag_p99";
 constexpr char kRedis[] = "write_throughput_with_two_replicas_vs_redis";
 constexpr char kRedisDisk[] = "write_throughput_with_two_replicas_on_disk_vs_redis_aof";
 
-// Writers wait while the replicas are further behind than this, so that the
-// measured rate can be sustained.
+// Writers wait while the replicas are further behind than this, so that the measured rate can be
+// sustained.
 constexpr int kUnreplicatedMib = 16;
 constexpr int kReplicas = 2;
 
@@ -44,9 +44,9 @@ struct Load {
   const int seconds;
 };
 
-// Returns thousand writes per second. Calls write(begin, end) for `batch` keys
-// at a time during load.seconds, and then settle(), which returns when every
-// replica has all writes. The time of settle() counts.
+// Returns thousand writes per second. Calls write(begin, end) for `batch` keys at a time during
+// load.seconds, and then settle(), which returns when every replica has all writes. The time of
+// settle() counts.
 double Rate(const Load& load, size_t batch, absl::FunctionRef<void(size_t, size_t)> write,
             absl::FunctionRef<void()> settle) {
   // Warm up: set all keys, and fill the log in memory.
@@ -130,11 +130,10 @@ double RedisRate(const Settings& settings, const Load& load, bool append_only) {
   });
 }
 
-// Returns the age of the data that the slower replica shows. The master gets
-// `k_per_second` thousand writes per second, in batches of one millisecond, and
-// among them now and then one of the key whose age is measured. Returns
-// kUnavailable if that rate was not reached because other processes took the
-// cores.
+// Returns the age of the data that the slower replica shows. The master gets `k_per_second`
+// thousand writes per second, in batches of one millisecond, and among them now and then one of the
+// key whose age is measured. Returns kUnavailable if that rate was not reached because other
+// processes took the cores.
 absl::StatusOr<member::Age> AgeAt(const Settings& settings, const Load& load, double k_per_second) {
   constexpr char kClock[] = "clock";
   constexpr size_t kEvery = 64;
@@ -215,8 +214,7 @@ void AgainstRedis(const Settings& settings, Report& report, const char* row, boo
   const Load load(settings);
   {
     const TempDir dir(settings.dir);
-    // Only check whether Redis is available. Do not use it here: this process
-    // must have one thread.
+    // Only check whether Redis is available. Do not use it here: this process must have one thread.
     const absl::StatusOr<std::unique_ptr<Redis>> redis = Redis::Start(dir.path(), {});
     if (!redis.ok()) return report.LeaveOut(row, std::string(redis.status().message()));
   }

@@ -7,8 +7,8 @@
 // of one of the two. At most one copy of the data is lost before all copies are whole again, so
 // every quorum write must survive.
 //
-// A fault is counted only if the recovery was still reported when the fault struck. A recovery
-// that does not come, or ends too early, is no error.
+// A fault is counted only if the recovery was still reported when the fault struck. A recovery that
+// does not come, or ends too early, is no error.
 //
 // Thread-safety: none; used on the group's thread.
 #ifndef VIGIL_TESTS_CLUSTER_CHAOS_AIMED_FAULTS_H_
@@ -37,8 +37,8 @@ class AimedFaults {
   // The names of all kinds, and of those that are possible in this group and on this machine.
   static std::vector<std::string> AllKinds();
   std::vector<std::string> Kinds() const;
-  // Afterwards every process runs, but the caller must heal the network. REQUIRES: `kind` is one
-  // of Kinds().
+  // Afterwards every process runs, but the caller must heal the network. REQUIRES: `kind` is one of
+  // Kinds().
   absl::Status Inject(const std::string& kind);
 
  private:

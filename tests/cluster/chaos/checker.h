@@ -1,6 +1,5 @@
-// Checker: records each attempted write and what its result promised. Check()
-// then compares them, write by write, with the data and with the files of
-// dropped writes.
+// Checker: records each attempted write and what its result promised. Check() then compares them,
+// write by write, with the data and with the files of dropped writes.
 //
 //   acknowledged  kQuorum, kCount  is in the data, or a later write of its key
 //                 kDisk            likewise, or is in a file, or lost with a disk (crashes.h)
@@ -8,20 +7,18 @@
 //   unknown       may be in the data, in a file, or nowhere
 //   refused       is nowhere
 //
-// Two numbers are counted independently and must be equal: *reported*, the
-// acknowledged writes that are in a file, and *measured*, the acknowledged
-// writes that the data lack and that no crash and no lost disk explains. A dropped
-// write whose key was written again later cannot be measured, and is counted
-// separately. A file must contain exactly what was written: key, value and
-// position in the log.
+// Two numbers are counted independently and must be equal: *reported*, the acknowledged writes that
+// are in a file, and *measured*, the acknowledged writes that the data lack and that no crash and
+// no lost disk explains. A dropped write whose key was written again later cannot be measured, and
+// is counted separately. A file must contain exactly what was written: key, value and position in
+// the log.
 //
-// A transaction raises its writer's counter and the total. So the total is the sum
-// of those counters, a file has both keys or neither, and the totals that are
-// published follow each other, up to the one in the data.
+// A transaction raises its writer's counter and the total. So the total is the sum of those
+// counters, a file has both keys or neither, and the totals that are published follow each other,
+// up to the one in the data.
 //
-// If the answer to a forwarded write is lost, the write may be applied twice,
-// and the first time be dropped. Such a *copy* has an older epoch than the
-// receipt.
+// If the answer to a forwarded write is lost, the write may be applied twice, and the first time be
+// dropped. Such a *copy* has an older epoch than the receipt.
 //
 // Pure. Thread-safety: none.
 #ifndef VIGIL_TESTS_CLUSTER_CHAOS_CHECKER_H_
@@ -86,8 +83,7 @@ class Checker {
   // As the report Heard.
   void OnHeard(int node, uint64_t previous, uint64_t total);
 
-  // `data` may come from any node, since all must be equal. REQUIRES: no write
-  // is in flight.
+  // `data` may come from any node, since all must be equal. REQUIRES: no write is in flight.
   Verdict Check(const std::vector<StoredEntry>& data, const std::vector<Dropped>& dropped,
                 const Crashes& crashes) const;
 

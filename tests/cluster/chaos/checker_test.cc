@@ -1,5 +1,4 @@
-// Tests of the checker of a chaos run: which losses it accepts, and that it
-// reports all others.
+// Tests of the checker of a chaos run: which losses it accepts, and that it reports all others.
 #include "tests/cluster/chaos/checker.h"
 
 #include <gmock/gmock.h>

@@ -1,8 +1,8 @@
 // Crashes: decides which writes may have been lost because a process died, or a disk was lost.
 //
-// kMemory promises only that a write is in the master's memory. A moment later
-// it is handed to the operating system, and survives a SIGKILL from then on. So
-// a write of epoch e at index i may be lost without a report only if
+// kMemory promises only that a write is in the master's memory. A moment later it is handed to the
+// operating system, and survives a SIGKILL from then on. So a write of epoch e at index i may be
+// lost without a report only if
 //
 //   - the process that was master of e was killed, or its disk had failed, and
 //   - the log that its next process found on disk ends before i, and
@@ -39,23 +39,21 @@ struct LogPosition {
 
 class Crashes {
  public:
-  // The process reported that it is master of `epoch`, and that it has handed
-  // over its log up to `persisted`.
+  // The process reported that it is master of `epoch`, and that it has handed over its log up to
+  // `persisted`.
   void OnMaster(Incarnation process, uint64_t epoch, uint64_t persisted) {
     Epoch& known = epochs_[epoch];
     known.masters.insert(process);
-    // Count `persisted` only after the next report that it is still master: one
-    // report of a process that was paused may combine the old role with the end
-    // of another log.
+    // Count `persisted` only after the next report that it is still master: one report of a process
+    // that was paused may combine the old role with the end of another log.
     if (known.unconfirmed) known.persisted = std::max(known.persisted, *known.unconfirmed);
     known.unconfirmed = persisted;
   }
-  // Another node named `node` as the master. This matters if the master is
-  // killed before it can report that itself.
+  // Another node named `node` as the master. This matters if the master is killed before it can
+  // report that itself.
   void OnNamed(int node, uint64_t epoch) { epochs_[epoch].named.insert(node); }
 
-  // The process was killed, or ended after its disk had failed. (A clean end
-  // loses nothing.)
+  // The process was killed, or ended after its disk had failed. (A clean end loses nothing.)
   void OnCrash(Incarnation process) { crashed_.insert(process); }
   // The process found a log up to `log_end` on its disk.
   void OnLoaded(Incarnation process, uint64_t log_end) { loaded_[process] = log_end; }

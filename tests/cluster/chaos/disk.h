@@ -1,8 +1,8 @@
-// Disk: the folder for a node's data. In a sandbox it is a separate in-memory
-// file system of limited size, which can be filled up.
+// Disk: the folder for a node's data. In a sandbox it is a separate in-memory file system of
+// limited size, which can be filled up.
 //
-// Lifetime: the destructor unmounts the file system; otherwise the kernel does
-// when the sandbox ends. REQUIRES: no process uses it any more.
+// Lifetime: the destructor unmounts the file system; otherwise the kernel does when the sandbox
+// ends. REQUIRES: no process uses it any more.
 #ifndef VIGIL_TESTS_CLUSTER_CHAOS_DISK_H_
 #define VIGIL_TESTS_CLUSTER_CHAOS_DISK_H_
 

@@ -6,8 +6,8 @@ namespace vigil::chaos {
 namespace {
 
 constexpr absl::Duration kShort = absl::Milliseconds(100);
-// How long a fault waits for its opportunity. If that does not come, the fault
-// is not counted, and this is no error.
+// How long a fault waits for its opportunity. If that does not come, the fault is not counted, and
+// this is no error.
 constexpr absl::Duration kOpportunityTimeout = absl::Seconds(10);
 
 bool TimedOut(const absl::Status& status) { return absl::IsDeadlineExceeded(status); }

@@ -20,17 +20,16 @@ namespace vigil::chaos {
 
 class Faults {
  public:
-  // All references must outlive this object. No fault lasts longer than
-  // `longest`. REQUIRES: no process of the group has been started.
+  // All references must outlive this object. No fault lasts longer than `longest`. REQUIRES: no
+  // process of the group has been started.
   Faults(Group& group, process::Network& network, const Disks& disks, Results& results, Dice dice,
          absl::Duration longest);
 
-  // The names of all kinds of faults, and of those that are possible on this
-  // machine.
+  // The names of all kinds of faults, and of those that are possible on this machine.
   static std::vector<std::string> AllKinds();
   std::vector<std::string> Kinds() const;
-  // Afterwards every process runs, but the caller must heal the network. REQUIRES: `kind` is one
-  // of Kinds().
+  // Afterwards every process runs, but the caller must heal the network. REQUIRES: `kind` is one of
+  // Kinds().
   absl::Status Inject(const std::string& kind);
 
  private:
@@ -58,8 +57,7 @@ class Faults {
   absl::Status ClockStepped();
   absl::Status FullDisk();
 
-  // Lets a fault last for a random time. Sometimes kills another process
-  // meanwhile.
+  // Lets a fault last for a random time. Sometimes kills another process meanwhile.
   absl::Status Hold(absl::Duration at_most);
   // Waits until the process has ended.
   absl::Status Quit(int node);

@@ -1,5 +1,5 @@
-// Group: the supervisor of a chaos run. It passes what the nodes report to the
-// checker and into the results.
+// Group: the supervisor of a chaos run. It passes what the nodes report to the checker and into the
+// results.
 #ifndef VIGIL_TESTS_CLUSTER_CHAOS_GROUP_H_
 #define VIGIL_TESTS_CLUSTER_CHAOS_GROUP_H_
 
@@ -78,8 +78,8 @@ class Group : public process::Supervisor {
   const Crashes& crashes() const { return crashes_; }
   // The dropped writes that the nodes handed back to their applications.
   const std::set<Dropped>& handed_back() const { return handed_back_; }
-  // Reads the files of dropped writes of all nodes. Returns kUnavailable if one
-  // of them is not final yet.
+  // Reads the files of dropped writes of all nodes. Returns kUnavailable if one of them is not
+  // final yet.
   absl::StatusOr<std::vector<Dropped>> ReadDropped() const;
 
  private:

@@ -1,6 +1,6 @@
 // The functions through which libstdc++, Abseil and gRPC read the wall clock or wait for it, for
-// stepped_clock.h. As in the kernel, a wait ends when that clock reaches its deadline, also after
-// a step. The monotonic clock is left alone.
+// stepped_clock.h. As in the kernel, a wait ends when that clock reaches its deadline, also after a
+// step. The monotonic clock is left alone.
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <linux/futex.h>
@@ -30,8 +30,8 @@ const volatile int64_t* ahead_ns = nullptr;
 
 absl::Duration Ahead() { return absl::Nanoseconds(ahead_ns ? *ahead_ns : 0); }
 
-// Calls `wait` with true deadlines, often enough to notice a step, for as long as it returns
-// true: it has timed out.
+// Calls `wait` with true deadlines, often enough to notice a step, for as long as it returns true:
+// it has timed out.
 template <typename Wait>
 void WaitInSlices(const timespec& deadline, Wait wait) {
   for (bool is_last = false; !is_last;) {

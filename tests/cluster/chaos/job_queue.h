@@ -1,5 +1,5 @@
-// JobQueue: one process' use of collections. It numbers jobs, enters each into a collection
-// of every type by one Update, and pops them from the list. It reports as wrong
+// JobQueue: one process' use of collections. It numbers jobs, enters each into a collection of
+// every type by one Update, and pops them from the list. It reports as wrong
 //
 //   - more skipped jobs than pops in doubt: those that failed, or missed their quorum;
 //   - a job that is popped twice with a quorum;

@@ -1,5 +1,5 @@
-// LockChecker: checks what the holders of locks report, in any order: no token has two holders,
-// and each holder's time ends before that of the next higher token begins. So tokens never fall.
+// LockChecker: checks what the holders of locks report, in any order: no token has two holders, and
+// each holder's time ends before that of the next higher token begins. So tokens never fall.
 #ifndef VIGIL_TESTS_CLUSTER_CHAOS_LOCK_CHECKER_H_
 #define VIGIL_TESTS_CLUSTER_CHAOS_LOCK_CHECKER_H_
 

@@ -41,8 +41,8 @@ void CompeteForLock(const std::stop_token& stop, Store* store, absl::Duration tt
 }
 
 void CompeteForLead(const std::stop_token& stop, Store* store) {
-  // After a pause a job can run before it is stopped. So all that it knows for certain is
-  // that its lead began, and so ended, after this time.
+  // After a pause a job can run before it is stopped. So all that it knows for certain is that its
+  // lead began, and so ended, after this time.
   uint64_t campaign = MachineNanos();
   const auto job = [&](const std::stop_token& lost, uint64_t token) {
     process::SendReport(Held{"leader", token, MachineNanos(), campaign});

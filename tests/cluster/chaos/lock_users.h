@@ -1,5 +1,5 @@
-// The threads of a node's process that compete with the other processes for a lock and for
-// the lead, until they are stopped. They report to the LockChecker.
+// The threads of a node's process that compete with the other processes for a lock and for the
+// lead, until they are stopped. They report to the LockChecker.
 #ifndef VIGIL_TESTS_CLUSTER_CHAOS_LOCK_USERS_H_
 #define VIGIL_TESTS_CLUSTER_CHAOS_LOCK_USERS_H_
 

@@ -1,6 +1,5 @@
-// chaos: the supervisor of a chaos run. It runs three nodes in three processes,
-// each with a network and a disk of its own, under a steady load, and injects
-// faults. See --help.
+// chaos: the supervisor of a chaos run. It runs three nodes in three processes, each with a network
+// and a disk of its own, under a steady load, and injects faults. See --help.
 #include <algorithm>
 #include <cstdint>
 #include <cstdio>
@@ -75,8 +74,8 @@ int Complain(const absl::Status& status, int exit_status) {
   return exit_status;
 }
 
-// Creates a network in a sandbox, or on the loopback device if the machine does
-// not allow a sandbox. `sandbox` tells which.
+// Creates a network in a sandbox, or on the loopback device if the machine does not allow a
+// sandbox. `sandbox` tells which.
 absl::StatusOr<std::unique_ptr<process::Network>> MakeNetwork(const Flags& flags,
                                                               const std::string& folder,
                                                               bool& sandbox) {
@@ -119,9 +118,8 @@ int Supervise(Flags flags, const std::vector<std::string>& arguments) {
   if (flags.seed == 0) flags.seed = std::random_device()();
   PrintEvent(absl::StrCat("seed ", flags.seed));
 
-  // The order matters: these are destroyed in reverse, so that all processes
-  // have ended before their disks are unmounted, and the disks are unmounted
-  // before the folder is removed.
+  // The order matters: these are destroyed in reverse, so that all processes have ended before
+  // their disks are unmounted, and the disks are unmounted before the folder is removed.
   process::EventLoop loop;
   const auto workspace = process::Workspace::Create(flags.dir);
   if (!workspace.ok()) return Complain(workspace.status(), kWrongOptions);

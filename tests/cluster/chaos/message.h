@@ -1,5 +1,4 @@
-// What the supervisor and a node's process tell each other besides
-// node_protocol.h.
+// What the supervisor and a node's process tell each other besides node_protocol.h.
 #ifndef VIGIL_TESTS_CLUSTER_CHAOS_MESSAGE_H_
 #define VIGIL_TESTS_CLUSTER_CHAOS_MESSAGE_H_
 
@@ -22,8 +21,7 @@ struct WriterOptions {
 
 // ---- Commands ---------------------------------------------------------------
 
-// Writes that many large values as fast as the quorum acknowledges them. The
-// answer is Flooded.
+// Writes that many large values as fast as the quorum acknowledges them. The answer is Flooded.
 struct Flood {
   static constexpr std::string_view kVerb = "flood";
   uint64_t writes = 0;
@@ -53,17 +51,16 @@ struct CompareCopies {
 
 // ---- Reports ----------------------------------------------------------------
 
-// The node has loaded its data, and its log ends here. Sent before anything can
-// change the log.
+// The node has loaded its data, and its log ends here. Sent before anything can change the log.
 struct Loaded {
   static constexpr std::string_view kVerb = "loaded";
   uint64_t log_end = 0;
   auto Fields() { return std::tie(log_end); }
 };
 
-// A write begins: number `number` of its key. Both sides compute its value from
-// the two (write.h). Sent before the node gets the write, so that every value
-// in the data is known even if the process is killed meanwhile.
+// A write begins: number `number` of its key. Both sides compute its value from the two (write.h).
+// Sent before the node gets the write, so that every value in the data is known even if the process
+// is killed meanwhile.
 struct Invoked {
   static constexpr std::string_view kVerb = "invoked";
   std::string key;
@@ -96,8 +93,7 @@ struct StaleRead {
   auto Fields() { return std::tie(what); }
 };
 
-// The node's subscriber got the message `total`, and before it `previous`; 0: none,
-// or a gap.
+// The node's subscriber got the message `total`, and before it `previous`; 0: none, or a gap.
 struct Heard {
   static constexpr std::string_view kVerb = "heard";
   uint64_t previous = 0;
@@ -115,8 +111,7 @@ struct HandedBack {
   auto Fields() { return std::tie(key, value, epoch, index); }
 };
 
-// The number of dropped records that could not be reported, because the log no
-// longer held them.
+// The number of dropped records that could not be reported, because the log no longer held them.
 struct UnreadableDrops {
   static constexpr std::string_view kVerb = "unreadable";
   uint64_t records = 0;

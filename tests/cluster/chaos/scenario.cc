@@ -13,13 +13,12 @@
 namespace vigil::chaos {
 namespace {
 
-// The limit from the end of the last fault until all nodes are in sync. TCP
-// alone may take several seconds until its next retry, and sentinels back off
-// for up to ten.
+// The limit from the end of the last fault until all nodes are in sync. TCP alone may take several
+// seconds until its next retry, and sentinels back off for up to ten.
 constexpr absl::Duration kRecovery = absl::Seconds(60);
 constexpr absl::Duration kConvergence = absl::Seconds(20);
-// A fault that was asked for may miss its moment: a rewind can be over before
-// the kill. The run goes on for it, up to so many rounds of all faults.
+// A fault that was asked for may miss its moment: a rewind can be over before the kill. The run
+// goes on for it, up to so many rounds of all faults.
 constexpr size_t kChances = 5;
 // A run of this length fails unless a fault has hit each kind of recovery.
 constexpr absl::Duration kLongRun = absl::Minutes(2);

@@ -1,11 +1,10 @@
-// Scenario: the course of a chaos run. It injects one fault after the other,
-// chosen by the seed. At intervals it repairs everything, stops all writers,
-// and checks all data.
+// Scenario: the course of a chaos run. It injects one fault after the other, chosen by the seed. At
+// intervals it repairs everything, stops all writers, and checks all data.
 //
 //   form ─▶ { faults ... ─▶ in sync ─▶ halt ─▶ converged ─▶ dump ─▶ check } ...
 //
-// The seed decides which faults come, but not their exact timing: a repeated
-// run has the same faults, but rarely the same outcome.
+// The seed decides which faults come, but not their exact timing: a repeated run has the same
+// faults, but rarely the same outcome.
 #ifndef VIGIL_TESTS_CLUSTER_CHAOS_SCENARIO_H_
 #define VIGIL_TESTS_CLUSTER_CHAOS_SCENARIO_H_
 
@@ -28,8 +27,8 @@ namespace vigil::chaos {
 struct ScenarioOptions {
   absl::Duration time;              // with faults; the checks take additional time
   uint64_t failovers = UINT64_MAX;  // ends the run after that many
-  // The limit for each fault. The default is several times down_after and the
-  // election that follows.
+  // The limit for each fault. The default is several times down_after and the election that
+  // follows.
   absl::Duration longest = absl::Seconds(4);
   absl::Duration check_period = absl::Seconds(15);
   std::vector<std::string> kinds;  // of faults; empty: all
@@ -41,9 +40,8 @@ class Scenario {
   Scenario(Group& group, process::Network& network, const Disks& disks, Results& results,
            uint64_t seed, const ScenarioOptions& options);
 
-  // Returns OK if the run was completed; `results` has the findings. Otherwise
-  // the group did not recover, a node ended by itself, a check failed, or the
-  // machine lacks something.
+  // Returns OK if the run was completed; `results` has the findings. Otherwise the group did not
+  // recover, a node ended by itself, a check failed, or the machine lacks something.
   absl::Status Run();
 
   // The names of all kinds of faults.
@@ -54,13 +52,13 @@ class Scenario {
   absl::Status Form();
   // Injects a fault and repairs it. The group may not have recovered yet.
   absl::Status Inject(const std::string& kind);
-  // Waits until all nodes follow one master, and, while the writers run, until
-  // a quorum has acknowledged a new write of each node.
+  // Waits until all nodes follow one master, and, while the writers run, until a quorum has
+  // acknowledged a new write of each node.
   absl::Status AwaitInSync();
   absl::Status Check();
   absl::Status CompareDigests();
-  // Reads the dropped writes of all nodes, once their files are final and were
-  // reported to the application.
+  // Reads the dropped writes of all nodes, once their files are final and were reported to the
+  // application.
   absl::StatusOr<std::vector<Dropped>> AwaitDropped();
   absl::Status AwaitConvergence();
   // Has all nodes dump their data. Returns where each first differs from the first node's.

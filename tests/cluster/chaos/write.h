@@ -1,6 +1,6 @@
-// Write: the definitions that the writers in the nodes' processes share with
-// the checker in the supervisor. Each key has a single writer, which numbers
-// its writes to the key. Both sides compute the value from key and number.
+// Write: the definitions that the writers in the nodes' processes share with the checker in the
+// supervisor. Each key has a single writer, which numbers its writes to the key. Both sides compute
+// the value from key and number.
 //
 // Pure.
 #ifndef VIGIL_TESTS_CLUSTER_CHAOS_WRITE_H_
@@ -15,15 +15,14 @@
 
 namespace vigil::chaos {
 
-// What the success of a write promises. The first three have the names of their
-// Ack.
+// What the success of a write promises. The first three have the names of their Ack.
 enum class Promise {
   kMemory,  // kept, reported as dropped, or lost with a killed process
   kDisk,    // kept, or reported as dropped
   kQuorum,  // kept
   kCount,   // the same for an Increment by one, which does not use ValueOf
-  // The same for a transaction that adds one both to its key and to kTotalKey, and
-  // publishes the new total.
+  // The same for a transaction that adds one both to its key and to kTotalKey, and publishes the
+  // new total.
   kTransaction,
 };
 
@@ -44,8 +43,8 @@ enum class Outcome {
   kRefused,  // nothing was applied
 };
 
-// The limit of a node's log on disk. It is short, so that after a flood of
-// writes a replica that was away needs a full sync.
+// The limit of a node's log on disk. It is short, so that after a flood of writes a replica that
+// was away needs a full sync.
 inline constexpr uint64_t kLogBytes = 4 << 20;
 
 // The prefix of keys with large values, which fill up the log.
@@ -61,8 +60,8 @@ inline constexpr uint64_t kPaddingKeys = 160;  // of kFloodBytes each
 // values take three quarters of it.
 inline constexpr size_t kFirstMemoryLimitBytes = 9 << 20;
 
-// The value is unique and contains its key, so that a value under a wrong key
-// is noticed. Its size differs from write to write.
+// The value is unique and contains its key, so that a value under a wrong key is noticed. Its size
+// differs from write to write.
 inline std::string ValueOf(std::string_view key, uint64_t number) {
   std::string value = absl::StrCat(std::string(key), "=", number, " ");
   const bool large = key.rfind(kFloodPrefix, 0) == 0;

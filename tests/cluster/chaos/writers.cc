@@ -16,16 +16,14 @@
 namespace vigil::chaos {
 namespace {
 
-// Much shorter than a full sync over a slow link, so that the supervisor sees
-// it.
+// Much shorter than a full sync over a slow link, so that the supervisor sees it.
 constexpr absl::Duration kStatePeriod = absl::Milliseconds(20);
 
 constexpr size_t kSlots = 16;  // keys of one thread that are overwritten
 
 // Shorter than most faults, so that writes time out during a fault.
 constexpr absl::Duration kTimeout = absl::Seconds(2);
-// The pause after an error: long enough not to spin, but short compared to a
-// failover.
+// The pause after an error: long enough not to spin, but short compared to a failover.
 constexpr absl::Duration kErrorPause = absl::Milliseconds(10);
 
 Ack AckOf(Promise promise) {
@@ -79,8 +77,8 @@ uint64_t CountIn(std::string_view text) {
   return process::ParseField(text, count) ? count : 0;
 }
 
-// The body of Promise::kTransaction. It does not use Increment, so that a stale
-// read loses an update.
+// The body of Promise::kTransaction. It does not use Increment, so that a stale read loses an
+// update.
 absl::Status AddToBoth(Transaction& t, std::string_view own) {
   std::string count;
   for (const std::string_view key : {own, std::string_view(kTotalKey)}) {
@@ -161,8 +159,8 @@ int RunNodeProcess(const process::NodeConfig& config, const WriterOptions& optio
     o.max_memory = kFirstMemoryLimitBytes;
     o.eviction = Eviction::kNoEviction;
   }
-  // One node is often killed in a checkpoint. The others can still rewind after a cut, which
-  // a node cannot if its snapshot has the writes that are to be dropped.
+  // One node is often killed in a checkpoint. The others can still rewind after a cut, which a node
+  // cannot if its snapshot has the writes that are to be dropped.
   o.checkpoint_period = config.index == 0 ? absl::Milliseconds(500) : absl::Seconds(10);
   o.check_period = absl::Seconds(1);
   o.on_event = [](const Event& event) {
@@ -198,8 +196,8 @@ void Writers::Start() {
     while (Pause(stop, 2 * period_)) jobs_.Step();
   });
   threads_.emplace_back([this](const std::stop_token& stop) { Transact(stop); });
-  // Most faults end the shortest lease. The others outlast a failover, so that a
-  // takeover could come too early.
+  // Most faults end the shortest lease. The others outlast a failover, so that a takeover could
+  // come too early.
   for (const int ttl : {1, 2, 3}) threads_.emplace_back(CompeteForLock, &node_, absl::Seconds(ttl));
   threads_.emplace_back(CompeteForLead, &node_);
   threads_.emplace_back(PushJobs, &node_);

@@ -1,6 +1,5 @@
-// Writers: the application inside a node's process. Its threads write to their
-// own node, which forwards the writes while it is a replica, and report each
-// attempt and its outcome.
+// Writers: the application inside a node's process. Its threads write to their own node, which
+// forwards the writes while it is a replica, and report each attempt and its outcome.
 //
 //   m:<node>:<incarnation>:<n>      kMemory (each eighth kDisk), a new key each time
 //   n:<node>:<incarnation>:<slot>:<generation>   kMemory, overwritten
@@ -10,10 +9,10 @@
 //   flood:<node>:<incarnation>:<slot>:<generation>   large values, kQuorum
 //   j:<node>:<incarnation>/...      collections (job_queue.h)
 //
-// After a write with an unknown outcome its key is never written again, because
-// a late copy of that write might overwrite the next one. Now and then a writer
-// reads back a value that a quorum acknowledged, with a linearizable read. As
-// each key has a single writer, exactly one value is correct.
+// After a write with an unknown outcome its key is never written again, because a late copy of that
+// write might overwrite the next one. Now and then a writer reads back a value that a quorum
+// acknowledged, with a linearizable read. As each key has a single writer, exactly one value is
+// correct.
 //
 // Lifetime: Stop, or the destructor, waits for the writes in flight.
 #ifndef VIGIL_TESTS_CLUSTER_CHAOS_WRITERS_H_
@@ -55,8 +54,8 @@ class Writers : public process::Application {
     uint64_t generation = 0;
     uint64_t number = 0;
   };
-  // The state of one thread. It is kept across Stop(), so that no combination
-  // of key and number is used twice.
+  // The state of one thread. It is kept across Stop(), so that no combination of key and number is
+  // used twice.
   struct ThreadState {
     uint64_t fresh = 0;
     std::vector<HotKey> hot;

@@ -1,5 +1,5 @@
-// Tests of a node on somebody else's disk: a small volume, one that others fill,
-// and a process without a free descriptor. Each runs in a process of its own.
+// Tests of a node on somebody else's disk: a small volume, one that others fill, and a process
+// without a free descriptor. Each runs in a process of its own.
 #include <fcntl.h>
 #include <gtest/gtest.h>
 #include <sys/mount.h>
@@ -89,8 +89,7 @@ Nodes OpenAll(const std::vector<Options>& group) {
   return nodes;
 }
 
-// Sets values of 1 KiB, in turn for `keys` keys. Returns the most that `volume`
-// held meanwhile.
+// Sets values of 1 KiB, in turn for `keys` keys. Returns the most that `volume` held meanwhile.
 uint64_t Overwrite(Node& node, uint64_t keys, uint64_t mib, const std::string& volume) {
   const std::string value(1024, 'v');
   uint64_t peak = 0;
@@ -164,8 +163,8 @@ TEST(GuestDisk, ANodeWhoseDataFillTheVolumeOpensAndIsRelievedByDeletions) {
     const std::vector<Options> group = test::OptionsOfGroup(1, folder);
     const std::string& volume = group[0].data_dir;
     MountVolume(volume, 32);
-    // Before the data fill the volume, writes may have to wait until the node has dropped old
-    // files and looked again, which it does four times a second.
+    // Before the data fill the volume, writes may have to wait until the node has dropped old files
+    // and looked again, which it does four times a second.
     const uint64_t keys = WriteUntilRefused(**OpenAll(group)[0], "is full", absl::Seconds(1));
     Require(keys * (16 << 10) > 32 * kMiB / 3, absl::StrCat("only ", keys, " keys"));
     const Nodes nodes = OpenAll(group);

@@ -1,5 +1,5 @@
-// Tests of the resident memory that a node adds to its process, and of how long
-// it can hold up a reader.
+// Tests of the resident memory that a node adds to its process, and of how long it can hold up a
+// reader.
 #include <gtest/gtest.h>
 
 #include <cstdio>
@@ -34,8 +34,8 @@ double StatusMiB(std::string_view name) {
   return kib / 1024;
 }
 
-// Runs `scenario` in a new process: in this one, malloc has free memory from
-// other tests, in which growth could hide.
+// Runs `scenario` in a new process: in this one, malloc has free memory from other tests, in which
+// growth could hide.
 void InANewProcess(const std::function<void()>& scenario) {
   GTEST_FLAG_SET(death_test_style, "threadsafe");
   const auto run = [&] {
@@ -66,8 +66,8 @@ class Store {
   Node& node() { return **node_; }
   static std::string Key(size_t i) { return absl::StrCat("key", i); }
 
-  // Sets new keys, with values of `min` to `max` bytes and `total` in all. Reads
-  // some older ones, so that they outlive their neighbours.
+  // Sets new keys, with values of `min` to `max` bytes and `total` in all. Reads some older ones,
+  // so that they outlive their neighbours.
   void Write(size_t total, size_t min, size_t max, const SetOptions& how = {}) {
     const size_t first = keys_;
     for (size_t written = 0; written < total;) {
@@ -153,8 +153,8 @@ TEST(GuestMemorySlow, AFullCacheStaysNearItsLimit) {
   ExpectAFullCacheIsBounded(256, /*on_disk=*/false, 2);
 }
 
-// Regression test: in a large table, the search for expired keys took all of the
-// housekeeper's time, and nothing was evicted.
+// Regression test: in a large table, the search for expired keys took all of the housekeeper's
+// time, and nothing was evicted.
 TEST(GuestMemory, AStoreThatIsOpenedWithALowerLimitSoonKeepsIt) {
   Store store(0, /*on_disk=*/true);
   store.Write(1'500'000 * 140, 100, 100);
@@ -164,8 +164,8 @@ TEST(GuestMemory, AStoreThatIsOpenedWithALowerLimitSoonKeepsIt) {
   EXPECT_GT(store.node().status().memory.used_bytes, 28 * kMiB);
 }
 
-// Regression test: this took seconds, with the key's shard locked. The processor
-// time of the scan bounds any reader's wait, however busy the machine is.
+// Regression test: this took seconds, with the key's shard locked. The processor time of the scan
+// bounds any reader's wait, however busy the machine is.
 TEST(GuestReaders, NoPatternKeepsAScanBusyForLong) {
   Store store(0, /*on_disk=*/false);
   const std::string key(40'000, 'a');

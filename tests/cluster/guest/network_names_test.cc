@@ -1,5 +1,5 @@
-// Members that are known by name. Each scenario runs in a process of its own, with
-// its own network, /etc/hosts and name server.
+// Members that are known by name. Each scenario runs in a process of its own, with its own network,
+// /etc/hosts and name server.
 #include <arpa/inet.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -63,8 +63,7 @@ TEST(Network, AMasterThatRefusesWritesSaysWhyInItsUnavailableReason) {
   EXPECT_TRUE(UnavailableReasonBecomes(master, "too few members are in reach"));
 }
 
-// Regression test: it and a member that had been away elected a master without the
-// quorum writes.
+// Regression test: it and a member that had been away elected a master without the quorum writes.
 TEST(Network, AnOldCopyCountsForNothingUntilItHasANewIdentity) {
   namespace fs = std::filesystem;
   Group group(3, test::OnDisk());

@@ -23,8 +23,8 @@
 namespace vigil::guest_process {
 namespace {
 
-// What `SystemCallFilter=~ @privileged @resources` of Debian's redis-server.service
-// forbids, as far as all architectures have it.
+// What `SystemCallFilter=~ @privileged @resources` of Debian's redis-server.service forbids, as far
+// as all architectures have it.
 constexpr uint32_t kForbiddenCalls[] = {
     // @resources
     SYS_ioprio_set, SYS_mbind, SYS_migrate_pages, SYS_move_pages, SYS_sched_setaffinity,

@@ -72,8 +72,8 @@ TEST_P(ProcessLimits, OpenSaysThatAddressSpaceIsShort) {
 
 TEST_P(ProcessLimits, OpenSaysThatThreadsAreShort) {
   InFreshProcess([&] {
-    // The limit does not hold for root, and counts all threads of a user: in a
-    // user namespace, only those in it.
+    // The limit does not hold for root, and counts all threads of a user: in a user namespace, only
+    // those in it.
     chmod(folder_.c_str(), 0777);
     constexpr uid_t kUnusedIds = 2'000'000'000;
     const bool counted_alone = getuid() == 0

@@ -56,8 +56,8 @@ inline TlsOptions TlsFiles(const test::TestAuthority& authority, const std::stri
   return tls;
 }
 
-// A death test runs the test anew in a fresh process, up to its scenario. The
-// environment tells that process the folder of this one.
+// A death test runs the test anew in a fresh process, up to its scenario. The environment tells
+// that process the folder of this one.
 class ProcessScenario : public testing::Test {
  protected:
   static constexpr char kFolderVariable[] = "VIGIL_SCENARIO_FOLDER";

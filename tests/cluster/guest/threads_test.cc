@@ -26,8 +26,8 @@ using test::Eventually;
 using test::LiveGroup;
 using test::OptionsOfGroup;
 
-// The threads that were started since it was made, except for gRPC's: their number
-// depends on its version, and on the number of cores.
+// The threads that were started since it was made, except for gRPC's: their number depends on its
+// version, and on the number of cores.
 class NewThreads {
  public:
   std::vector<std::string> names() const {

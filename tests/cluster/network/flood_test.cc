@@ -1,5 +1,5 @@
-// Tests that a stranger cannot use up a node's memory, its descriptors, or its
-// places for connections: with a secret alone, and with certificates, too.
+// Tests that a stranger cannot use up a node's memory, its descriptors, or its places for
+// connections: with a secret alone, and with certificates, too.
 #include <gmock/gmock.h>
 #include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
@@ -78,8 +78,8 @@ class Http2Peer {
 
   // Begins calls, and sends no request.
   void OpenStreams(uint32_t streams, const std::string& path = "/vigil.v1.Sentinel/Ask") {
-    // The first call puts its headers into the table of HPACK, so that the
-    // others take 15 bytes each.
+    // The first call puts its headers into the table of HPACK, so that the others take 15 bytes
+    // each.
     std::string first;
     std::string later;
     const auto add = [&](const std::string& name, const std::string& value) {

@@ -1,5 +1,4 @@
-// Tests of a full sync as the application sees it, over a link that is slow and
-// counts its bytes.
+// Tests of a full sync as the application sees it, over a link that is slow and counts its bytes.
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -60,8 +59,7 @@ class NodeFullSync : public testing::Test {
     group_->Open(away_);
   }
 
-  // Opens the replica, and returns in the middle of its sync, which lasts until
-  // EndSync().
+  // Opens the replica, and returns in the middle of its sync, which lasts until EndSync().
   void BeginSync() {
     OpenBehindSlowLink();
     ASSERT_TRUE(Eventually([&] { return shown_keys_ > 0; }));

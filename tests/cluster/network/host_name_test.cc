@@ -1,5 +1,5 @@
-// Members that are known by host names. The test is alone in its process, which
-// gets an /etc/hosts of its own.
+// Members that are known by host names. The test is alone in its process, which gets an /etc/hosts
+// of its own.
 #include <gtest/gtest.h>
 #include <sys/mount.h>
 

@@ -1,6 +1,5 @@
-// Tests of certificates and secrets in groups of real nodes. Members connect,
-// strangers are refused, both sides report why, and certificates and secrets
-// can be replaced while the nodes run.
+// Tests of certificates and secrets in groups of real nodes. Members connect, strangers are
+// refused, both sides report why, and certificates and secrets can be replaced while the nodes run.
 #include <gmock/gmock.h>
 #include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
@@ -43,8 +42,7 @@ class Nodes {
     options = OptionsOfGroup(3, folder_.path());
     for (Options& o : options) change(o);
   }
-  // Opens all nodes, and makes a first write: a group is formed by all its
-  // members.
+  // Opens all nodes, and makes a first write: a group is formed by all its members.
   void Open() {
     for (const Options& o : options) {
       nodes.push_back(std::make_unique<LiveNode>(o));
@@ -64,8 +62,7 @@ class Nodes {
       return true;
     });
   }
-  // Reopens node c without its data and with changed options. The other nodes
-  // keep working.
+  // Reopens node c without its data and with changed options. The other nodes keep working.
   void ReopenC(const LiveGroup::Change& change) {
     nodes.pop_back();
     Options c = options[2];
@@ -128,8 +125,7 @@ TEST(NodeSecurity, AGroupWithCertificatesAndASecretReplicatesAndFailsOver) {
   })) << group.nodes.back()->LogText();
 }
 
-// Only c has a certificate of another authority; c trusts the group's
-// authority, too.
+// Only c has a certificate of another authority; c trusts the group's authority, too.
 TEST(NodeSecurity, ANodeOfAnotherAuthorityIsRefusedAndTheOthersSayWhy) {
   const TestAuthority ours;
   const TestAuthority theirs("their authority");
@@ -244,8 +240,7 @@ TEST(NodeSecurity, ANodeWithOtherDataIsRefusedAndSaysWhy) {
   EXPECT_FALSE(group.at(2)->Get("k").ok());
 }
 
-// The running nodes change from {old} to {new} one after the other, and no
-// write fails.
+// The running nodes change from {old} to {new} one after the other, and no write fails.
 TEST(NodeSecurity, ASecretIsReplacedWithoutAGap) {
   const std::string old = kSecret;
   const std::string fresh = "another one, of the same group";
@@ -418,8 +413,7 @@ TEST(NodeSecurity, ReplacedFilesAreUsedAndTheOldOnesRefused) {
   const std::string address = group.master().status().server.address;
   EXPECT_TRUE(AskIn(address, old).ok()) << AskIn(address, old);
   EXPECT_FALSE(AskIn(address, fresh).ok());
-  // A key that does not match the certificate, as halfway through a
-  // replacement, is not used.
+  // A key that does not match the certificate, as halfway through a replacement, is not used.
   std::ofstream(files.path("key")) << fresh.Issue("a").key;
   EXPECT_TRUE(group.live(0).AwaitLog("kept the old certificates"));
   EXPECT_THAT(group.live(0).LogText(), HasSubstr("the key is not the certificate's"));

@@ -1,6 +1,5 @@
-// Tests of a peer whose process is stopped. Its kernel still accepts
-// connections, but no answer ever comes. A caller that dials such a peer must
-// not wait.
+// Tests of a peer whose process is stopped. Its kernel still accepts connections, but no answer
+// ever comes. A caller that dials such a peer must not wait.
 #include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
 #include <netinet/in.h>
@@ -40,8 +39,8 @@ class CountingHandler final : public LinkHandler {
   int closed_ = 0;
 };
 
-// Far below the twenty seconds that gRPC allows for a connection, and far above
-// what a busy machine needs to create a few objects.
+// Far below the twenty seconds that gRPC allows for a connection, and far above what a busy machine
+// needs to create a few objects.
 constexpr absl::Duration kAtOnce = absl::Seconds(3);
 
 // A listener that never sends anything.
@@ -95,8 +94,8 @@ TEST_F(Silent, EachChannelHasAConnectionOfItsOwn) {
   }
 }
 
-// Returns how long this process's socket that is connected to `peer` waits for
-// an acknowledgement of sent data (TCP_USER_TIMEOUT), or -1 if there is none.
+// Returns how long this process's socket that is connected to `peer` waits for an acknowledgement
+// of sent data (TCP_USER_TIMEOUT), or -1 if there is none.
 int UnacknowledgedMsMax(const sockaddr_in& peer) {
   for (int fd = 3; fd < 1024; ++fd) {
     // The socket may be an IPv6 one, which has the port in the same place.

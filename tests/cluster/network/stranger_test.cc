@@ -1,6 +1,6 @@
-// Tests that a stranger learns and changes nothing. It calls every method of
-// every service in proto/, with empty and with well-formed messages. The
-// methods are found through their descriptors, so that none is missed.
+// Tests that a stranger learns and changes nothing. It calls every method of every service in
+// proto/, with empty and with well-formed messages. The methods are found through their
+// descriptors, so that none is missed.
 #include <gmock/gmock.h>
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/dynamic_message.h>
@@ -55,8 +55,7 @@ std::vector<const MethodDescriptor*> AllMethods() {
   return methods;
 }
 
-// Fills a field with plausible values: the group's name, a member's name, large
-// numbers.
+// Fills a field with plausible values: the group's name, a member's name, large numbers.
 void Fill(const FieldDescriptor* field, Message* message) {
   const auto* r = message->GetReflection();
   const bool many = field->is_repeated();
@@ -115,8 +114,8 @@ std::vector<std::string> RequestsOf(const Descriptor* type) {
   return requests;
 }
 
-// Only node a of a group of three is open. It waits for the other two, so any
-// effect of a message in their name would be visible.
+// Only node a of a group of three is open. It waits for the other two, so any effect of a message
+// in their name would be visible.
 class Stranger : public testing::Test {
  protected:
   void Open(const SecurityOptions& security) {
@@ -131,8 +130,7 @@ class Stranger : public testing::Test {
     return absl::StrCat("/", method->service()->full_name(), "/", method->name());
   }
 
-  // Calls every method without a pass and with a wrong one. The stranger uses
-  // TLS if the node does.
+  // Calls every method without a pass and with a wrong one. The stranger uses TLS if the node does.
   void CallEverything(const replication::Security& security) {
     const auto channel = replication::MakeChannel(address_, security, 1 << 20, {});
     int called = 0;
@@ -155,8 +153,7 @@ class Stranger : public testing::Test {
       return;
     }
     if (kOpen.contains(std::string(method->full_name()))) {
-      // Even these fail, because the nonce is too short or the proof is
-      // missing.
+      // Even these fail, because the nonce is too short or the proof is missing.
       EXPECT_FALSE(result.status.ok()) << why;
     } else {
       EXPECT_EQ(result.status.error_code(), grpc::StatusCode::UNAUTHENTICATED) << why;
@@ -230,8 +227,7 @@ std::string AFence() {
   return question.SerializeAsString();
 }
 
-// gRPC would inflate a small message to gigabytes before anybody could refuse
-// the caller.
+// gRPC would inflate a small message to gigabytes before anybody could refuse the caller.
 TEST_F(Stranger, CannotHaveAMessageInflated) {
   Open({});
   const std::string before = State();
@@ -287,8 +283,8 @@ TEST_F(Stranger, IsAnsweredAgainAfterTheProcessHadNoDescriptorLeft) {
   EXPECT_TRUE(Eventually([&] { return Answers(); }));
 }
 
-// The same calls on a node without security settings have an effect. Otherwise
-// the tests above would prove nothing.
+// The same calls on a node without security settings have an effect. Otherwise the tests above
+// would prove nothing.
 TEST_F(Stranger, CanReadAndChangeStateIfTheNodeHasNoSecuritySettings) {
   Open({});
   const std::string before = State();

@@ -1,5 +1,4 @@
-// Tests of Acks, and of the options that limit the loss of writes in a
-// failover.
+// Tests of Acks, and of the options that limit the loss of writes in a failover.
 #include <gtest/gtest.h>
 
 #include "absl/strings/match.h"

@@ -21,8 +21,7 @@ namespace {
 class NodeBackup : public ::testing::Test {
  protected:
   std::string Dir(const std::string& name) const { return absl::StrCat(folder_.path(), "/", name); }
-  // Options of a new group of `members` nodes, with data below this test's
-  // folder.
+  // Options of a new group of `members` nodes, with data below this test's folder.
   std::vector<Options> NewGroup(int members) const {
     return OptionsOfGroup(members, folder_.path());
   }
@@ -99,8 +98,8 @@ TEST_F(NodeBackup, AGroupBeginsAgainFromOneRestoredMember) {
     EXPECT_TRUE(Eventually([&] { return DataOf(again[i]) == data; })) << again.log(i);
 }
 
-// Two of three machines are lost for good, so no master can be elected any
-// more. A backup of the survivor is the other way out, besides Admin::Recover.
+// Two of three machines are lost for good, so no master can be elected any more. A backup of the
+// survivor is the other way out, besides Admin::Recover.
 TEST_F(NodeBackup, TheSurvivorOfALostMajorityStartsAgainAlone) {
   std::map<std::string, std::string> data;
   {
@@ -127,8 +126,8 @@ TEST_F(NodeBackup, TheSurvivorOfALostMajorityStartsAgainAlone) {
 // The parameter says whether the member that is lost is the master.
 class NodeBackupOfLostMember : public NodeBackup, public testing::WithParamInterface<bool> {};
 
-// Regression test: the others took the restored node for their master, and gave
-// up all that was written after the backup.
+// Regression test: the others took the restored node for their master, and gave up all that was
+// written after the backup.
 TEST_P(NodeBackupOfLostMember, AMemberRestoredAloneAtItsOldAddressDoesNotDisturbTheGroup) {
   const std::vector<Options> options = NewGroup(3);
   std::vector<std::unique_ptr<LiveNode>> nodes;

@@ -1,5 +1,5 @@
-// Tests of Delete and Rename, as node.h documents them. NodeModel covers the
-// changes of numbers and bytes.
+// Tests of Delete and Rename, as node.h documents them. NodeModel covers the changes of numbers and
+// bytes.
 #include <gtest/gtest.h>
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// Tests of a master that accepted writes while it was alone, and returns: the
-// node hands back exactly the lost writes, and all nodes have the same data.
+// Tests of a master that accepted writes while it was alone, and returns: the node hands back
+// exactly the lost writes, and all nodes have the same data.
 #include <gtest/gtest.h>
 #include <sys/stat.h>
 

@@ -1,5 +1,5 @@
-// Tests of what an application relies on first: defaults, readiness, closing, and a cache
-// that several nodes share.
+// Tests of what an application relies on first: defaults, readiness, closing, and a cache that
+// several nodes share.
 #include <gtest/gtest.h>
 
 #include <atomic>

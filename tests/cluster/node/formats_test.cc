@@ -1,5 +1,5 @@
-// Tests that this version reads what earlier ones have written to disk: the
-// folders in testdata/formats, whose README.md says when to add one.
+// Tests that this version reads what earlier ones have written to disk: the folders in
+// testdata/formats, whose README.md says when to add one.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -65,10 +65,9 @@ void BeginPopOfFormats(Node& node, uint64_t jobs_left) {
   ASSERT_TRUE(Eventually([&] { return node.List(kFormatsJobs).Size().value_or(0) == jobs_left; }));
 }
 
-// Leaves the directory of a replica, and its backup, in `folder`. They have a vote,
-// a change of members, forwarded writes, each kind of record, rows of the state,
-// and records after the last checkpoint. The state and those records each have a pop
-// that is still under way.
+// Leaves the directory of a replica, and its backup, in `folder`. They have a vote, a change of
+// members, forwarded writes, each kind of record, rows of the state, and records after the last
+// checkpoint. The state and those records each have a pop that is still under way.
 void WriteFormats(const std::string& folder) {
   LiveGroup group(3, [](Options& options) {
     UseFixedAddresses(options);

@@ -1,5 +1,4 @@
-// Tests of writes on replicas over real sockets and disks: the master applies
-// each of them once.
+// Tests of writes on replicas over real sockets and disks: the master applies each of them once.
 #include <gtest/gtest.h>
 
 #include <algorithm>

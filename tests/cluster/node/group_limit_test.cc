@@ -1,5 +1,5 @@
-// Regression tests: a node with an outdated max_memory or eviction became master, and
-// evicted the data of its group.
+// Regression tests: a node with an outdated max_memory or eviction became master, and evicted the
+// data of its group.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -1,5 +1,4 @@
-// Tests of three nodes: after any operation on the master the replicas have the
-// same data.
+// Tests of three nodes: after any operation on the master the replicas have the same data.
 #include "tests/support/group.h"
 
 #include <gtest/gtest.h>

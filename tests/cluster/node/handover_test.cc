@@ -1,5 +1,4 @@
-// Tests of Failover, of the handover of a master that closes, of priority 0 and of
-// SetHealth.
+// Tests of Failover, of the handover of a master that closes, of priority 0 and of SetHealth.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -25,8 +24,8 @@ void NoFalseFailovers(Options& options) {
   options.sentinel.failover_timeout = absl::Seconds(20);
 }
 
-// Increments the key "n" on one node: on a thread for each Ack, blocking and
-// asynchronously in turn. Every error fails the test.
+// Increments the key "n" on one node: on a thread for each Ack, blocking and asynchronously in
+// turn. Every error fails the test.
 class Incrementers {
  public:
   Incrementers(Node& node, const std::vector<Ack>& acks, std::atomic<int64_t>& acknowledged) {

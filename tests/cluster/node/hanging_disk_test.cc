@@ -123,8 +123,7 @@ TEST_F(NodeHangingDisk, TheDestructorCancelsPendingCallsAndAbandonsTheDisk) {
   EXPECT_TRUE((*again)->Exists("kept").value());
 }
 
-// Each callback waits, without a time-out, in a call that the hanging disk
-// blocks.
+// Each callback waits, without a time-out, in a call that the hanging disk blocks.
 TEST_F(NodeHangingDisk, TheDestructorUnblocksACallbackThatWaitsInACall) {
   options_.log_memory_bytes = 1 << 20;
   const std::string large(64 << 10, 'x');

@@ -1,5 +1,5 @@
-// Tests of members that are added, removed and replaced while the application
-// writes. Every later master has all writes that were acknowledged at kQuorum.
+// Tests of members that are added, removed and replaced while the application writes. Every later
+// master has all writes that were acknowledged at kQuorum.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -56,8 +56,8 @@ std::string MembersOf(const Node& node) {
   return text;
 }
 
-// Writes at kQuorum through one node, one write after the other, and remembers
-// which were acknowledged.
+// Writes at kQuorum through one node, one write after the other, and remembers which were
+// acknowledged.
 class Writer {
  public:
   explicit Writer(Node& node) : node_(node), thread_([this] { Run(); }) {}
@@ -162,8 +162,7 @@ TEST(NodeMembers, AMemberIsRemovedAndTheRestContinues) {
   EXPECT_TRUE(group[0].Set("k", "v", quorum).ok());
   // A master may remove itself; another member then takes over.
   const absl::Status self = group[0].admin().RemoveMember("a");
-  // There may be a new master before this node learns that the change is
-  // committed.
+  // There may be a new master before this node learns that the change is committed.
   EXPECT_TRUE(self.ok() || absl::IsDeadlineExceeded(self)) << self;
   EXPECT_TRUE(Eventually([&] { return group[1].status().role.role == NodeRole::kMaster; }));
   EXPECT_EQ(MembersOf(group[1]), "b");

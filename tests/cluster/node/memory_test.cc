@@ -1,5 +1,4 @@
-// Tests that the memory which a node reports is what its data add to its
-// process.
+// Tests that the memory which a node reports is what its data add to its process.
 #include <gtest/gtest.h>
 #include <malloc.h>
 #include <unistd.h>
@@ -13,8 +12,8 @@
 namespace vigil::test {
 namespace {
 
-// The C library keeps tens of megabytes that RocksDB has freed, for its next
-// table. They are in nobody's use, so they are given back first.
+// The C library keeps tens of megabytes that RocksDB has freed, for its next table. They are in
+// nobody's use, so they are given back first.
 uint64_t ResidentBytes() {
   malloc_trim(0);
   uint64_t pages = 0;
@@ -22,8 +21,8 @@ uint64_t ResidentBytes() {
   return pages * static_cast<uint64_t>(sysconf(_SC_PAGESIZE));
 }
 
-// Compares what an open node adds while keys are written: code and the stacks
-// of threads are not counted.
+// Compares what an open node adds while keys are written: code and the stacks of threads are not
+// counted.
 class NodeMemory : public testing::Test {
  protected:
   explicit NodeMemory(const std::function<void(Options&)>& change = {})
@@ -33,8 +32,8 @@ class NodeMemory : public testing::Test {
     ASSERT_TRUE(SetKeys(node_, "key", keys, std::string(value_bytes, 'v')).ok());
   }
 
-  // At most a tenth is missing or reported in excess. (40 runs of each test on a
-  // busy machine were at most 5 % off in the end.)
+  // At most a tenth is missing or reported in excess. (40 runs of each test on a busy machine were
+  // at most 5 % off in the end.)
   void ExpectItTellsTheTruth() {
     double reported = 0;
     double resident = 0;

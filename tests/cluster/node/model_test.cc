@@ -1,6 +1,5 @@
-// Random sequences of all operations of node.h on a real node, compared with
-// the same model as the engine, live and after restarts. VIGIL_SEED=n runs seed
-// n.
+// Random sequences of all operations of node.h on a real node, compared with the same model as the
+// engine, live and after restarts. VIGIL_SEED=n runs seed n.
 #include <gtest/gtest.h>
 
 #include <cstdlib>

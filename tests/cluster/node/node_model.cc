@@ -152,8 +152,7 @@ void NodeModel::CompareMessages() {
 
 engine::Mutation NodeModel::Sayable(Mutation mutation, bool in_batch) const {
   if (mutation.expires_at.ms != 0) {
-    // Move the expiry an hour into the past or the future; different times stay
-    // different.
+    // Move the expiry an hour into the past or the future; different times stay different.
     const int64_t ahead = mutation.expires_at.ms - now_ms_;
     mutation.expires_at.ms = now_ms_ + (ahead > 0 ? kHourMs : -kHourMs) + ahead;
   }
@@ -605,8 +604,8 @@ void NodeModel::Transact() {
   Blame("transaction", transaction.End(receipt.status()));
   if (!receipt.ok()) return;
   CheckAck("transaction", ack, *receipt);
-  // A replica proposes only the final effects. To delete a key that the
-  // transaction itself has made then takes no record.
+  // A replica proposes only the final effects. To delete a key that the transaction itself has made
+  // then takes no record.
   if (forwarded && model_.last_index() > last) {
     index_of_.push_back(receipt->index);
     // So an expired key of that name stays, and KeyCount may still count it.

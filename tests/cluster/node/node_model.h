@@ -1,12 +1,11 @@
-// NodeModel: applies random operations, of all kinds in node.h, to a node with
-// a real disk and to the model in tests/engine/model/model_store.h, and compares the
-// two. The node may be restarted in between. If it has a replica, that runs half of
-// the transactions, often on stale data at first, and hears the messages.
+// NodeModel: applies random operations, of all kinds in node.h, to a node with a real disk and to
+// the model in tests/engine/model/model_store.h, and compares the two. The node may be restarted in
+// between. If it has a replica, that runs half of the transactions, often on stale data at first,
+// and hears the messages.
 //
-// A node uses the system's clock, while the time of the model stands still. So
-// that both have the same keys, every expiry time is either in the past or an
-// hour ahead. (tests/engine/model/model_test.cc tests expiry itself, with a manual
-// clock.)
+// A node uses the system's clock, while the time of the model stands still. So that both have the
+// same keys, every expiry time is either in the past or an hour ahead.
+// (tests/engine/model/model_test.cc tests expiry itself, with a manual clock.)
 #ifndef VIGIL_TESTS_CLUSTER_NODE_NODE_MODEL_H_
 #define VIGIL_TESTS_CLUSTER_NODE_NODE_MODEL_H_
 
@@ -74,8 +73,7 @@ class NodeModel {
   // A random mutation, restricted to what node.h can express.
   Mutation NextMutation(bool in_batch);
   Mutation Sayable(Mutation mutation, bool in_batch) const;
-  // Applies a mutation to the node, and returns the result in the model's
-  // terms.
+  // Applies a mutation to the node, and returns the result in the model's terms.
   absl::StatusOr<engine::MutationResult> Do(WriteCommands& to, const Mutation& mutation,
                                             const WriteOptions& how, Receipt& receipt) const;
   absl::StatusOr<engine::MutationResult> DoExpire(WriteCommands& to, const Mutation& mutation,
@@ -86,8 +84,8 @@ class NodeModel {
   // That the write has reached what it has asked for, or the default.
   void CheckAck(const std::string& what, Ack asked, const Receipt& receipt);
 
-  // Records the index that the node gave to the model's last record. Does
-  // nothing if the model wrote none since `last_before`.
+  // Records the index that the node gave to the model's last record. Does nothing if the model
+  // wrote none since `last_before`.
   void RecordWrite(uint64_t last_before, uint64_t index);
   // Converts a version of the model to that of the node.
   uint64_t VersionOf(uint64_t model_version) const;

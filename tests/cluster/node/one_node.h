@@ -1,5 +1,5 @@
-// OneNode: a fixture with a group of one node, which all tests of the suite
-// share. Each test finds it empty.
+// OneNode: a fixture with a group of one node, which all tests of the suite share. Each test finds
+// it empty.
 #ifndef VIGIL_TESTS_CLUSTER_NODE_ONE_NODE_H_
 #define VIGIL_TESTS_CLUSTER_NODE_ONE_NODE_H_
 

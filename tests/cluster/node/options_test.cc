@@ -394,9 +394,8 @@ TEST(NodeAsync, ExcessOperationsAreRefusedAndEachAcceptedOperationCompletesOnce)
   EXPECT_LT(accepted, kCalls);
 }
 
-// Every callback begins another operation, whatever its result was, until the
-// node is destroyed. All accepted operations are completed before the
-// destructor returns.
+// Every callback begins another operation, whatever its result was, until the node is destroyed.
+// All accepted operations are completed before the destructor returns.
 TEST(NodeAsync, ANodeEndsInTheMiddleOfManyOperations) {
   std::atomic<int> accepted{0};
   std::atomic<int> reported{0};

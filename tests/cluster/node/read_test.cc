@@ -1,5 +1,4 @@
-// Tests of reads of one key, of several keys and of all keys, as node.h
-// documents them.
+// Tests of reads of one key, of several keys and of all keys, as node.h documents them.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

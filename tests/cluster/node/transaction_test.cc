@@ -1,5 +1,4 @@
-// Tests of transactions, messages and the reasons of errors, as an application
-// sees them.
+// Tests of transactions, messages and the reasons of errors, as an application sees them.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

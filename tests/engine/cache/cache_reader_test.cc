@@ -1,5 +1,5 @@
-// Tests of CacheReader. Most reads do not look up the mark of their cache, but trust a bound that the
-// data set derives. So a Clear must count however its mark has reached the engine.
+// Tests of CacheReader. Most reads do not look up the mark of their cache, but trust a bound that
+// the data set derives. So a Clear must count however its mark has reached the engine.
 #include <gtest/gtest.h>
 
 #include <memory>

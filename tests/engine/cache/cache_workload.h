@@ -68,8 +68,8 @@ class CacheWorkload {
     return content;
   }
 
-  // Describes an entry that `engine` serves although its own marks have a later Clear. Returns
-  // an empty string if there is none.
+  // Describes an entry that `engine` serves although its own marks have a later Clear. Returns an
+  // empty string if there is none.
   static std::string FindInvalidEntry(const Engine& engine) {
     for (const std::string& key : AllKeys()) {
       const auto entry = Find(engine, key);

@@ -56,8 +56,7 @@ TEST(ThreadSlot, IsFreeAgainWhenItsThreadHasEnded) {
 }
 
 TEST(Sampling, TakesItsShareOfCallsWhateverTheirRhythm) {
-  // If a caller reads two keys alternately, half of the samples must be of each
-  // key.
+  // If a caller reads two keys alternately, half of the samples must be of each key.
   constexpr int kCalls = 1'000'000;
   int samples[2] = {0, 0};
   for (int i = 0; i < kCalls; ++i) {

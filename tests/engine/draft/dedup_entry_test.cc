@@ -1,5 +1,4 @@
-// Tests of dedup entries: a dedup entry is in the same record as its write, or
-// neither exists.
+// Tests of dedup entries: a dedup entry is in the same record as its write, or neither exists.
 #include "engine/draft/dedup_entry.h"
 
 #include <gtest/gtest.h>
@@ -20,8 +19,7 @@ class DedupEntryTest : public EngineTest {
  protected:
   void SetUp() override { OpenMasterOnDisk(); }
 
-  // A dedup entry with the value "<text>", which is refused if it already
-  // exists with that value.
+  // A dedup entry with the value "<text>", which is refused if it already exists with that value.
   DedupEntry Once(std::string text, bool always = false) {
     return {.key = "once/1",
             .always = always,
@@ -178,8 +176,7 @@ TEST_F(DedupEntryTest, IsRewoundWithItsWrite) {
   engine_->CloseGate();
   const auto keys = engine_->BeginRewind(common, 1 << 20);
   ASSERT_TRUE(keys.ok()) << keys.status();
-  // This is the answer of a master that has neither the key nor the dedup
-  // entry.
+  // This is the answer of a master that has neither the key nor the dedup entry.
   EXPECT_TRUE(engine_->LookUp((*keys)[0], 1 << 20, [](const std::string&) { return true; }).ok());
   std::string other;
   EncodeRecord({.index = common + 1, .key = "x", .value = "y"}, other);

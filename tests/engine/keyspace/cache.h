@@ -1,5 +1,4 @@
-// Cache: a single shard with an eviction policy, so that tests need no hashes
-// and records.
+// Cache: a single shard with an eviction policy, so that tests need no hashes and records.
 #ifndef VIGIL_TESTS_ENGINE_KEYSPACE_CACHE_H_
 #define VIGIL_TESTS_ENGINE_KEYSPACE_CACHE_H_
 
@@ -55,8 +54,8 @@ class Cache {
            .cause = Cause::kEvicted});
     return key;
   }
-  // Uses a key as a client would in a cache of at most `keys` keys: reads it,
-  // or sets it after a miss. Returns whether it was a hit.
+  // Uses a key as a client would in a cache of at most `keys` keys: reads it, or sets it after a
+  // miss. Returns whether it was a hit.
   bool Use(std::string_view key, size_t keys) {
     if (Read(key)) return true;
     while (shard_.cells() >= keys && Evict()) {

@@ -66,8 +66,7 @@ TEST_F(CellHeapTest, APinOutlivesTheKey) {
   EXPECT_EQ(moved.get()->key(), "k");
 }
 
-// For ThreadSanitizer and AddressSanitizer: the last holder frees the cell,
-// after all reads.
+// For ThreadSanitizer and AddressSanitizer: the last holder frees the cell, after all reads.
 TEST_F(CellHeapTest, PinsAreReadAndLetGoByAnyThread) {
   for (int round = 0; round < 200; ++round) {
     Cell* const cell = Make(3000);

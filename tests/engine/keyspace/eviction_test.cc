@@ -282,8 +282,7 @@ TEST(EvictionQueues, MemoryIsBoundedWhileKeysComeAndGo) {
   for (int i = 0; i < 100 * kKeys; ++i) {
     cache.Delete(Key(i % kKeys));
     cache.Set(Key(i % kKeys));
-    // Purge the queues as the housekeeper does. Otherwise a position remains
-    // until memory is full.
+    // Purge the queues as the housekeeper does. Otherwise a position remains until memory is full.
     if (i % 1000 != 0) continue;
     cache.SetTick(1);
     ASSERT_LE(cache.policy_bytes(), 64u * kKeys);
@@ -299,8 +298,7 @@ TEST(EvictionQueues, ThePositionOfADeletedKeyIsNotThatOfItsSuccessor) {
   EXPECT_EQ(cache.Evict(), Key(2));
 }
 
-// Random operations in any order: no crash, no lost key, and never more keys
-// than the cache allows.
+// Random operations in any order: no crash, no lost key, and never more keys than the cache allows.
 TEST(EvictionQueues, SurviveRandomUse) {
   Random random(1);
   for (const Policy policy : kAllkeys) {

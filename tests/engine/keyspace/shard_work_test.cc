@@ -1,6 +1,6 @@
-// Tests of how much work is done at once under a shard's lock, since readers
-// and writers wait for that long. With 10 M keys in 64 shards a shard has
-// 150,000 keys; each step here touches a few hundred.
+// Tests of how much work is done at once under a shard's lock, since readers and writers wait for
+// that long. With 10 M keys in 64 shards a shard has 150,000 keys; each step here touches a few
+// hundred.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -94,8 +94,7 @@ TEST_F(ShardWork, AFlushTouchesNoKeyAndIsErasedASegmentAtATime) {
   EXPECT_LE(most, kSegment);
 }
 
-// The change of the table's memory in one step: a segment is split, or the
-// directory doubles.
+// The change of the table's memory in one step: a segment is split, or the directory doubles.
 TEST_F(ShardWork, AKeyMoreGrowsTheTableByLittle) {
   size_t most = 0;
   for (size_t i = 0; i < kKeys; ++i) {

@@ -64,8 +64,7 @@ TEST(HashTable, SlotsAreWellFilledAtEverySize) {
   for (size_t i = 1; i <= 300'000; ++i) {
     const std::string key = "key" + std::to_string(i);
     table.Insert(HashKey(0, key, kSeed), heap.Make({.key = key}));
-    // A slot has 8 bytes, and between two in three and four in five slots are
-    // used.
+    // A slot has 8 bytes, and between two in three and four in five slots are used.
     if (i >= 2000 && i % 1000 == 0) {
       ASSERT_LT(table.bytes(), i * 12) << i << " keys";
     }

@@ -28,8 +28,7 @@ TEST(SyncWaiters, AWaiterThatArrivesDuringASyncSleepsUntilTheNextSync) {
   EXPECT_TRUE(waiters.Await(ticket, kAtOnce));
 }
 
-// Even if an earlier sync had the index, which may now belong to another data
-// set.
+// Even if an earlier sync had the index, which may now belong to another data set.
 TEST(SyncWaiters, WithoutARunningSyncAllWaitersWaitForTheNextSync) {
   SyncWaiters waiters;
   for (int i = 0; i < 3; ++i) {

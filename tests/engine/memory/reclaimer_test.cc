@@ -1,5 +1,4 @@
-// Tests that very large values are freed on a background thread, whoever
-// releases them last.
+// Tests that very large values are freed on a background thread, whoever releases them last.
 #include "engine/memory/reclaimer.h"
 
 #include <gtest/gtest.h>
@@ -147,8 +146,7 @@ class EngineReclaim : public EngineTest {
  protected:
   void SetUp() override { OpenMasterInMemory(); }
   static std::string Key(uint64_t i) { return "k" + std::to_string(i); }
-  // Waits, because the housekeeper may still be freeing them, and old parts of
-  // the log.
+  // Waits, because the housekeeper may still be freeing them, and old parts of the log.
   void AwaitFreed(uint64_t values) {
     EXPECT_TRUE(Soon([&] {
       const EngineStatus status = engine_->status();

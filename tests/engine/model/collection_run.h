@@ -1,6 +1,6 @@
-// CollectionRun: random calls on the collections of an engine, beside a replica with another
-// hash seed. Answers and effects are compared with a ReferenceStore, and cells and reports
-// with a LogMirror. No engine has threads, so a run depends only on its seed.
+// CollectionRun: random calls on the collections of an engine, beside a replica with another hash
+// seed. Answers and effects are compared with a ReferenceStore, and cells and reports with a
+// LogMirror. No engine has threads, so a run depends only on its seed.
 #ifndef VIGIL_TESTS_ENGINE_MODEL_COLLECTION_RUN_H_
 #define VIGIL_TESTS_ENGINE_MODEL_COLLECTION_RUN_H_
 

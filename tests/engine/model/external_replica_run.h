@@ -1,5 +1,5 @@
-// ExternalReplicaRun: an engine follows a SourceStream under crashes, beside a replica. No engine has
-// threads, so a run depends only on its seed.
+// ExternalReplicaRun: an engine follows a SourceStream under crashes, beside a replica. No engine
+// has threads, so a run depends only on its seed.
 #ifndef VIGIL_TESTS_ENGINE_MODEL_EXTERNAL_REPLICA_RUN_H_
 #define VIGIL_TESTS_ENGINE_MODEL_EXTERNAL_REPLICA_RUN_H_
 

@@ -1,5 +1,4 @@
-// ModelCompare: reads the data of an engine in every possible way and compares
-// it with the model.
+// ModelCompare: reads the data of an engine in every possible way and compares it with the model.
 #ifndef VIGIL_TESTS_ENGINE_MODEL_MODEL_COMPARE_H_
 #define VIGIL_TESTS_ENGINE_MODEL_MODEL_COMPARE_H_
 
@@ -12,11 +11,10 @@
 
 namespace vigil::engine {
 
-// All functions return a description of the first difference, or an empty
-// string.
+// All functions return a description of the first difference, or an empty string.
 
-// Compares every key, value, version and expiry of every database, through
-// ForEach, KeyCount and a snapshot.
+// Compares every key, value, version and expiry of every database, through ForEach, KeyCount and a
+// snapshot.
 std::string CompareWhole(const Engine& engine, const ModelState& expected, int64_t now_ms);
 std::string CompareEntry(const std::optional<Entry>& actual, const ModelEntry* expected);
 std::string CompareAnswer(const absl::StatusOr<std::vector<MutationResult>>& actual,

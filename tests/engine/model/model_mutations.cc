@@ -64,8 +64,7 @@ std::string MutationMaker::Value() {
       return std::string(1950 + random_.Uniform(150), 'm');
     case 5:
       if (!OneIn(4)) return "five";
-      // Around the size from which a cell stores the size in four bytes, and
-      // above.
+      // Around the size from which a cell stores the size in four bytes, and above.
       return std::string(
           OneIn(2) ? 65'530 + random_.Uniform(10) : random_.Uniform(kLimits.value_bytes + 2), 'l');
     default:

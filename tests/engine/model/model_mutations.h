@@ -1,8 +1,7 @@
-// MutationMaker: generates random mutations of a few keys, of every kind and
-// with every condition.
+// MutationMaker: generates random mutations of a few keys, of every kind and with every condition.
 //
-// Most mutations have an effect, because there are few keys, and because
-// versions and expiry times are often taken from the model.
+// Most mutations have an effect, because there are few keys, and because versions and expiry times
+// are often taken from the model.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_TESTS_ENGINE_MODEL_MODEL_MUTATIONS_H_

@@ -1,9 +1,9 @@
-// ModelReplica: a second engine that follows the first one, through its log or
-// through a full sync, whose pieces arrive in any order and between writes. Now
-// and then it writes records of its own, as an old master would, and rewinds.
+// ModelReplica: a second engine that follows the first one, through its log or through a full sync,
+// whose pieces arrive in any order and between writes. Now and then it writes records of its own,
+// as an old master would, and rewinds.
 //
-// Thread-safety: thread-compatible. Lifetime: `clock`, `random` and `model` must outlive
-// it. The master that is given to Step() must live until MasterStops().
+// Thread-safety: thread-compatible. Lifetime: `clock`, `random` and `model` must outlive it. The
+// master that is given to Step() must live until MasterStops().
 #ifndef VIGIL_TESTS_ENGINE_MODEL_MODEL_REPLICA_H_
 #define VIGIL_TESTS_ENGINE_MODEL_MODEL_REPLICA_H_
 
@@ -35,16 +35,14 @@ class ModelReplica {
   ModelReplica(const EngineOptions& options, bool on_disk, const ManualClock& clock, Random& random,
                Model& model);
 
-  // Does a random step. Returns a description of the first error, or an empty
-  // string.
+  // Does a random step. Returns a description of the first error, or an empty string.
   std::string Step(const Engine& master);
   // Applies all of the master's log.
   std::string CatchUp(const Engine& master);
   // Null unless it has a part of the master's log, and nothing else.
   Engine* follower() const { return common_ || engine_->loading() ? nullptr : engine_.get(); }
 
-  // The master is about to stop; after its return its log ends at record
-  // `last`.
+  // The master is about to stop; after its return its log ends at record `last`.
   void MasterStops();
   void MasterReturns(uint64_t last);
 

@@ -23,8 +23,7 @@ EngineOptions SmallOptions(Random& random, ModelRun::Disk disk) {
   options.databases = kDatabases;
   options.max_key_bytes = MutationMaker::kLimits.key_bytes;
   options.max_value_bytes = MutationMaker::kLimits.value_bytes;
-  // Without a disk, the log in memory must still have the order in which keys
-  // expired.
+  // Without a disk, the log in memory must still have the order in which keys expired.
   options.log_memory_bytes = disk == ModelRun::Disk::kNone ? 400'000 : 20'000;
   options.log_disk_bytes = 40'000;
   if (random.Uniform(4) != 0) options.patch_above_bytes = 0;
@@ -305,8 +304,8 @@ void ModelRun::SwapDatabases() {
   scanning_.reset();  // its cursor now belongs to the other database
 }
 
-// Changes the master: the gate refuses all writes in between, and the next
-// master begins with its markers.
+// Changes the master: the gate refuses all writes in between, and the next master begins with its
+// markers.
 void ModelRun::MoveGate() {
   if (engine_->CloseGate() != model_.last_index()) Check("gate", "wrong end");
   const auto refused = Done(maker_.Next(now_ms()));
@@ -321,11 +320,10 @@ void ModelRun::MoveGate() {
   if (engine_->last_index() != model_.last_index()) Check("gate", "wrong index");
 }
 
-// The engine may delete expired keys in any order, so the test takes the order
-// from the log. It checks that every expired key is deleted, and no other.
+// The engine may delete expired keys in any order, so the test takes the order from the log. It
+// checks that every expired key is deleted, and no other.
 void ModelRun::DeleteExpired() {
-  // Wait until the log is on disk: the housekeeper stops if the log has no
-  // room.
+  // Wait until the log is on disk: the housekeeper stops if the log has no room.
   Await(engine_->persisted(), [&] { return engine_->persisted_index() == engine_->last_index(); });
   const size_t due = model_.CountExpired(now_ms());
   const size_t deleted = engine_->DeleteExpired();

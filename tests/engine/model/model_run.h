@@ -1,9 +1,7 @@
-// ModelRun: applies random operations to an engine, its model and a replica,
-// and compares them.
+// ModelRun: applies random operations to an engine, its model and a replica, and compares them.
 //
-// A run depends only on its seed, except for the progress of the threads that
-// write to the disk. So with a busy disk a failure may take a few tries to
-// reproduce.
+// A run depends only on its seed, except for the progress of the threads that write to the disk. So
+// with a busy disk a failure may take a few tries to reproduce.
 #ifndef VIGIL_TESTS_ENGINE_MODEL_MODEL_RUN_H_
 #define VIGIL_TESTS_ENGINE_MODEL_MODEL_RUN_H_
 

@@ -1,9 +1,8 @@
 // ModelStore: the simplest possible implementation of what the engine promises:
 // a std::map for each database, and a list of the changes of each record.
 //
-// It is the specification of the operations in engine.h, and was written from
-// the comments there and from Redis' behaviour. It shares no code with the
-// engine, not even the formatting of numbers.
+// It is the specification of the operations in engine.h, and was written from the comments there
+// and from Redis' behaviour. It shares no code with the engine, not even the formatting of numbers.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_TESTS_ENGINE_MODEL_MODEL_STORE_H_
@@ -52,8 +51,8 @@ class ModelStore {
   struct Answer {
     absl::StatusCode code = absl::StatusCode::kOk;
     std::vector<MutationResult> results;  // only if kOk
-    // The encoded size decides whether a batch is too large. The model does not
-    // know it, so kInvalidArgument is then correct, too.
+    // The encoded size decides whether a batch is too large. The model does not know it, so
+    // kInvalidArgument is then correct, too.
     bool may_be_too_large = false;
   };
 
@@ -127,8 +126,7 @@ class ModelStore {
   std::optional<ModelEntry> Present(const Changes& changes, const QualifiedKey& name,
                                     int64_t now_ms) const;
   absl::StatusCode Validate(const Mutation& mutation) const;
-  // Applies a single mutation, or one of a batch. Returns kAborted if a
-  // condition does not hold.
+  // Applies a single mutation, or one of a batch. Returns kAborted if a condition does not hold.
   absl::StatusCode Do(const Mutation& mutation, int64_t now_ms, Effect& effect,
                       MutationResult& result) const;
   absl::StatusCode DoRename(const Mutation& mutation, int64_t now_ms, Changes& changes,

@@ -1,6 +1,5 @@
-// Long random sequences of all engine operations, compared with the simplest
-// possible model: live, after crashes, and on a replica. VIGIL_SEEDS=n runs n
-// seeds, from VIGIL_SEED or else from 1.
+// Long random sequences of all engine operations, compared with the simplest possible model: live,
+// after crashes, and on a replica. VIGIL_SEEDS=n runs n seeds, from VIGIL_SEED or else from 1.
 #include <gtest/gtest.h>
 
 #include <cstdlib>

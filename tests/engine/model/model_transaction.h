@@ -1,8 +1,8 @@
-// ModelTransaction: a random transaction. Its body does each step both to a real
-// transaction and to the model, and compares the answers.
+// ModelTransaction: a random transaction. Its body does each step both to a real transaction and to
+// the model, and compares the answers.
 //
-// It uses few keys, so that it often reads its own writes. It commits, gives up, or
-// uses a key that it has not declared.
+// It uses few keys, so that it often reads its own writes. It commits, gives up, or uses a key that
+// it has not declared.
 //
 // Thread-safety: thread-compatible. Lifetime: until MutationMaker::Forget().
 #ifndef VIGIL_TESTS_ENGINE_MODEL_MODEL_TRANSACTION_H_
@@ -44,8 +44,8 @@ class ModelTransaction {
     virtual uint64_t KeyCount(int database) = 0;
   };
 
-  // `whole_databases`: it may scan, flush and swap them. `next` makes a mutation
-  // that the subject can express, alone or in a batch.
+  // `whole_databases`: it may scan, flush and swap them. `next` makes a mutation that the subject
+  // can express, alone or in a batch.
   ModelTransaction(Random& random, MutationMaker& maker, ModelStore& model, int64_t now_ms,
                    bool whole_databases, absl::FunctionRef<Mutation(bool in_batch)> next);
 

@@ -1,5 +1,4 @@
-// Tests of patterns, which match as in Redis' KEYS and SCAN (stringmatchlen in
-// its util.c).
+// Tests of patterns, which match as in Redis' KEYS and SCAN (stringmatchlen in its util.c).
 #include "engine/record/glob.h"
 
 #include <gtest/gtest.h>

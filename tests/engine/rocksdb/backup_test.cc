@@ -48,8 +48,8 @@ class RocksDbBackup : public ::testing::Test {
     if (!copy.ok()) return copy.status();
     return ReadBack(**copy);
   }
-  // Records what the copy contains, because the model can only check it after
-  // its writer has stopped.
+  // Records what the copy contains, because the model can only check it after its writer has
+  // stopped.
   void BackUpAndRestore() {
     const Promised least = model_.promised();
     const absl::Status made = Backup();
@@ -262,8 +262,8 @@ TEST_F(RocksDbBackup, LeftoversOfACrashedRestoreAreReplaced) {
   EXPECT_FALSE(fs::exists(restored() + ".restoring"));
 }
 
-// The first restore was given up while its disk hung. Later it would delete the
-// files of the second.
+// The first restore was given up while its disk hung. Later it would delete the files of the
+// second.
 TEST_F(RocksDbBackup, TwoRestoresDoNotShareADirectory) {
   Run(20);
   ASSERT_TRUE(Backup().ok());
@@ -292,8 +292,7 @@ TEST_F(RocksDbBackup, ReportsItsProgress) {
   EXPECT_EQ(reported.back().bytes, bytes);
 }
 
-// Each file operation fails in turn: the result is a complete backup, or
-// nothing.
+// Each file operation fails in turn: the result is a complete backup, or nothing.
 TEST_F(RocksDbBackup, AnErrorInTheMiddleLeavesNothing) {
   int failed = 0;
   for (uint64_t nth = 0; nth < 12; ++nth) {

@@ -1,8 +1,7 @@
-// Tests of crashes at any moment. The storage then opens with a prefix of the
-// writes that includes everything acknowledged for that kind of crash, or
-// reports why it cannot be opened and what to do. Each test is one seed, but
-// RocksDB's own threads are not seeded. To replay a test, or to run it many
-// times:
+// Tests of crashes at any moment. The storage then opens with a prefix of the writes that includes
+// everything acknowledged for that kind of crash, or reports why it cannot be opened and what to
+// do. Each test is one seed, but RocksDB's own threads are not seeded. To replay a test, or to run
+// it many times:
 //   vigil_engine_crash_test --gtest_filter='*Crash*/3' --gtest_repeat=100
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -91,8 +90,7 @@ class RocksDbCrash : public ::testing::TestWithParam<uint64_t> {
     return absl::OkStatus();
   }
 
-  // Opens and checks what a crash left. Crashes again during the opening, up to
-  // `depth` times.
+  // Opens and checks what a crash left. Crashes again during the opening, up to `depth` times.
   void Check(const Remains& remains, int depth) {
     const std::string& dir = remains.dir->path();
     std::vector<Remains> more;
@@ -103,8 +101,7 @@ class RocksDbCrash : public ::testing::TestWithParam<uint64_t> {
         files->SetHook([&](FileChange, const std::string&) {
           MutexLock lock(mu_);
           if (opened || random_.Uniform(20) != 0) return;
-          // Opening acknowledges nothing, so the result is checked like the
-          // first crash.
+          // Opening acknowledges nothing, so the result is checked like the first crash.
           CutNow(*files, Cut::kPower, remains.least, more);
           more.back().cut = remains.cut;
         });
@@ -159,8 +156,7 @@ TEST_P(RocksDbCrash, EveryCutLeavesWhatWasAcknowledged) {
 
 bool IsLog(const std::string& path) { return fs::path(path).extension() == ".log"; }
 
-// Fails one change, or all changes from then on, at a place that depends on the
-// seed.
+// Fails one change, or all changes from then on, at a place that depends on the seed.
 TEST_P(RocksDbCrash, AFailureIsFinalAndLosesNothing) {
   for (int round = 0; round < 4; ++round) {
     SCOPED_TRACE(round);
@@ -258,8 +254,7 @@ bool IsNoSync(FileChange change, const std::string&) {
   return change != FileChange::kSync && change != FileChange::kSyncDirectory;
 }
 
-// In the log, a checkpoint, a compaction, a full sync or a vote; and the power
-// may fail meanwhile.
+// In the log, a checkpoint, a compaction, a full sync or a vote; and the power may fail meanwhile.
 TEST_P(RocksDbCrash, AShortageOfAnyFileIsOutlastedAndLosesNothing) {
   Random faults(GetParam());
   CutEvery(60);
@@ -342,8 +337,7 @@ TEST_P(RocksDbCrash, AFlippedBitIsNeverCutOffSilently) {
   all.durable = all.persisted;
   std::vector<fs::path> paths;
   for (const auto& file : fs::directory_iterator(remains_[0].dir->path())) {
-    // The loss of the mark alone is harmless, but it is needed to detect
-    // damage.
+    // The loss of the mark alone is harmless, but it is needed to detect damage.
     if (file.file_size() > 0 && file.path().filename() != "SYNCED") paths.push_back(file.path());
   }
   for (int flips = 0; flips < 8; ++flips) {

@@ -1,6 +1,5 @@
-// Tests that a torn end of the log is cut off, while damage before it is
-// reported. They change bytes in copies of a directory, as a power cut or a bad
-// disk would.
+// Tests that a torn end of the log is cut off, while damage before it is reported. They change
+// bytes in copies of a directory, as a power cut or a bad disk would.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -46,8 +45,7 @@ fs::path NewestWal(const std::string& dir) {
   return newest;
 }
 
-// The size without the zeros ahead. (No record in these tests ends with a
-// zero.)
+// The size without the zeros ahead. (No record in these tests ends with a zero.)
 size_t RecordBytes(const fs::path& wal) { return ReadFile(wal).find_last_not_of('\0') + 1; }
 
 // Where the records in the first block of a log or a manifest begin.
@@ -78,8 +76,7 @@ void AppendInOpenings(const std::string& dir, uint64_t openings) {
   }
 }
 
-// The directory of a running node, with `synced` synced blobs and `unsynced`
-// others.
+// The directory of a running node, with `synced` synced blobs and `unsynced` others.
 class RunningDirectory {
  public:
   RunningDirectory(int synced, int unsynced) {
@@ -181,8 +178,7 @@ TEST(RocksDbDamage, UnsyncedPagesThatNeverReachedTheDiskAreCutOff) {
   }
 }
 
-// By itself, RocksDB would continue after such a hole with the next block of
-// its log.
+// By itself, RocksDB would continue after such a hole with the next block of its log.
 TEST(RocksDbDamage, APageOfZerosExactlyBetweenRecordsIsABreak) {
   constexpr size_t kBlock = 32 << 10;  // in RocksDB's log
   const TempDir temp;
@@ -438,8 +434,8 @@ TEST(RocksDbFormats, TheSuperblockKeepsItsBytes) {
             "020406080a0c0e10121416180162021a1c0002016b017600");
 }
 
-// Fills `dir` with tables of the log and of a snapshot that follow each other in
-// one level. Returns their paths within `dir`.
+// Fills `dir` with tables of the log and of a snapshot that follow each other in one level. Returns
+// their paths within `dir`.
 std::vector<std::string> WriteLevelsOfTables(const std::string& dir) {
   constexpr uint64_t kTables = 4;
   AppendInOpenings(dir, kTables);
@@ -574,9 +570,8 @@ TEST(RocksDbDamage, AMissingCurrentFileIsReportedAndNothingIsDeleted) {
   EXPECT_EQ(*last, 3u);
 }
 
-// RocksDB syncs a manifest after each append, so only a power cut between the
-// two leaves pages that were never written. RocksDB cannot distinguish these
-// from damage, and refuses to open.
+// RocksDB syncs a manifest after each append, so only a power cut between the two leaves pages that
+// were never written. RocksDB cannot distinguish these from damage, and refuses to open.
 TEST(RocksDbDamage, AManifestThatEndsInNoiseIsReported) {
   const TempDir temp;
   AppendInOpenings(temp.path(), 1);
@@ -610,8 +605,8 @@ std::string WriteLogTable(const RocksDb& db, rocksdb::WriteBatch batch, int leve
   return written.at(0);
 }
 
-// Writes a log whose record `replaced` a rewind has replaced, but which is still
-// on the disk. Returns the path of a table before the one that hides it.
+// Writes a log whose record `replaced` a rewind has replaced, but which is still on the disk.
+// Returns the path of a table before the one that hides it.
 std::string WriteRewoundLog(const std::string& dir, uint64_t replaced) {
   const auto db = *OpenRocksDb(dir, {});
   EXPECT_TRUE((*db)->SetOptions(db->log(), {{"disable_auto_compactions", "true"}}).ok());

@@ -59,8 +59,8 @@ TEST(RocksDbDirectory, ThatCannotBeWrittenIsRefused) {
   }
 }
 
-// Reads every file, as a backup tool does. Closing the file LOCK releases the
-// record lock that RocksDB has on it.
+// Reads every file, as a backup tool does. Closing the file LOCK releases the record lock that
+// RocksDB has on it.
 std::map<std::string, std::string> ReadAll(const std::string& dir) {
   std::map<std::string, std::string> files;
   for (const auto& entry : std::filesystem::directory_iterator(dir))

@@ -1,6 +1,6 @@
-// Tests of a real process with a real database that is killed with SIGKILL,
-// repeatedly, while it writes. The recovered data are exactly a prefix of its
-// writes, and include everything that it reported as persisted.
+// Tests of a real process with a real database that is killed with SIGKILL, repeatedly, while it
+// writes. The recovered data are exactly a prefix of its writes, and include everything that it
+// reported as persisted.
 #include <gtest/gtest.h>
 
 #include "engine/base/random.h"
@@ -13,8 +13,8 @@
 namespace vigil::engine {
 namespace {
 
-// Opens an engine on what a writer with `seed` left, and expects exactly the data
-// after one of its writes. Sets `last` to the index of that write.
+// Opens an engine on what a writer with `seed` left, and expects exactly the data after one of its
+// writes. Sets `last` to the index of that write.
 void RecoverAPrefix(const std::string& dir, uint64_t seed, uint64_t& last) {
   auto storage = OpenRocksDbStorage(dir);
   ASSERT_TRUE(storage.ok()) << storage.status();
@@ -52,8 +52,7 @@ TEST_P(EngineKill, RecoversExactlyAPrefixThatHoldsWhatWasPersisted) {
   }
 }
 
-// No file of the process can grow beyond 3 MB, which RocksDB sees as a full
-// disk.
+// No file of the process can grow beyond 3 MB, which RocksDB sees as a full disk.
 TEST(EngineFullDisk, EndsInAnErrorAndLosesNothingThatWasPersisted) {
   constexpr uint64_t kSeed = 9;
   const TempDir dir;

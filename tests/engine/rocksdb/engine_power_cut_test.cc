@@ -1,7 +1,6 @@
-// The tests of crashes on a real database, whose files lose what was not synced
-// or keep a torn part of it. Another thread of the engine or of RocksDB may be
-// writing at that moment, so a seed does not repeat a run exactly. To run one
-// many times:
+// The tests of crashes on a real database, whose files lose what was not synced or keep a torn part
+// of it. Another thread of the engine or of RocksDB may be writing at that moment, so a seed does
+// not repeat a run exactly. To run one many times:
 //   engine_rocksdb_test --gtest_filter='*EngineCrash*/3' --gtest_repeat=100
 #include "engine/rocksdb/open.h"
 #include "engine/rocksdb/storage.h"

@@ -1,8 +1,8 @@
-// engine_writer DIR SEED [BYTES]: a process for tests to kill. It writes the
-// workload of SEED to the engine in DIR, from where the last process ended, and
-// reports on standard output how much is persisted and how much is durable.
-// With BYTES no file can grow beyond that size, as on a full disk. The exit
-// status is 5 if the engine reported a storage failure and was closed.
+// engine_writer DIR SEED [BYTES]: a process for tests to kill. It writes the workload of SEED to
+// the engine in DIR, from where the last process ended, and reports on standard output how much is
+// persisted and how much is durable.
+// With BYTES no file can grow beyond that size, as on a full disk. The exit status is 5 if the
+// engine reported a storage failure and was closed.
 #include <signal.h>
 #include <sys/resource.h>
 #include <unistd.h>

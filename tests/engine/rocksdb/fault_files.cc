@@ -20,8 +20,7 @@ using rocksdb::IODebugContext;
 using rocksdb::IOOptions;
 using rocksdb::IOStatus;
 
-// Files that are not written through RocksDB's file system, such as the synced
-// mark.
+// Files that are not written through RocksDB's file system, such as the synced mark.
 bool IsOthers(const fs::path& path) {
   const std::string name = path.filename().string();
   return name == "SYNCED" || name == "LOCK";
@@ -286,8 +285,8 @@ void FaultFiles::CopyAfterKill(const std::string& to) const {
   fs::copy(dir_ + "/SYNCED", to + "/SYNCED", none);
 }
 
-// Drops the unsynced bytes [from, to), which never reached the disk. Zeros that
-// were synced ahead of them remain.
+// Drops the unsynced bytes [from, to), which never reached the disk. Zeros that were synced ahead
+// of them remain.
 void FaultFiles::Forget(const Node& node, size_t from, size_t to, bool noise, Random& random,
                         std::string& content) {
   for (size_t i = from; i < to; ++i) {

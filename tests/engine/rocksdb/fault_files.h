@@ -1,18 +1,15 @@
 // FaultFiles: a file system for RocksDB that can lose power, fail and fill up.
 //
-// It works on real files, and also records which parts of each file, and which
-// entries of the directory, were synced. At any moment, even between two
-// operations of a running database, it can copy what a disk would hold after a
-// power failure. So one run can have many power cuts. A sync only updates these
-// records.
+// It works on real files, and also records which parts of each file, and which entries of the
+// directory, were synced. At any moment, even between two operations of a running database, it can
+// copy what a disk would hold after a power failure. So one run can have many power cuts. A sync
+// only updates these records.
 //
-// A file may be filled with zeros ahead of the writes. After a power cut, data
-// that were appended over them and not synced may be there, be torn, or still
-// be zeros.
+// A file may be filled with zeros ahead of the writes. After a power cut, data that were appended
+// over them and not synced may be there, be torn, or still be zeros.
 //
-// Data that a failed sync did not write stay unsynced for ever, even if later
-// syncs succeed, because Linux marks pages as clean after it failed to write
-// them.
+// Data that a failed sync did not write stay unsynced for ever, even if later syncs succeed,
+// because Linux marks pages as clean after it failed to write them.
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_TESTS_ENGINE_ROCKSDB_FAULT_FILES_H_
@@ -41,25 +38,22 @@ class FaultFiles final : public rocksdb::FileSystemWrapper {
   // The present content of `dir` counts as synced.
   explicit FaultFiles(const std::string& dir);
 
-  // Sets a function that is called before every change, on the thread that
-  // makes it.
+  // Sets a function that is called before every change, on the thread that makes it.
   using Hook = std::function<void(FileChange, const std::string& path)>;
   void SetHook(Hook hook);
 
-  // Fails the `nth` change (from 0) that `matches`, and the `times` - 1
-  // matching changes after it, with `error`. An append that fails has written
-  // half of its data.
+  // Fails the `nth` change (from 0) that `matches`, and the `times` - 1 matching changes after it,
+  // with `error`. An append that fails has written half of its data.
   using Matches = std::function<bool(FileChange, const std::string& path)>;
   void Fail(Matches matches, uint64_t nth, uint64_t times, rocksdb::IOStatus error);
   uint64_t failed() const;
 
   // Copies what the disk holds if the process dies now: everything.
   void CopyAfterKill(const std::string& to) const;
-  // Copies what the disk may hold if the power fails now. Each file has its
-  // synced part and any part of the rest. That rest may be torn, and in a log
-  // it may also consist of zeros or noise (RocksDB refuses a manifest with such
-  // an end: see RocksDbDamage). Of the unsynced changes of the directory the
-  // first few are kept. (RocksDB relies on their order, which journaling file
+  // Copies what the disk may hold if the power fails now. Each file has its synced part and any
+  // part of the rest. That rest may be torn, and in a log it may also consist of zeros or noise
+  // (RocksDB refuses a manifest with such an end: see RocksDbDamage). Of the unsynced changes of
+  // the directory the first few are kept. (RocksDB relies on their order, which journaling file
   // systems keep.)
   void CopyAfterPowerCut(const std::string& to, Random& random) const;
 

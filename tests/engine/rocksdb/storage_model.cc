@@ -158,8 +158,8 @@ absl::Status StorageModel::Rewind(Storage& storage) {
   }
   if (!s.ok()) return s;
   if (random_.Uniform(8) == 0) return storage.DropStaging();
-  // The new tail replaces the old one in a single step, so what was on disk of
-  // the old life is then on disk of the new one.
+  // The new tail replaces the old one in a single step, so what was on disk of the old life is then
+  // on disk of the new one.
   return Begin(std::move(next), [&](const MetaMap& meta) { return storage.CommitTail(meta); });
 }
 

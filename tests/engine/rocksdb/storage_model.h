@@ -1,5 +1,4 @@
-// StorageModel: a seeded workload for a storage, and what the storage must hold
-// after it.
+// StorageModel: a seeded workload for a storage, and what the storage must hold after it.
 #ifndef VIGIL_TESTS_ENGINE_ROCKSDB_STORAGE_MODEL_H_
 #define VIGIL_TESTS_ENGINE_ROCKSDB_STORAGE_MODEL_H_
 
@@ -23,8 +22,8 @@
 
 namespace vigil::engine {
 
-// What was acknowledged, and what was begun, at some moment. Each full sync or
-// rewind begins a new life of the data, with a separate history.
+// What was acknowledged, and what was begun, at some moment. Each full sync or rewind begins a new
+// life of the data, with a separate history.
 struct Promised {
   uint64_t life = 0;
   uint64_t life_begun = 0;
@@ -89,8 +88,8 @@ inline absl::StatusOr<Found> ReadBack(Storage& storage) {
   return found;
 }
 
-// Runs the workload on a storage, and computes what the storage must hold. The
-// workload uses one thread; promised() is thread-safe.
+// Runs the workload on a storage, and computes what the storage must hold. The workload uses one
+// thread; promised() is thread-safe.
 class StorageModel {
  public:
   // With an odd seed, syncs and checkpoints are rare.
@@ -110,9 +109,8 @@ class StorageModel {
     return promised_;
   }
 
-  // Returns what is wrong with `found`, or an empty string. `least` was
-  // acknowledged before, and nothing beyond `most` was begun. With
-  // `durable_only` the power failed.
+  // Returns what is wrong with `found`, or an empty string. `least` was acknowledged before, and
+  // nothing beyond `most` was begun. With `durable_only` the power failed.
   std::string Evaluate(const Found& found, const Promised& least, const Promised& most,
                        bool durable_only) const;
 

@@ -103,8 +103,7 @@ TEST_F(RocksDbLargeBlob, AMissingPartIsDamage) {
   EXPECT_TRUE(absl::IsDataLoss(storage_->ReadLog(1, 1).status()));
 }
 
-// Regression test: the space was free only after the next full sync that
-// succeeded.
+// Regression test: the space was free only after the next full sync that succeeded.
 TEST(RocksDbStorage, AnUnfinishedFullSyncLeavesNothingOnTheDisk) {
   const TempDir dir;
   const RocksDbOptions options{.write_buffer_bytes = 64 << 10};

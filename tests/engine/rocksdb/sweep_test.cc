@@ -1,5 +1,5 @@
-// Sweeps: every file of a directory is damaged in every way, and the power is cut before every
-// step of a snapshot. The node then has all that it had synced, or refuses with kDataLoss.
+// Sweeps: every file of a directory is damaged in every way, and the power is cut before every step
+// of a snapshot. The node then has all that it had synced, or refuses with kDataLoss.
 #include <gtest/gtest.h>
 
 #include <filesystem>

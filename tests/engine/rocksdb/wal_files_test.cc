@@ -1,6 +1,5 @@
-// Tests of the zeros that are written ahead of a log with small syncs: no
-// reader takes them for data. RocksDbCrash and RocksDbDamage test what a crash
-// leaves of them.
+// Tests of the zeros that are written ahead of a log with small syncs: no reader takes them for
+// data. RocksDbCrash and RocksDbDamage test what a crash leaves of them.
 #include "engine/rocksdb/wal/wal_files.h"
 
 #include <gtest/gtest.h>

@@ -1,5 +1,4 @@
-// WriterProcess: runs engine_writer as a child process, which the test kills
-// with SIGKILL.
+// WriterProcess: runs engine_writer as a child process, which the test kills with SIGKILL.
 #ifndef VIGIL_TESTS_ENGINE_ROCKSDB_WRITER_PROCESS_H_
 #define VIGIL_TESTS_ENGINE_ROCKSDB_WRITER_PROCESS_H_
 
@@ -24,8 +23,8 @@ class WriterProcess {
     auto Fields() { return std::tie(persisted, durable); }
   };
 
-  // `program` is the path of engine_writer. No file of the process can grow
-  // beyond `file_bytes_max`; empty means no limit.
+  // `program` is the path of engine_writer. No file of the process can grow beyond
+  // `file_bytes_max`; empty means no limit.
   WriterProcess(const char* program, const std::string& dir, uint64_t seed,
                 const std::string& file_bytes_max = "") {
     std::vector<std::string> arguments{dir, std::to_string(seed)};
@@ -33,16 +32,14 @@ class WriterProcess {
     child_ = process::Child::Spawn(program, arguments).value();
   }
 
-  // Reads the next report. Returns false after the last report of a process
-  // that has ended.
+  // Reads the next report. Returns false after the last report of a process that has ended.
   bool Next(Report& report) {
     const auto line = child_->AwaitLine();
     if (line) report = process::Decode<Report>(*line).value();
     return line.has_value();
   }
 
-  // Waits until the process ends. Returns its exit status, or -1 if a signal
-  // ended it.
+  // Waits until the process ends. Returns its exit status, or -1 if a signal ended it.
   int Wait() {
     child_->Reap();
     return child_->exit_status();

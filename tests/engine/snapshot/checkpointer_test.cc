@@ -12,8 +12,8 @@
 namespace vigil::engine {
 namespace {
 
-// A storage that calls the test after the first blob of a snapshot, and may kill the
-// process at the end of the next complete one.
+// A storage that calls the test after the first blob of a snapshot, and may kill the process at the
+// end of the next complete one.
 class WatchedStorage final : public MemoryStorage {
  public:
   explicit WatchedStorage(std::shared_ptr<MemoryDisk> disk)

@@ -1,5 +1,4 @@
-// Tests of what holds writers back for the sake of the disk: the limit of its
-// log, and a shortage.
+// Tests of what holds writers back for the sake of the disk: the limit of its log, and a shortage.
 #include "engine/snapshot/disk_budget.h"
 
 #include <gmock/gmock.h>
@@ -106,8 +105,7 @@ TEST(DiskPlan, ARecentFlushPostponesTheSnapshotUnlessSpaceIsShortOrMuchIsWritten
   EXPECT_TRUE(plan(1, 20, true).due);
 }
 
-// A storage whose volume the test makes low or full, and whose checkpoints it
-// can hold up.
+// A storage whose volume the test makes low or full, and whose checkpoints it can hold up.
 class TightStorage final : public MemoryStorage {
  public:
   static constexpr int64_t kUnitBytes = 10'000;

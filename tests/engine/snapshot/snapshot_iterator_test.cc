@@ -1,5 +1,5 @@
-// Tests of iterators over a data set: where they begin and resume, and what
-// they share; and of the receiver, which combines an iterator with the log.
+// Tests of iterators over a data set: where they begin and resume, and what they share; and of the
+// receiver, which combines an iterator with the log.
 #include "engine/snapshot/snapshot_iterator.h"
 
 #include <gtest/gtest.h>
@@ -107,8 +107,8 @@ TEST_F(SnapshotIteratorTest, AnIteratorThatFallsBehindEncodesItsOwnChunks) {
   EXPECT_EQ(content, fast);
 }
 
-// Data that were read before an iterator began may lack changes that are not in
-// the log after its begin either.
+// Data that were read before an iterator began may lack changes that are not in the log after its
+// begin either.
 TEST_F(SnapshotIteratorTest, AnOlderChunkIsNotShared) {
   Fill(100);
   const auto a = engine_->NewSnapshotIterator();
@@ -149,8 +149,7 @@ TEST_F(SnapshotIteratorTest, HandlesASingleSegmentAndAnEmptyStore) {
   EXPECT_TRUE(iterator->done()) << "nothing is there";
 }
 
-// The iterator keeps no old value in memory, however fast values are
-// overwritten.
+// The iterator keeps no old value in memory, however fast values are overwritten.
 TEST_F(SnapshotIteratorTest, LargeValuesAreAsOfTheirOwnChunk) {
   options_.shards = 1;
   OpenMasterInMemory();

@@ -1,6 +1,5 @@
-// StorageContract: the tests that every Storage must pass. The test of each
-// storage includes this file, and instantiates the tests with a way to open it
-// repeatedly on the same disk.
+// StorageContract: the tests that every Storage must pass. The test of each storage includes this
+// file, and instantiates the tests with a way to open it repeatedly on the same disk.
 #ifndef VIGIL_TESTS_ENGINE_STORAGE_STORAGE_CONTRACT_H_
 #define VIGIL_TESTS_ENGINE_STORAGE_STORAGE_CONTRACT_H_
 
@@ -20,8 +19,7 @@
 
 namespace vigil::engine {
 
-// A disk. Each call opens the data that the last storage left; that storage
-// must be closed.
+// A disk. Each call opens the data that the last storage left; that storage must be closed.
 class StorageDisk {
  public:
   virtual ~StorageDisk() = default;

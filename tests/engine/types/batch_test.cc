@@ -1,5 +1,5 @@
-// Tests of batches: each command sees the effects of those before it, all or
-// none are applied, and each key has a single effect.
+// Tests of batches: each command sees the effects of those before it, all or none are applied, and
+// each key has a single effect.
 #include <gtest/gtest.h>
 
 #include <string>

@@ -1,5 +1,5 @@
-// What the code fragments in docs/ take for granted: some headers, and the
-// functions that stand for the reader's application.
+// What the code fragments in docs/ take for granted: some headers, and the functions that stand for
+// the reader's application.
 #ifndef VIGIL_TESTS_INSTALL_CONSUMER_APPLICATION_H_
 #define VIGIL_TESTS_INSTALL_CONSUMER_APPLICATION_H_
 

@@ -18,8 +18,8 @@ struct Scope {
   int nodes = 3;
   bool strict = false;  // no unclean elections
   bool begins_strict = strict;
-  // The clock of C is far behind, and witnesses pass on the newest recovery. Otherwise all
-  // clocks are right, and witnesses forget at once.
+  // The clock of C is far behind, and witnesses pass on the newest recovery. Otherwise all clocks
+  // are right, and witnesses forget at once.
   bool slow_clock = false;
   bool reused_address = false;  // B has moved, and D has its old address
   Budget budget;

@@ -10,8 +10,8 @@
 
 namespace vigil::model::branches {
 
-// Gives `node` the log that ends with `last`. Sets State::violation if it must not drop what
-// it drops for that.
+// Gives `node` the log that ends with `last`. Sets State::violation if it must not drop what it
+// drops for that.
 void MoveLog(State& state, int node, uint8_t last);
 // Notes the writes that may be lost because `chosen` is promoted without a fence quorum.
 void Excuse(const Scope& scope, State& state, int chosen);

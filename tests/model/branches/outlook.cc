@@ -38,16 +38,16 @@ Outlook::Outlook(const Model& model, const State& state, int self, Nodes reach, 
   });
 }
 
-// "A node gives way to a provisional master if it names that address too and has seen no master,
-// or if that master has a quorum and the node has none."
+// "A node gives way to a provisional master if it names that address too and has seen no master, or
+// if that master has a quorum and the node has none."
 bool Outlook::Accepts(int node) const {
   if (strict_ || !model_.scope.has_initial_master() || !state_.nodes[node].master) return false;
   return (state_.HasCommitted(node) && !keeps_quorum_) ||
          (node == kInitialMaster && (restarted_ || model_.flaw == Flaw::kInitialMasterAlwaysWins));
 }
 
-// "A node whose history lacks the takeover ignores all nodes that have it, as long as C of its
-// own members lack it, too."
+// "A node whose history lacks the takeover ignores all nodes that have it, as long as C of its own
+// members lack it, too."
 bool Outlook::IsRivalLeap(Epoch leap) const {
   if (leap <= own_.branch.leap || leap == self_.promise || leap == accepted_leap_ ||
       model_.flaw == Flaw::kNoRivals)

@@ -10,8 +10,8 @@ namespace vigil::model::branches {
 
 class Outlook {
  public:
-  // A steady node also reaches the other steady ones. `restarted`: it has seen no master
-  // since its start. The references outlive it.
+  // A steady node also reaches the other steady ones. `restarted`: it has seen no master since its
+  // start. The references outlive it.
   Outlook(const Model& model, const State& state, int self, Nodes reach, bool restarted = false);
 
   // In reach, and no rivals.

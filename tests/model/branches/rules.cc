@@ -106,8 +106,8 @@ class Rules {
     Append(next, master, state_.LastOf(master));
   }
 
-  // "All voters ask for the other mode": any node may do so at any time. The second record
-  // waits until all voters hold the first.
+  // "All voters ask for the other mode": any node may do so at any time. The second record waits
+  // until all voters hold the first.
   void ChangeMode(int master) {
     const Record& last = state_.LastOf(master);
     const bool is_changing = last.mode == Mode::kChanging;
@@ -231,8 +231,8 @@ class Rules {
       if (Has(intact, leader)) PromoteGreatest(election, formed);
       return;
     }
-    // "A node that answers with a member's name and address, but another identity, is that
-    // member wiped."
+    // "A node that answers with a member's name and address, but another identity, is that member
+    // wiped."
     election.wiped = election.replaced = voters & ~intact;
     if (scope_.reused_address && model_.flaw == Flaw::kWipedByAddress && Has(side, kStranger) &&
         !Has(side, kMovedNode)) {
@@ -299,8 +299,8 @@ class Rules {
 
   // --- Takeovers by one node. Witnesses or an operator may approve any node at any time.
 
-  // "A forced recovery in which it is the only participant. A node that is master already
-  // records it without a new epoch."
+  // "A forced recovery in which it is the only participant. A node that is master already records
+  // it without a new epoch."
   void TakeOver(int node, bool new_epoch) {
     if (state_.left.takeovers == 0 ||
         (state_.LastOf(node).mode != Mode::kAvailable && model_.flaw != Flaw::kStrictTakesOver))

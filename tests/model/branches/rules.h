@@ -1,5 +1,5 @@
-// What may happen next to a group that can split. Each step is atomic, and takes place among
-// any set of nodes, which stands for a partition.
+// What may happen next to a group that can split. Each step is atomic, and takes place among any
+// set of nodes, which stands for a partition.
 #ifndef VIGIL_TESTS_MODEL_BRANCHES_RULES_H_
 #define VIGIL_TESTS_MODEL_BRANCHES_RULES_H_
 

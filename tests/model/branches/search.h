@@ -19,8 +19,8 @@ struct Result {
 
 Result Search(const Model& model, size_t states_max);
 
-// A line for each node: "B' at 11B:2 of AB', recovery 11B | promise 11B | master". An epoch is
-// its number and its leader, and B' is B after its wipe.
+// A line for each node: "B' at 11B:2 of AB', recovery 11B | promise 11B | master". An epoch is its
+// number and its leader, and B' is B after its wipe.
 std::string ToString(const State& state);
 
 }  // namespace vigil::model::branches

@@ -1,7 +1,7 @@
 // State: a group that may split into branches, as one value.
 //
-// All records that were ever written form a tree, and a log is the path to one of them. Each
-// record also stands for a client's write.
+// All records that were ever written form a tree, and a log is the path to one of them. Each record
+// also stands for a client's write.
 #ifndef VIGIL_TESTS_MODEL_BRANCHES_STATE_H_
 #define VIGIL_TESTS_MODEL_BRANCHES_STATE_H_
 
@@ -74,8 +74,8 @@ struct Node {
   bool master = false;
   bool formed = false;
   bool lacks_configuration = false;
-  // From now on the steady nodes reach each other, and have no faults. They are a master and
-  // its quorum: "the side that kept its quorum".
+  // From now on the steady nodes reach each other, and have no faults. They are a master and its
+  // quorum: "the side that kept its quorum".
   bool steady = false;
 };
 

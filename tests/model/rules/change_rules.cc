@@ -19,8 +19,7 @@ bool MayChange(const Model& model, const State& state, int master) {
          state.committed[self.master] >= self.log.FirstIndexOf(self.master);
 }
 
-// "Replacing a member is one joint change": at most one member leaves and one
-// joins.
+// "Replacing a member is one joint change": at most one member leaves and one joins.
 bool IsOneChange(const Configuration& from, Members target) {
   return target != 0 && target != from.of_new &&
          std::popcount<Members>(target & ~from.of_new) <= 1 &&
@@ -57,8 +56,8 @@ void Begin(const Model& model, const State& state, int master, Moves& moves) {
   }
 }
 
-// "final is not appended while a member of that list lacks joint and stays, unless those
-// who vouch and hold joint are F of the new members."
+// "final is not appended while a member of that list lacks joint and stays, unless those who vouch
+// and hold joint are F of the new members."
 bool EnoughAreInformed(const Model& model, const State& state, int master, int joint) {
   if (!model.scope.listed || model.variant.listed_member_misses_change) return true;
   const Member& self = state.members[master];

@@ -1,6 +1,6 @@
-// Fencing and promotion. A leader is only its epoch, the answers to it and the
-// one Promote that it has sent. It may appear, stop and go on at any time, so
-// elections and time-outs need no steps of their own.
+// Fencing and promotion. A leader is only its epoch, the answers to it and the one Promote that it
+// has sent. It may appear, stop and go on at any time, so elections and time-outs need no steps of
+// their own.
 #include <bit>
 
 #include "tests/model/rules/member_rules.h"
@@ -30,10 +30,9 @@ bool MaySendPromote(const Model& model, const State& state, Epoch epoch) {
   return true;
 }
 
-// "Fence(e): promise e if higher, persist, stop writing, following,
-// acknowledging below e." If a member answers again, only the last answer
-// counts, and none counts after the Promote: a leader sends only one, so it
-// uses only one answer of each member.
+// "Fence(e): promise e if higher, persist, stop writing, following, acknowledging below e." If a
+// member answers again, only the last answer counts, and none counts after the Promote: a leader
+// sends only one, so it uses only one answer of each member.
 void Fence(const Model& model, const State& state, int member, Epoch epoch, Moves& moves) {
   const Member& self = state.members[member];
   if (self.gone || self.HasBegun(epoch)) return;
@@ -88,8 +87,8 @@ void Lead(const Model& model, const State& state, Epoch epoch, Members heard, Mo
                   static_cast<bool>(with.answered_wiped)};
   }
   const Selection selection = Select(model, state, answers);
-  // "In a group of two it fences and promotes itself." "The witnesses promote nobody
-  // during a joint configuration."
+  // "In a group of two it fences and promotes itself." "The witnesses promote nobody during a joint
+  // configuration."
   if (model.scope.IsWitnessed(epoch)) {
     const Configuration& members = selection.configuration;
     const bool allowed =
@@ -103,8 +102,8 @@ void Lead(const Model& model, const State& state, Epoch epoch, Members heard, Mo
   }
 }
 
-// "It checks again: formed, exact, promise exactly e, position and nonce
-// unchanged, no epoch >= e in its history."
+// "It checks again: formed, exact, promise exactly e, position and nonce unchanged, no epoch >= e
+// in its history."
 bool AcceptsPromote(const Model& model, const Member& self, Epoch epoch) {
   const Variant& variant = model.variant;
   const Dealings& with = self.with[epoch];

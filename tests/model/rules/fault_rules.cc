@@ -1,13 +1,12 @@
-// Kills, power cuts, wiped directories. A restart follows at once: being down
-// for a while is the same as receiving nothing, which is always possible.
+// Kills, power cuts, wiped directories. A restart follows at once: being down for a while is the
+// same as receiving nothing, which is always possible.
 #include "tests/model/rules/member_rules.h"
 #include "tests/model/rules/rules.h"
 
 namespace vigil::model {
 namespace {
 
-// "A restart's nonce is fresh": what the member sent or was sent before is
-// void.
+// "A restart's nonce is fresh": what the member sent or was sent before is void.
 void Restart(const Model& model, State& state, int member, Log log) {
   const bool resumes = model.variant.restarted_master_resumes;
   // "A member that stops never acts again as master of an epoch it had."
@@ -81,8 +80,8 @@ void Wipe(const Model& model, const State& state, int member, Moves& moves) {
   moves.Add({Action::kWipe, static_cast<uint8_t>(member)}, next);
 }
 
-// "A member that is told that it is an old copy counts for nothing": in the
-// design that is a Wipe. Without the rule it is back with a part of its log.
+// "A member that is told that it is an old copy counts for nothing": in the design that is a Wipe.
+// Without the rule it is back with a part of its log.
 void PutBackOldCopy(const Model& model, const State& state, int member, Moves& moves) {
   const Member& self = state.members[member];
   for (int size = 1; size < self.log.size(); ++size) {

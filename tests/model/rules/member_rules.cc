@@ -59,8 +59,7 @@ namespace {
 // The members that acknowledged `index` to this master, itself included.
 Members HoldersOf(const Model& model, const State& state, int master, int index, bool joint) {
   const Member& self = state.members[master];
-  // "The master counts itself only for what it has itself handed to the
-  // operating system."
+  // "The master counts itself only for what it has itself handed to the operating system."
   const int held = model.variant.master_counts_unheld ? self.log.size() : self.held;
   Members holders = held >= index ? 1 << master : 0;
   for (int i = 0; i < model.scope.nodes; ++i) {
@@ -93,8 +92,8 @@ void UpdateReport(State& state, int master) {
 
 }  // namespace
 
-// "The commit position moves only to a record of the master's own epoch held
-// by C at that epoch; older records commit with it."
+// "The commit position moves only to a record of the master's own epoch held by C at that epoch;
+// older records commit with it."
 void Commit(const Model& model, State& state, int master) {
   const Member& self = state.members[master];
   const Epoch epoch = self.master;
@@ -145,8 +144,8 @@ Violation Evaluate(const Model& model, const State& state, int member, Epoch epo
   return Violation::kNone;
 }
 
-// Whether `acknowledged` is still with one of its members, of whom a promotion
-// that counts wiped members does not know.
+// Whether `acknowledged` is still with one of its members, of whom a promotion that counts wiped
+// members does not know.
 bool IsOverlooked(const Model& model, const State& state, const Member& chosen, Epoch epoch,
                   const Log& acknowledged) {
   if (chosen.with[epoch].promote_records == 0) return false;

@@ -23,10 +23,10 @@ void Append(const Model& model, State& state, int master, Kind kind, uint8_t tar
 // Advances the commit position of the master as far as the rules allow.
 void Commit(const Model& model, State& state, int master);
 
-// Makes `member` master of `epoch`. Invariant 3 covers every write ever
-// acknowledged, "except after the all-members rule, which lists what may be missing;
-// never for kQuorumDurable." So `all_members` excuses the writes that it lost,
-// unless wiped members have hidden from it a member that still has them.
+// Makes `member` master of `epoch`. Invariant 3 covers every write ever acknowledged, "except after
+// the all-members rule, which lists what may be missing; never for kQuorumDurable." So
+// `all_members` excuses the writes that it lost, unless wiped members have hidden from it a member
+// that still has them.
 void BecomeMaster(const Model& model, State& state, int member, Epoch epoch, bool all_members);
 
 }  // namespace vigil::model

@@ -1,5 +1,5 @@
-// Linearizable reads, one at a time. What a read has returned counts as
-// acknowledged: a later master must have it.
+// Linearizable reads, one at a time. What a read has returned counts as acknowledged: a later
+// master must have it.
 #include <algorithm>
 
 #include "tests/model/rules/member_rules.h"
@@ -68,8 +68,8 @@ void AnswerReads(const Model& model, const State& state, int master, Moves& move
   int shown = state.committed[self.master];
   if (model.variant.read_before_commit) shown = self.log.size();
   if (shown == 0) return;
-  // A replica may have acknowledged more than the master has committed. So a read
-  // sees the end of the log, and "returns only when everything that it saw is committed".
+  // A replica may have acknowledged more than the master has committed. So a read sees the end of
+  // the log, and "returns only when everything that it saw is committed".
   if (shown < state.read_saw && !model.variant.read_at_masters_commit) return;
   if (model.variant.read_beyond_commit) shown = self.log.size();
   const Position must = state.read_must_see;

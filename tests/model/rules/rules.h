@@ -1,5 +1,5 @@
-// The rules of protocol.md as transitions. Each function adds the steps that
-// are possible from `state`. Any of them may happen next, later, or never.
+// The rules of protocol.md as transitions. Each function adds the steps that are possible from
+// `state`. Any of them may happen next, later, or never.
 #ifndef VIGIL_TESTS_MODEL_RULES_RULES_H_
 #define VIGIL_TESTS_MODEL_RULES_RULES_H_
 

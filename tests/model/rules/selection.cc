@@ -36,8 +36,8 @@ class Selector {
                                                  : position >= other;
   }
 
-  // "A memory-only member in mid-sync counts towards F with its last exact
-  // position but cannot be promoted, and the chosen one must be at or above."
+  // "A memory-only member in mid-sync counts towards F with its last exact position but cannot be
+  // promoted, and the chosen one must be at or above."
   Members ExactAt(Members among, Position greatest) const {
     return Where(among, [&](const Answer& answer) {
       return (answer.exact || model_.variant.fuzzy_promoted) && Reaches(answer.position, greatest);
@@ -56,8 +56,8 @@ Selection Select(const Model& model, const State& state, const Answers& answers)
   const Variant& variant = model.variant;
   constexpr Members kEverybody = (1 << kMembers) - 1;
 
-  // "A leader uses the configuration in the log with the greatest position,
-  // never one it remembers." Logs with equal positions are equal.
+  // "A leader uses the configuration in the log with the greatest position, never one it
+  // remembers." Logs with equal positions are equal.
   Selection selection;
   const Position newest = selector.GreatestOf(kEverybody);
   const Log log = state.streams[newest.epoch()].Prefix(newest.index());
@@ -92,16 +92,15 @@ Selection Select(const Model& model, const State& state, const Answers& answers)
     return selection;
   }
 
-  // "When fewer than F members are formed but all N have promised e, the
-  // leader may take the greatest position among all N; of several that have it a
-  // formed one." "A wiped member is one of all N." "An unclean election needs a
-  // majority, and F members that have kept their identities."
+  // "When fewer than F members are formed but all N have promised e, the leader may take the
+  // greatest position among all N; of several that have it a formed one." "A wiped member is one of
+  // all N." "An unclean election needs a majority, and F members that have kept their identities."
   const Members given = intact | wiped;
   const bool unclean =
       model.scope.unclean && model.CommitQuorum(selection.configuration, given) &&
       model.FenceQuorum(selection.configuration, variant.unclean_counts_wiped ? given : intact);
-  // "Wiped members count only beside F members that kept their identities, or if
-  // they were opened with exactly these members."
+  // "Wiped members count only beside F members that kept their identities, or if they were opened
+  // with exactly these members."
   const bool vouched = model.FenceQuorum(selection.configuration, intact) ||
                        (model.scope.listed && !variant.lists_vouch_for_nothing) ||
                        variant.wiped_majority_counts;

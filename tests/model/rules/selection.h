@@ -1,6 +1,5 @@
-// Which members a leader may promote, given the members' answers. This is the
-// same pure decision as in sentinel/failover/replica_selection.h, plus changes of
-// members.
+// Which members a leader may promote, given the members' answers. This is the same pure decision as
+// in sentinel/failover/replica_selection.h, plus changes of members.
 #ifndef VIGIL_TESTS_MODEL_RULES_SELECTION_H_
 #define VIGIL_TESTS_MODEL_RULES_SELECTION_H_
 

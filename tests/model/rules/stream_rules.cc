@@ -10,9 +10,9 @@ namespace {
 
 uint8_t Narrow(int value) { return static_cast<uint8_t>(value); }
 
-// "The master pauses its writes, and sends no Fence before its whole log is
-// committed." The fencing and the promotion are those of any failover. From now
-// on every write counts as acknowledged at kQuorum, whatever its Ack was.
+// "The master pauses its writes, and sends no Fence before its whole log is committed." The fencing
+// and the promotion are those of any failover. From now on every write counts as acknowledged at
+// kQuorum, whatever its Ack was.
 void HandOver(const Model& model, const State& state, int master, Moves& moves) {
   const Member& self = state.members[master];
   if (state.committed[self.master] < self.log.size() && !model.variant.handover_without_drain) {
@@ -72,9 +72,9 @@ bool IsFed(const Model& model, const State& state, int member, Epoch epoch) {
           model.variant.witnessed_feeds_newcomers);
 }
 
-// "Unformed until a master of an epoch not below its promise has synced it in
-// answer to this restart's own fresh nonce, up to the index that the master had
-// when it received that nonce." Of several such answers the earliest counts:
+// "Unformed until a master of an epoch not below its promise has synced it in answer to this
+// restart's own fresh nonce, up to the index that the master had when it received that nonce." Of
+// several such answers the earliest counts:
 // its index is the lowest. A formed member's Hello changes nothing.
 void Hello(const Model& model, const State& state, int member, Epoch epoch, Moves& moves) {
   const Member& self = state.members[member];
@@ -87,8 +87,8 @@ void Hello(const Model& model, const State& state, int member, Epoch epoch, Move
   moves.Add({Action::kHello, Narrow(member), epoch}, next);
 }
 
-// The member now holds `log`, which is a prefix of the epoch's stream unless a
-// rule was broken. Updates the state accordingly.
+// The member now holds `log`, which is a prefix of the epoch's stream unless a rule was broken.
+// Updates the state accordingly.
 void Take(const Model& model, State& state, int member, Epoch epoch, const Log& log) {
   Member& self = state.members[member];
   const Dealings& with = self.with[epoch];
@@ -117,8 +117,8 @@ void Acknowledge(const Model& model, State& state, int member, Epoch epoch) {
   Commit(model, state, master);
 }
 
-// "If C is 2 ... The last configuration in its own log must name both as members, and
-// must not be joint."
+// "If C is 2 ... The last configuration in its own log must name both as members, and must not be
+// joint."
 bool IsQuorumWithMaster(const Model& model, const State& state, int member, Epoch epoch) {
   const Variant& variant = model.variant;
   const Member& self = state.members[member];
@@ -133,9 +133,8 @@ bool IsQuorumWithMaster(const Model& model, const State& state, int member, Epoc
   return variant.replica_counts_removed_master;
 }
 
-// "A record that both hold is committed, and the replica need not wait to be told."
-// The master may be long gone. The replica has just taken its stream, and so "has
-// promised exactly its epoch".
+// "A record that both hold is committed, and the replica need not wait to be told." The master may
+// be long gone. The replica has just taken its stream, and so "has promised exactly its epoch".
 void Conclude(const Model& model, State& state, int member, Epoch epoch) {
   const Variant& variant = model.variant;
   const Member& self = state.members[member];
@@ -149,9 +148,9 @@ void Conclude(const Model& model, State& state, int member, Epoch epoch) {
   if (both_hold > state.Acknowledged(epoch)) state.concluded[epoch] = Narrow(both_hold);
 }
 
-// "Equal to the replica's position: continue. Else rewind", or a full sync. The
-// old log counts until the new one is exact, that is, until it has what the
-// master appended meanwhile, at least the epoch record.
+// "Equal to the replica's position: continue. Else rewind", or a full sync. The old log counts
+// until the new one is exact, that is, until it has what the master appended meanwhile, at least
+// the epoch record.
 void Receive(const Model& model, const State& state, int member, Epoch epoch, Moves& moves) {
   const Member& self = state.members[member];
   const Log& stream = state.streams[epoch];
@@ -184,8 +183,8 @@ void Receive(const Model& model, const State& state, int member, Epoch epoch, Mo
   }
 }
 
-// A member that holds its data in memory only gives them up first. "It counts
-// with its last exact position."
+// A member that holds its data in memory only gives them up first. "It counts with its last exact
+// position."
 void BeginFullSync(const State& state, int member, Epoch epoch, Moves& moves) {
   const Member& self = state.members[member];
   if (self.fuzzy || self.log == state.streams[epoch]) return;

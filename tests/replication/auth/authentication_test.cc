@@ -207,8 +207,7 @@ TEST_F(AuthenticationTest, EachChangedByteOfASessionTokenIsDetected) {
   EXPECT_FALSE(b_.Check(granted->pass.substr(1), kPeer, version_, now_).ok());
 }
 
-// A node that returns what it received, or random bytes, is not accepted as a
-// member.
+// A node that returns what it received, or random bytes, is not accepted as a member.
 TEST_F(AuthenticationTest, TheDialledNodeMustAuthenticateToo) {
   const Secrets secrets = {"one"};
   const Proof proof = ProofWith(secrets);

@@ -1,5 +1,4 @@
-// Tests of linearizable reads, which see every acknowledged write, with the
-// cores alone.
+// Tests of linearizable reads, which see every acknowledged write, with the cores alone.
 #include <optional>
 
 #include "gtest/gtest.h"
@@ -32,8 +31,7 @@ struct ReadingMember : TestMember {
   }
 };
 
-// "a" is the master of epoch 2, which begins at index 11. It has streams of "b"
-// and "c".
+// "a" is the master of epoch 2, which begins at index 11. It has streams of "b" and "c".
 class MasterReads : public testing::Test {
  protected:
   MasterReads() {
@@ -137,8 +135,7 @@ TEST_F(MasterReads, AReplicasReadGetsTheLogEndAtItsArrival) {
   EXPECT_EQ(told->index, 15u);
 }
 
-// A group of one at its first start. The master is promoted before it has any
-// record.
+// A group of one at its first start. The master is promoted before it has any record.
 TEST(FirstMaster, AnswersReadsThatWaitedForItsPromotion) {
   MemberState fresh = Fresh("a");
   Configuration alone = fresh.configurations.newest();
@@ -302,9 +299,8 @@ class ReadsInAFullSync : public testing::Test {
   ReadingMember b{"b"};
 };
 
-// Regression test: while a read waited, the step that replaced the log
-// acknowledged the end of the old log, which was longer. So the master assumed
-// that "b" held records that it had not even sent.
+// Regression test: while a read waited, the step that replaced the log acknowledged the end of the
+// old log, which was longer. So the master assumed that "b" held records that it had not even sent.
 TEST_F(ReadsInAFullSync, AReadThatWaitsDoesNotAcknowledgeTheOldLogsEnd) {
   b.Step(ReadAsked{kRead, kForever});
   SyncTo(8);
@@ -314,8 +310,7 @@ TEST_F(ReadsInAFullSync, AReadThatWaitsDoesNotAcknowledgeTheOldLogsEnd) {
   EXPECT_NE(Find<SendAck>(b.actions)->ack.read, 0u) << "it asks all the same";
 }
 
-// The same if the new log ends where the old one did, so that its end does not
-// change.
+// The same if the new log ends where the old one did, so that its end does not change.
 TEST_F(ReadsInAFullSync, AsksWithTheNextTickWhenItsLogHasTheSameEnd) {
   b.Step(ReadAsked{kRead, kForever});
   SyncTo(10);

@@ -1,6 +1,5 @@
-// CoreTestValues: short functions for the tests of the cores. They create
-// members "a", "b", "c", ..., epochs and histories, and search lists of
-// actions.
+// CoreTestValues: short functions for the tests of the cores. They create members "a", "b", "c",
+// ..., epochs and histories, and search lists of actions.
 #ifndef VIGIL_TESTS_REPLICATION_CORE_CORE_TEST_VALUES_H_
 #define VIGIL_TESTS_REPLICATION_CORE_CORE_TEST_VALUES_H_
 

@@ -8,8 +8,7 @@
 namespace vigil::replication {
 namespace {
 
-// "a" is the master of epoch 3, which begins at index 20. The log of "b" ends
-// at 25.
+// "a" is the master of epoch 3, which begins at index 20. The log of "b" ends at 25.
 MemberState MasterState() { return Formed("a", H({{1, 1}, {3, 20}}), E(3)); }
 
 HandshakeFacts FactsOf(const MemberState& state) {
@@ -137,9 +136,8 @@ TEST(Handshake, AReplicaThatCanContinueItsLogNeedsNoStagedData) {
   EXPECT_FALSE(std::get<Welcome>(answer).resumed);
 }
 
-// Regression test: a replica that dialled a node of another group by mistake
-// took that group's promise for one of its own group, and from then on refused
-// its own leaders.
+// Regression test: a replica that dialled a node of another group by mistake took that group's
+// promise for one of its own group, and from then on refused its own leaders.
 TEST(Handshake, AnotherGroupIsNotToldThePromise) {
   const MemberState state = MasterState();
   Hello hello = HelloOfB();

@@ -12,8 +12,8 @@ using Kind = ChangeRequest::Kind;
 
 constexpr Token kAsked = 50;
 
-// "a" is the master of epoch 2, which begins at index 11; "b" and "c" are
-// members, "d" a newcomer. Records that "a" appends are in its log at once.
+// "a" is the master of epoch 2, which begins at index 11; "b" and "c" are members, "d" a newcomer.
+// Records that "a" appends are in its log at once.
 class Changing : public testing::Test {
  protected:
   Changing() { a.BecomeMaster(); }

@@ -1,5 +1,5 @@
-// Tests of a replica that others follow. "b" follows "a", the master of epoch
-// 2, and its log ends at 12. "r" is a read replica that follows "b" on link 1.
+// Tests of a replica that others follow. "b" follows "a", the master of epoch 2, and its log ends
+// at 12. "r" is a read replica that follows "b" on link 1.
 #include "replication/core/relay.h"
 
 #include <string>
@@ -61,9 +61,9 @@ TEST_F(Relaying, RefusesAReplicaThatExpectsTheMaster) {
 }
 
 // Only a master knows how much of the log a node must have to be formed again.
-// (Regression test: a read replica had just become a member when it lost the
-// tail of its log, including the record of that. A replica that was behind then
-// counted it as formed, so an acknowledged write could be lost.)
+// (Regression test: a read replica had just become a member when it lost the tail of its log,
+// including the record of that. A replica that was behind then counted it as formed, so an
+// acknowledged write could be lost.)
 TEST_F(Relaying, RefusesAReplicaThatLostItsLogTail) {
   EXPECT_TRUE(Refuses(Follow(kLinkOfR, 11, true, /*formed=*/false)));
 }
@@ -82,8 +82,7 @@ TEST_F(Relaying, EndsWithItsOwnStream) {
   EXPECT_TRUE(Refuses(Follow(2, 11))) << "it has no stream";
 }
 
-// Otherwise the first record of the new epoch would be sent as one of the old
-// epoch.
+// Otherwise the first record of the new epoch would be sent as one of the old epoch.
 TEST_F(Relaying, EndsWithAPromiseAndSoBeforeAPromotion) {
   Follow(kLinkOfR, 11);
   b.Fence(E(3));

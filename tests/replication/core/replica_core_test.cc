@@ -10,8 +10,8 @@
 namespace vigil::replication {
 namespace {
 
-// Replica "b" follows "a", the master of epoch 3, which begins at index 20. The
-// log of "b" ends at 25. The test moves `last` as the engine would.
+// Replica "b" follows "a", the master of epoch 3, which begins at index 20. The log of "b" ends at
+// 25. The test moves `last` as the engine would.
 class ReplicaTest : public testing::Test {
  protected:
   explicit ReplicaTest(MemberState initial = Formed("b", H({{1, 1}, {3, 20}}), E(3)),
@@ -78,8 +78,7 @@ class NewReplica : public ReplicaTest {
   NewReplica() : ReplicaTest(Fresh("b"), 0) {}
 };
 
-// An old master. In its epoch 2 it wrote the records 15 to 25, which the group
-// does not have.
+// An old master. In its epoch 2 it wrote the records 15 to 25, which the group does not have.
 class DivergedReplica : public ReplicaTest {
  protected:
   DivergedReplica() : ReplicaTest(Formed("b", H({{1, 1}, {2, 15}}), E(3)), 25) {}
@@ -298,8 +297,7 @@ TEST_F(DivergedReplica, IsNotExactBelowTheIndexOfItsHello) {
   Welcome ahead = Full();
   EXPECT_NE(Find<CommitStaging>(Tick(2)), nullptr);
 
-  // The master's log ended at 40 when it read the Hello, wherever its snapshot
-  // began.
+  // The master's log ended at 40 when it read the Hello, wherever its snapshot began.
   core.OnLinkClosed("", At(3), actions);
   Tick(1000);
   ahead.target = 40;
@@ -311,9 +309,8 @@ TEST_F(DivergedReplica, IsNotExactBelowTheIndexOfItsHello) {
   EXPECT_NE(Find<CommitStaging>(Tick(2)), nullptr);
 }
 
-// Regression test: the state was changed in the step of the last StageLog. If
-// that action failed, the member had the new history with the old log, and
-// reported a position that it did not have.
+// Regression test: the state was changed in the step of the last StageLog. If that action failed,
+// the member had the new history with the old log, and reported a position that it did not have.
 TEST_F(DivergedReplica, AFailureOfTheLastChunkLeavesTheOldState) {
   const MemberState before = state;
   Receive(Full());
@@ -325,8 +322,8 @@ TEST_F(DivergedReplica, AFailureOfTheLastChunkLeavesTheOldState) {
   EXPECT_EQ(Find<CommitStaging>(Tick(1000)), nullptr);
 }
 
-// Regression test: the end of the old log, which was longer than the new one,
-// was acknowledged in the new epoch.
+// Regression test: the end of the old log, which was longer than the new one, was acknowledged in
+// the new epoch.
 TEST_F(DivergedReplica, AcknowledgesTheNewLogOnlyWhenToldWhereItEnds) {
   Receive(Full());
   Receive(EntriesEnd{30});
@@ -606,8 +603,8 @@ TEST_F(ReplicaTest, AConfigurationThatTheWelcomeHadCostsNothing) {
   EXPECT_NE(Find<Apply>(actions), nullptr);
 }
 
-// Regression test: a configuration that was recorded between the answer to the
-// Hello and the beginning of the snapshot was in neither.
+// Regression test: a configuration that was recorded between the answer to the Hello and the
+// beginning of the snapshot was in neither.
 TEST_F(ReplicaTest, AFullSyncWhoseLogBeginsBehindItsHelloIsRefused) {
   Welcome welcome = Full();
   welcome.from = welcome.target + 1;

@@ -235,8 +235,7 @@ TEST(Promotion, OfAMemberThatTheGroupKnowsUnderAnotherIdentityIsRefused) {
 }
 
 TEST(Promotion, AnEpochWithoutARecordLeavesNothingBehind) {
-  // It was promoted in epoch 2, but killed before the epoch record was in the
-  // log.
+  // It was promoted in epoch 2, but killed before the epoch record was in the log.
   TestMember core(Formed("a", H({{1, 1}, {2, 11}}), E(2)), 10);
   EXPECT_EQ(core.view().position, (Position{E(1), 10}));
   EXPECT_EQ(core.view().history_epoch, E(1));
@@ -397,8 +396,7 @@ TEST(Mastering, WithFsyncAlwaysOnlySyncedRecordsCountAsHeld) {
   ASSERT_EQ(core.Promote(core.RequestFor(E(2))), "");
   core.Receive(1, HelloOf("b"));
   core.Receive(1, ReplicaAck{E(2), 11, 11, /*formed=*/true});
-  // A power loss would take the record from this member, which would still
-  // count as formed.
+  // A power loss would take the record from this member, which would still count as formed.
   core.Step(LogProgressed{.last = 11, .held = 11, .durable = 10});
   EXPECT_EQ(core->commit(), 0u);
   core.Step(LogProgressed{.last = 11, .held = 11, .durable = 11});
@@ -459,8 +457,7 @@ TEST(OldCopy, FollowsButNeitherPromisesNorLeads) {
   }
 }
 
-// Regression test: the acknowledgements on a link counted for the sender of the
-// last Hello.
+// Regression test: the acknowledgements on a link counted for the sender of the last Hello.
 TEST(Mastering, ASecondHelloEndsTheLink) {
   TestMaster core;
   core.Receive(1, HelloOf("b"));
@@ -483,8 +480,7 @@ TEST(Mastering, ASilentReplicaIsClosedAndAMasterAloneIsIsolated) {
   EXPECT_TRUE(core->is_master()) << "isolated is not deposed";
 }
 
-// The disk or the machine delayed this node, so it has not read the replica's
-// messages yet.
+// The disk or the machine delayed this node, so it has not read the replica's messages yet.
 TEST(Mastering, AStalledMasterDoesNotTimeOutItsReplicas) {
   TestMaster core;
   core.Receive(1, HelloOf("b"));
@@ -582,9 +578,8 @@ TEST(Following, ABrokenDiskEndsTheStream) {
   EXPECT_FALSE(core->replica().following());
 }
 
-// Regression test: "a" has just become a member, but the master died before "a"
-// got the record of that. The leader decides who counts, by the newest
-// configuration; that of "a" may be older.
+// Regression test: "a" has just become a member, but the master died before "a" got the record of
+// that. The leader decides who counts, by the newest configuration; that of "a" may be older.
 TEST(View, ANodeIsFormedBeforeItKnowsThatItIsAMember) {
   MemberState newcomer = Formed("a", H({{1, 1}}), E(1));
   newcomer.id = NodeId{99};

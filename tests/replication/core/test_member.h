@@ -1,6 +1,5 @@
-// TestMember: a ReplicationCore with as much of a shell as its tests need: a
-// clock, the end of the log, and the state on disk. Its methods play the
-// sentinel and the other members.
+// TestMember: a ReplicationCore with as much of a shell as its tests need: a clock, the end of the
+// log, and the state on disk. Its methods play the sentinel and the other members.
 #ifndef VIGIL_TESTS_REPLICATION_CORE_TEST_MEMBER_H_
 #define VIGIL_TESTS_REPLICATION_CORE_TEST_MEMBER_H_
 

@@ -51,8 +51,8 @@ TEST(Unreplicated, TracksFewRangesHoweverLongNothingIsCommitted) {
   unreplicated.OnCommitted(last / 2);
   const UnreplicatedFrom& from = unreplicated.from();
   EXPECT_EQ(from.index, last / 2);
-  // The estimate is not below the true value, and not much above it: each piece
-  // covers a few hundred records by now.
+  // The estimate is not below the true value, and not much above it: each piece covers a few
+  // hundred records by now.
   EXPECT_LE(from.bytes, 10 * last / 2);
   EXPECT_GE(from.bytes, 10 * (last / 2 - 1000));
   EXPECT_LE(from.since, At(last / 2 + 1));

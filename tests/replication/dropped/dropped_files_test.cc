@@ -24,8 +24,8 @@ using engine::DeleteRecord;
 using engine::SetRecord;
 using engine::SetRecords;
 
-// A member with records 1 to 14 of epoch 1, and 15 to 20 of its own epoch 2. It
-// is about to follow a master of epoch 3.
+// A member with records 1 to 14 of epoch 1, and 15 to 20 of its own epoch 2. It is about to follow
+// a master of epoch 3.
 class DroppedFilesTest : public testing::Test {
  protected:
   DroppedFilesTest() {

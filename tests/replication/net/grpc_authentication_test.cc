@@ -1,6 +1,5 @@
-// Tests of authentication over real connections: which side refuses the other,
-// and with which message. Most use Unix sockets in a temporary folder, and no
-// port.
+// Tests of authentication over real connections: which side refuses the other, and with which
+// message. Most use Unix sockets in a temporary folder, and no port.
 #include "replication/net/grpc_authentication.h"
 
 #include <gmock/gmock.h>
@@ -360,8 +359,7 @@ TEST_F(AuthenticationOverGrpc, APeerWithOldCredentialsMustAuthenticateAgain) {
   EXPECT_FALSE(replication::Authenticate(channel).ok());
 }
 
-// A running server gets new certificates, and no longer trusts the old
-// authority.
+// A running server gets new certificates, and no longer trusts the old authority.
 TEST_F(AuthenticationOverGrpc, NewConnectionsUseNewCertificates) {
   Member b(address_, Good("b"));
   const Security ours = Good("a");
@@ -378,8 +376,7 @@ TEST_F(AuthenticationOverGrpc, NewConnectionsUseNewCertificates) {
               HasSubstr("'CN=a': unable to get local issuer certificate"));
 }
 
-// The callback of a channel's last call may hold the last reference to the
-// channel.
+// The callback of a channel's last call may hold the last reference to the channel.
 TEST_F(AuthenticationOverGrpc, ACallbackMayBeTheLastToHoldItsChannel) {
   struct Held {
     Held(GrpcLoop& loop, GrpcConnection made)

@@ -11,8 +11,8 @@ using Kind = ChangeRequest::Kind;
 
 Member Node(const std::string& name, uint64_t id) { return {name, name + ":1", NodeId{id}}; }
 
-// The nodes that follow: b as a member, d as a newcomer, r as a read replica,
-// and a node without data in the place of c.
+// The nodes that follow: b as a member, d as a newcomer, r as a read replica, and a node without
+// data in the place of c.
 std::vector<Member> Replicas() {
   return {Node("b", 2), Node("d", 40), Node("c", 33), Node("r", 70)};
 }
@@ -23,8 +23,7 @@ Configuration WithReader() {
   return group;
 }
 
-// Formats a configuration as "members | members before | readers", for example
-// "a:1 b:2 | a:1 | r".
+// Formats a configuration as "members | members before | readers", for example "a:1 b:2 | a:1 | r".
 std::string Text(const Configuration& configuration) {
   std::string text;
   for (const auto* list : {&configuration.members, &configuration.before, &configuration.readers}) {

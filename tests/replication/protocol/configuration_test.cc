@@ -56,8 +56,7 @@ TEST(Configuration, DuringAChangeBothGroupsHaveToAgree) {
   EXPECT_EQ(joint.voters(), Group(4).members);
 }
 
-// Every commit quorum has a common member with every fence quorum, in every
-// change of members.
+// Every commit quorum has a common member with every fence quorum, in every change of members.
 TEST(Configuration, NoFenceMissesACommitInTheMiddleOfAChange) {
   const std::string all = "abcde";
   for (const int before : {1, 2, 3, 4}) {

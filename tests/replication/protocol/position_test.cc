@@ -74,8 +74,7 @@ TEST(CommonIndex, IsTheSmallerLastIndexInTheLastSharedEpoch) {
       {"an epoch without a record does not count", H({{1, 1}, {2, 10}}), 9, H({{1, 1}, {3, 10}}),
        15, 9},
       {"nor when both have it", H({{1, 1}, {2, 10}}), 9, H({{1, 1}, {2, 10}}), 12, 9},
-      // One history is a prefix of the other, but the logs diverge inside epoch
-      // 1.
+      // One history is a prefix of the other, but the logs diverge inside epoch 1.
       {"a history that is a prefix of the other's, with a longer log", H({{1, 1}}), 30,
        H({{1, 1}, {2, 10}}), 20, 9},
       {"the same number of another leader is another epoch",

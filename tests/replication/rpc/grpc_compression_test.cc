@@ -1,5 +1,4 @@
-// Tests of the compression of streams: fewer bytes are sent, and the same
-// message arrives.
+// Tests of the compression of streams: fewer bytes are sent, and the same message arrives.
 #include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
 

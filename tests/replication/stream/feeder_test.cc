@@ -1,5 +1,4 @@
-// Tests of how the log is fed to replicas: to one (Feeder), and to several at
-// once (LinkTable).
+// Tests of how the log is fed to replicas: to one (Feeder), and to several at once (LinkTable).
 #include "replication/stream/feeder.h"
 
 #include <gtest/gtest.h>
@@ -22,8 +21,8 @@
 namespace vigil::replication {
 namespace {
 
-// The replica's end of a stream. It receives everything at once, and
-// acknowledges when the test tells it to.
+// The replica's end of a stream. It receives everything at once, and acknowledges when the test
+// tells it to.
 class Replica final : public Link {
  public:
   bool Send(Message message) override {
@@ -344,8 +343,8 @@ class NullHandler final : public LinkHandler {
   void OnClosed(LinkId, std::string) override {}
 };
 
-// A disk that answers no reader of the log until the test lets it, or for half
-// a minute, so that a test which waits for it fails.
+// A disk that answers no reader of the log until the test lets it, or for half a minute, so that a
+// test which waits for it fails.
 class SlowDisk final : public engine::MemoryStorage {
  public:
   SlowDisk() : MemoryStorage(std::make_shared<engine::MemoryDisk>()) {}

@@ -9,9 +9,9 @@
 namespace vigil::sentinel {
 namespace {
 
-// A sequence of pings, 10 ms apart: 'a' was answered, 'r' was refused, 'R' was
-// refused but sent before the previous refusal was known, and 'f' failed for
-// another reason. The test checks whether the node is down at `at`.
+// A sequence of pings, 10 ms apart: 'a' was answered, 'r' was refused, 'R' was refused but sent
+// before the previous refusal was known, and 'f' failed for another reason. The test checks whether
+// the node is down at `at`.
 struct DetectorRow {
   std::string story;
   bool fast_fail;

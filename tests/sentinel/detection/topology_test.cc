@@ -226,8 +226,8 @@ TEST_F(TopologyTest, DuringAReplacementBothIdentitiesOfANameCount) {
   EXPECT_FALSE(IsMember(joint, "c", {98}));
 }
 
-// Both have taken over and moved, and the witnesses support this one. Only the other's
-// introduction can tell it that it is outranked.
+// Both have taken over and moved, and the witnesses support this one. Only the other's introduction
+// can tell it that it is outranked.
 TEST(TopologyAfterATakeover, MonitorsAnOutrankingMasterThatIsItsRival) {
   const auto alone = [](const std::string& name, const Epoch& takeover) {
     replication::MemberView view = Knowing(Master(name, takeover), Recorded({name}));

@@ -1,6 +1,5 @@
-// Tests of a candidate in an election: what it asks, when it waits, and how it
-// loses. voter_test.cc tests the voter's rules, and ballot_test.cc the
-// counting.
+// Tests of a candidate in an election: what it asks, when it waits, and how it loses. voter_test.cc
+// tests the voter's rules, and ballot_test.cc the counting.
 #include "sentinel/failover/election.h"
 
 #include <set>
@@ -41,8 +40,7 @@ class CandidateTest : public testing::Test {
     return outbox_.Take();
   }
 
-  // Advances the time from deadline to deadline until the candidate asks
-  // something.
+  // Advances the time from deadline to deadline until the candidate asks something.
   std::vector<Action> AdvanceUntilAsked(int64_t from_ms) {
     MonoTime now = At(from_ms);
     for (int i = 0; i < 100; ++i) {

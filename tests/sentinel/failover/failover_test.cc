@@ -30,8 +30,7 @@ constexpr uint64_t kPing = 4;  // answers to pings from here on are fresh
 
 class FailoverTest : public testing::Test {
  protected:
-  // The sentinel of b leads epoch 2. The master, a, is down; b is at 1/5 and c
-  // at 1/7.
+  // The sentinel of b leads epoch 2. The master, a, is down; b is at 1/5 and c at 1/7.
   FailoverTest() {
     Learn(Master("a", kOne));
     topology_.Find("a")->sdown = true;

@@ -11,7 +11,8 @@ namespace {
 
 using Views = std::vector<MemberView>;
 
-// Whether c may give up its directory, if the master a and its replica b are as `change` makes them.
+// Whether c may give up its directory, if the master a and its replica b are as `change` makes
+// them.
 bool MayRejoin(const std::function<void(Views&)>& change) {
   Views views(2);
   for (MemberView& view : views) {

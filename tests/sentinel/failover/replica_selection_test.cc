@@ -49,8 +49,7 @@ TEST(ReplicaSelection, ChoosesTheExpectedReplicaForEachCase) {
       // Then the lower priority, then the lower id.
       {kQuorum, {Formed("a", {kOne, 7}), Priority(Formed("b", {kOne, 7}), 50)}, "b", ""},
       {kQuorum, {Formed("c", {kOne, 7}), Formed("b", {kOne, 7})}, "b", ""},
-      // A member that cannot be promoted delays the failover only if it has
-      // more.
+      // A member that cannot be promoted delays the failover only if it has more.
       {kQuorum, {NotExact(Formed("a", {kOne, 7})), Formed("b", {kOne, 7})}, "b", "a is in"},
       {kQuorum, {NotExact(Formed("a", {kOne, 8})), Formed("b", {kOne, 7})}, "", "is at 1/8"},
       {kQuorum,
@@ -78,15 +77,14 @@ TEST(ReplicaSelection, ChoosesTheExpectedReplicaForEachCase) {
        "1/7"},
       // A crash during the bootstrap: only one member has a lineage.
       {kAll, {Empty("a"), Empty("b"), Formed("c", {kOne, 1})}, "c", ""},
-      // The same without an epoch record: a member with a lineage is preferred
-      // to an empty one.
+      // The same without an epoch record: a member with a lineage is preferred to an empty one.
       {kAll,
        {Empty("a"), Empty("b"), With(Empty("c"), [](MemberView& v) { v.lineage = {77}; })},
        "c",
        ""},
-      // Among the members with the greatest position, a formed one. A formed
-      // member that is behind was down when the others lost their power: they
-      // have everything that it lacks on their disks.
+      // Among the members with the greatest position, a formed one. A formed member that is behind
+      // was down when the others lost their power: they have everything that it lacks on their
+      // disks.
       {kAll, {Formed("a", {kOne, 7}), Unformed(Formed("b", {kOne, 7})), Empty("c")}, "a", ""},
       {kAll,
        {Formed("a", {kOne, 5}), Unformed(Formed("b", {kOne, 7})), Empty("c")},
@@ -140,8 +138,8 @@ TEST(FencePlan, MakesTheExpectedPlanForEachCase) {
   }
 }
 
-// The first master of a group of two died before it had recorded the members,
-// but was formed. One formed member is a fence quorum of two.
+// The first master of a group of two died before it had recorded the members, but was formed. One
+// formed member is a fence quorum of two.
 TEST(FencePlan, AGroupWhoseBeginningWasInterruptedBeginsAgainWithAll) {
   const auto begun = With(Empty("b"), [](MemberView& v) {
     v.lineage = {77};

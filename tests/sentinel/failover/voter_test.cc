@@ -81,8 +81,8 @@ TEST(Election, PreVoteTable) {
 }
 
 TEST(Election, ASentinelThatSeesTheMasterStillVotes) {
-  // The majority of pre-votes has already decided that. A raised number cannot
-  // be taken back, so refusing here would only waste it.
+  // The majority of pre-votes has already decided that. A raised number cannot be taken back, so
+  // refusing here would only waste it.
   Voter voter(kMe, {});
   EXPECT_TRUE(
       voter.Evaluate({.pre = false, .number = 1}, kOther, {.master_down = false}).reply.granted);

@@ -202,8 +202,7 @@ TEST_F(GrpcSentinelTest, AServerThatComesBackIsFoundAgain) {
   EXPECT_TRUE(found);
 }
 
-// Regression test: the new process never asked for a pass, so it was never asked
-// for its proof.
+// Regression test: the new process never asked for a pass, so it was never asked for its proof.
 TEST_F(GrpcSentinelTest, ANewProcessAtAMembersAddressMustAuthenticate) {
   transport_ = MakeGrpcTransport(loop_, members_);
   StartServer(members_);

@@ -1,10 +1,9 @@
-// AccountedWrites: checks that no write disappears silently (invariant 7 of
-// protocol.md).
+// AccountedWrites: checks that no write disappears silently (invariant 7 of protocol.md).
 //
-// At the end every write is in the group's log, or in some node's list of
-// dropped writes, or every node that had it lost it with its memory or its disk.
-// Conversely, no write that was reported as dropped is in the log, and no crash
-// loses a write that was acknowledged as synced.
+// At the end every write is in the group's log, or in some node's list of dropped writes, or every
+// node that had it lost it with its memory or its disk.
+// Conversely, no write that was reported as dropped is in the log, and no crash loses a write that
+// was acknowledged as synced.
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_ACCOUNTED_WRITES_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_ACCOUNTED_WRITES_H_
 
@@ -26,8 +25,8 @@ class AccountedWrites {
   // The log no longer had this write when it was dropped, and reported that.
   void OnUnread(const Position& at) { unread_.insert(at); }
 
-  // A master has recorded that the forwarded write of `value` is refused. Its
-  // sender learns that, and a copy in a lost log need not be reported.
+  // A master has recorded that the forwarded write of `value` is refused. Its sender learns that,
+  // and a copy in a lost log need not be reported.
   void OnRefusalRecorded(const std::string& value) { refused_.insert(value); }
 
   // The node on `machine` has this write in its log.
@@ -47,15 +46,14 @@ class AccountedWrites {
       owners.lost |= Bit(machine);
     }
   }
-  // The crashed node lost its disk, too, and with it its files of dropped
-  // writes.
+  // The crashed node lost its disk, too, and with it its files of dropped writes.
   void OnWiped(int machine) {
     crashed_.erase(machine);
     for (auto& [at, owners] : owners_) owners.have &= ~Bit(machine);
   }
 
-  // `epochs_lost`: a promotion may have lost the very epoch that a write was
-  // dropped for, and so have brought the write back.
+  // `epochs_lost`: a promotion may have lost the very epoch that a write was dropped for, and so
+  // have brought the write back.
   std::string Check(const std::vector<const Operation*>& applied, const Branch& branch,
                     bool epochs_lost = false) const {
     for (const Position& at : dropped_) {
@@ -65,8 +63,8 @@ class AccountedWrites {
     const auto is_known = [&](const Position& at) {
       return branch.Holds(at) || dropped_.contains(at) || unread_.contains(at);
     };
-    // Several masters may have applied a forwarded write. A copy that is gone
-    // need not be told while another one is known. (Values differ otherwise.)
+    // Several masters may have applied a forwarded write. A copy that is gone need not be told
+    // while another one is known. (Values differ otherwise.)
     std::set<std::string> known = refused_;
     for (const Operation* op : applied) {
       if (!op->value.empty() && (is_known(op->at) || IsLost(op->at))) known.insert(op->value);
@@ -85,8 +83,8 @@ class AccountedWrites {
     return {};
   }
 
-  // Checks that the log has no write that nobody made. (Expiries, evictions,
-  // refusals and what caches store are records, but not writes.)
+  // Checks that the log has no write that nobody made. (Expiries, evictions, refusals and what
+  // caches store are records, but not writes.)
   static std::string CheckRecords(const std::vector<const Operation*>& applied, const LogTree& tree,
                                   const Branch& branch) {
     std::set<Position> written;

@@ -1,9 +1,8 @@
-// AppliedOnce: checks that a forwarded write is applied once, however often it
-// was sent.
+// AppliedOnce: checks that a forwarded write is applied once, however often it was sent.
 //
-// Each of these writes appends or publishes a value that no other write has. When a
-// failover takes a copy back, the next master applies another one. So several
-// masters may have applied a write, but any log has it at most once.
+// Each of these writes appends or publishes a value that no other write has. When a failover takes
+// a copy back, the next master applies another one. So several masters may have applied a write,
+// but any log has it at most once.
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_APPLIED_ONCE_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_APPLIED_ONCE_H_
 

@@ -1,5 +1,5 @@
-// Tests of the checkers that no seeded bug gets to, because another checker finds
-// it first, and of mistakes that checkers have made.
+// Tests of the checkers that no seeded bug gets to, because another checker finds it first, and of
+// mistakes that checkers have made.
 #include <gtest/gtest.h>
 
 #include <string>

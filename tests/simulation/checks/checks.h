@@ -1,5 +1,4 @@
-// Checks: the invariants of protocol.md, each in a class of its own, and the
-// first violation.
+// Checks: the invariants of protocol.md, each in a class of its own, and the first violation.
 //
 //   1 OneMaster         2 LogTree            3 QuorumSurvival, HeldBy, FencedFirst
 //   4 LinearOrder       5 Convergence        6 FormedPromoted
@@ -129,8 +128,8 @@ class Checks {
     identities_.erase(machine);
     given_up_ &= ~(uint32_t{1} << machine);
   }
-  // The operator recovers the group without `machines`, a bit for each. What
-  // they do among themselves is not the group's business.
+  // The operator recovers the group without `machines`, a bit for each. What they do among
+  // themselves is not the group's business.
   void OnGivenUp(uint32_t machines) {
     consent.OnRecoveryAsked();
     given_up_ = machines;
@@ -159,8 +158,7 @@ class Checks {
       OnCommitted(op.at, op.at.epoch, op.ack == Ack::kQuorumDurable);
   }
 
-  // A client that is told that nothing was applied may write again, so that
-  // must be true.
+  // A client that is told that nothing was applied may write again, so that must be true.
   void OnRefused(const Operation& op, const absl::Status& why) {
     if (op.at.index != 0 && !MayBeApplied(why)) {
       Fail(absl::StrCat("7: the write at ", ToString(op.at),
@@ -174,8 +172,8 @@ class Checks {
     Fail(once.OnApplied(operations.emplace_back(std::move(copy)), branch));
   }
 
-  // What a read has returned must survive, like a write that a quorum
-  // acknowledged. `in`: the epoch of the node that served the read.
+  // What a read has returned must survive, like a write that a quorum acknowledged. `in`: the epoch
+  // of the node that served the read.
   void OnRead(ReadOperation& read, const Position& position, const Epoch& in, MonoTime now) {
     ++reads;
     read.answered = true;
@@ -183,8 +181,8 @@ class Checks {
     read.position = position;
     OnCommitted(position, in, /*durable=*/false);
   }
-  // A failover must not take back what a master, a stream, or the answer to a
-  // forwarded write told as committed.
+  // A failover must not take back what a master, a stream, or the answer to a forwarded write told
+  // as committed.
   void OnToldAsCommitted(const Position& at, const Epoch& in, bool durable = false) {
     OnCommitted(at, in, durable);
   }

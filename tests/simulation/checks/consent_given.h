@@ -1,6 +1,6 @@
-// ConsentGiven: checks that a promotion without a fence quorum leaves a member out,
-// gives up a majority's directories, or counts a wiped majority that was opened with
-// `join`, only by the option for unclean elections or on the operator's word.
+// ConsentGiven: checks that a promotion without a fence quorum leaves a member out, gives up a
+// majority's directories, or counts a wiped majority that was opened with `join`, only by the
+// option for unclean elections or on the operator's word.
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_CONSENT_GIVEN_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_CONSENT_GIVEN_H_
 

@@ -1,5 +1,5 @@
-// Convergence: checks that a group has one settled master, with every replica
-// level, after the faults have ended (invariant 5 of protocol.md).
+// Convergence: checks that a group has one settled master, with every replica level, after the
+// faults have ended (invariant 5 of protocol.md).
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_CONVERGENCE_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_CONVERGENCE_H_
 

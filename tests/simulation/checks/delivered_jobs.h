@@ -1,9 +1,9 @@
-// DeliveredJobs: checks that a popped job vanishes only if its caller could not be told, and
-// that a job that was popped with a quorum does not come back.
+// DeliveredJobs: checks that a popped job vanishes only if its caller could not be told, and that a
+// job that was popped with a quorum does not come back.
 //
-// Other checks see to it that the log has each push at most once, and those of a quorum at
-// least once. So a job is still queued, or a pop in the log has taken it. The caller of
-// that pop must have got the job, unless
+// Other checks see to it that the log has each push at most once, and those of a quorum at least
+// once. So a job is still queued, or a pop in the log has taken it. The caller of that pop must
+// have got the job, unless
 //
 //   - it has died, or no answer of the master has reached it, so that the outcome is unknown; or
 //   - the masters of two epochs have popped for it, and it got the other's answer: without a

@@ -1,5 +1,5 @@
-// DeliveredMessages: checks that a subscriber gets, with a run of records, exactly
-// the messages that clients have published in them on its channels, in order.
+// DeliveredMessages: checks that a subscriber gets, with a run of records, exactly the messages
+// that clients have published in them on its channels, in order.
 // (DeliveredChanges checks the runs.)
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_DELIVERED_MESSAGES_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_DELIVERED_MESSAGES_H_
@@ -21,8 +21,8 @@ class DeliveredMessages {
     published_[at] = {channel, text};
   }
 
-  // A subscriber to the channels that begin with `prefix` got `messages` for the
-  // records from `first` to `last`.
+  // A subscriber to the channels that begin with `prefix` got `messages` for the records from
+  // `first` to `last`.
   std::string OnDelivered(const std::vector<engine::ChangeView>& messages,
                           const std::string& prefix, const History& history, uint64_t first,
                           uint64_t last) const {

@@ -1,9 +1,9 @@
-// FencedFirst: checks that F members have promised an epoch before it gets a
-// master. Invariant 3 of protocol.md rests on this, but a write is lost only if
-// the unfenced members also happen to commit one, which few runs show.
+// FencedFirst: checks that F members have promised an epoch before it gets a master. Invariant 3 of
+// protocol.md rests on this, but a write is lost only if the unfenced members also happen to commit
+// one, which few runs show.
 //
-// The members are those of the new master's log, or of any greater log: an
-// unformed node may know of a later change.
+// The members are those of the new master's log, or of any greater log: an unformed node may know
+// of a later change.
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_FENCED_FIRST_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_FENCED_FIRST_H_
 
@@ -34,8 +34,8 @@ class FencedFirst {
     logs_.push_back({configuration, end});
   }
 
-  // The leader of a failover went by `used` when it chose a member whose log ends
-  // at `end`. REQUIRES: that log has a configuration.
+  // The leader of a failover went by `used` when it chose a member whose log ends at `end`.
+  // REQUIRES: that log has a configuration.
   std::string OnChosen(const replication::Configuration& used, const Position& end) const {
     for (const Log& log : logs_) {
       if (log.end >= end && log.configuration == used) return {};
@@ -60,8 +60,7 @@ class FencedFirst {
     Position end;  // the greatest with this configuration
   };
 
-  // Whether the rest is no majority. Not Configuration::IsFenceQuorum, which is
-  // under test.
+  // Whether the rest is no majority. Not Configuration::IsFenceQuorum, which is under test.
   bool AreFenced(const std::vector<replication::Member>& members, const Epoch& epoch) const {
     const auto rest = absl::c_count_if(members, [&](const auto& member) {
       return !fenced_.contains({epoch, member.id});

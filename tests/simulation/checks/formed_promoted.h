@@ -1,6 +1,5 @@
-// FormedPromoted: checks that an unformed node is promoted only by the all-N
-// rule, and never while a formed member has as much (invariant 6 of
-// protocol.md).
+// FormedPromoted: checks that an unformed node is promoted only by the all-N rule, and never while
+// a formed member has as much (invariant 6 of protocol.md).
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_FORMED_PROMOTED_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_FORMED_PROMOTED_H_
 
@@ -22,8 +21,8 @@ class FormedPromoted {
     const auto it = seen_.find(machine);
     return it == seen_.end() || it->second.formed;
   }
-  // `members`: bit i is set if machine i is a member in the configuration of
-  // the new master. A removed member may not know yet that it was removed.
+  // `members`: bit i is set if machine i is a member in the configuration of the new master. A
+  // removed member may not know yet that it was removed.
   std::string OnMaster(int machine, const Epoch& epoch, const Position& position, bool was_unformed,
                        bool all_members, uint32_t members) {
     if (!was_unformed) return {};

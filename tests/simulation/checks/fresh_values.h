@@ -1,5 +1,6 @@
 // FreshValues: checks the promise of caches (vigil/cache.h). Once a node has applied an
-// invalidation, no call that begins there returns a value whose load began before the source changed.
+// invalidation, no call that begins there returns a value whose load began before the source
+// changed.
 //
 // A value is the version that its key had in the source when the load began. An invalidation
 // demands the versions that its keys had when it was made. It binds a call in two cases:
@@ -58,7 +59,8 @@ class FreshValues {
   }
   void OnSetAcked(uint64_t version) { sets_acked_[version] = Tick(); }
 
-  // `call` has returned `version` for `key`. `data` is what its node has now. Returns what is wrong.
+  // `call` has returned `version` for `key`. `data` is what its node has now. Returns what is
+  // wrong.
   std::string OnValue(const Call& call, const Branch& data, const std::string& key,
                       uint64_t version, bool is_of_set) const {
     const auto forbids = [&](const Invalidation& each) {

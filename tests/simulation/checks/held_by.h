@@ -1,11 +1,10 @@
-// HeldBy: which nodes ever held a record, and which ever synced it. With this it
-// checks each acknowledgement (kQuorum: C members hold the record;
-// kQuorumDurable: C members have synced it). The members are those that the
-// master went by, whether they know it yet or not.
+// HeldBy: which nodes ever held a record, and which ever synced it. With this it checks each
+// acknowledgement (kQuorum: C members hold the record; kQuorumDurable: C members have synced it).
+// The members are those that the master went by, whether they know it yet or not.
 //
-// It says "ever" because a power cut may take the record away again before the
-// acknowledgement arrives. So a member that is formed again must have every
-// record that it held and that a quorum acknowledged (invariant 6).
+// It says "ever" because a power cut may take the record away again before the acknowledgement
+// arrives. So a member that is formed again must have every record that it held and that a quorum
+// acknowledged (invariant 6).
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_HELD_BY_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_HELD_BY_H_
 
@@ -51,8 +50,8 @@ class HeldBy {
     return it != holders_.end() && Has(it->second.held, id);
   }
 
-  // Something was told as committed in `epoch`, so the first record of that
-  // epoch must be committed.
+  // Something was told as committed in `epoch`, so the first record of that epoch must be
+  // committed.
   std::string OnEpochCommitted(const Epoch& epoch) const {
     const auto first = holders_.lower_bound({epoch, 0});
     if (first != holders_.end() && first->first.epoch == epoch &&

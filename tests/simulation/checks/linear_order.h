@@ -1,11 +1,10 @@
-// LinearOrder: checks that the writes acknowledged at kQuorum and the
-// linearizable reads are linearizable (invariant 4 of protocol.md).
+// LinearOrder: checks that the writes acknowledged at kQuorum and the linearizable reads are
+// linearizable (invariant 4 of protocol.md).
 //
-// Each answer carries the position of its record, or of the last record that
-// the read saw. This position is a witness for the order: positions must
-// respect real time, and each answer must fit the data that the log yields up
-// to its position. So the check is a sort and one replay; a search for an order
-// would be exponential.
+// Each answer carries the position of its record, or of the last record that the read saw. This
+// position is a witness for the order: positions must respect real time, and each answer must fit
+// the data that the log yields up to its position. So the check is a sort and one replay; a search
+// for an order would be exponential.
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_LINEAR_ORDER_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_LINEAR_ORDER_H_
 

@@ -11,8 +11,8 @@ namespace vigil::simulation {
 namespace {
 
 constexpr size_t kReadBytes = 1 << 20;
-// What a master remembers of forwarded writes (engine/draft/dedup_entry.h) stands beside the
-// keys of the application, none of which begins like this.
+// What a master remembers of forwarded writes (engine/draft/dedup_entry.h) stands beside the keys
+// of the application, none of which begins like this.
 constexpr char kDedupPrefix = '\xff';
 
 void Apply(const engine::RecordView& record, Content& content) {

@@ -3,9 +3,9 @@
 //   (1) ─ e1 ─ a ─ b ─ c ─ d          what a cut off master wrote
 //                   └─ e2 ─ f ─ g     what the group went on with
 //
-// While it learns records, it checks invariant 2 of protocol.md (two nodes with
-// the same position hold the same prefix). For any position it tells which
-// keys, values and versions a node must have there.
+// While it learns records, it checks invariant 2 of protocol.md (two nodes with the same position
+// hold the same prefix). For any position it tells which keys, values and versions a node must have
+// there.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_LOG_TREE_H_
@@ -46,8 +46,8 @@ struct Value {
 };
 using Content = std::map<std::string, Value>;
 
-// What `effect` makes of `value`, which is {} if there is no such key. A patch is
-// applied whatever its base is: the log must have made exactly that.
+// What `effect` makes of `value`, which is {} if there is no such key. A patch is applied whatever
+// its base is: the log must have made exactly that.
 void ApplyEffect(const engine::RecordView& effect, Value& value);
 
 // Whether `effect` writes an entry, a claim or a mark of a cache.
@@ -58,8 +58,8 @@ class LogTree {
   // Learn and Compare return what is wrong; empty: nothing.
   // Learns records that belong to `branch`.
   std::string Learn(const engine::LogSlice& slice, const Branch& branch);
-  // Learns all records that the log still holds, and compares the node's data
-  // with the data that `branch` yields.
+  // Learns all records that the log still holds, and compares the node's data with the data that
+  // `branch` yields.
   std::string Compare(const engine::Engine& engine, const Branch& branch, WallTime wall);
   // Compares all cells, and checks their trees and reports. REQUIRES: Compare came before.
   std::string CompareCollections(const engine::Engine& engine, const Branch& branch) const;

@@ -1,6 +1,5 @@
-// OneMaster: checks that an epoch has at most one master, which becomes master
-// only once, and that the epoch's leader asks only one member to become it
-// (invariant 1 of protocol.md).
+// OneMaster: checks that an epoch has at most one master, which becomes master only once, and that
+// the epoch's leader asks only one member to become it (invariant 1 of protocol.md).
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_ONE_MASTER_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_ONE_MASTER_H_
 

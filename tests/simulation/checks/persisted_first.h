@@ -1,6 +1,6 @@
-// PersistedFirst: checks that a promise, a vote and a history entry are on disk
-// before anyone learns of them, and are never forgotten (invariant 9 of
-// protocol.md). Also checks that a sentinel votes once per epoch number.
+// PersistedFirst: checks that a promise, a vote and a history entry are on disk before anyone
+// learns of them, and are never forgotten (invariant 9 of protocol.md). Also checks that a sentinel
+// votes once per epoch number.
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_PERSISTED_FIRST_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_PERSISTED_FIRST_H_
 
@@ -17,8 +17,7 @@ namespace vigil::simulation {
 
 class PersistedFirst {
  public:
-  // Others are about to learn that the member's state is `told`, while its disk
-  // has `disk`.
+  // Others are about to learn that the member's state is `told`, while its disk has `disk`.
   std::string OnTold(const replication::MemberState& told, bool is_master,
                      const std::string& disk) {
     Kept& kept = kept_[told.id];

@@ -1,10 +1,9 @@
-// QuorumSurvival: checks that every later master has what was acknowledged at
-// kQuorum (invariant 3 of protocol.md).
+// QuorumSurvival: checks that every later master has what was acknowledged at kQuorum (invariant 3
+// of protocol.md).
 //
-// A loss is excused write by write, by one promotion: one without a fence quorum,
-// which says that writes may be missing, and only if the greatest log that answers
-// does not have the write either. Which writes it may lose is in `Excuse`. What is
-// written afterwards must survive again.
+// A loss is excused write by write, by one promotion: one without a fence quorum, which says that
+// writes may be missing, and only if the greatest log that answers does not have the write either.
+// Which writes it may lose is in `Excuse`. What is written afterwards must survive again.
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_QUORUM_SURVIVAL_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_QUORUM_SURVIVAL_H_
 
@@ -28,13 +27,13 @@ class QuorumSurvival {
   struct Excuse {
     // No majority has kept its data, or the group allows unclean elections.
     bool quorum_writes = false;
-    // No majority has kept its directories, or the operator has given it up. Then
-    // the promotion may also know nothing of epochs above its own.
+    // No majority has kept its directories, or the operator has given it up. Then the promotion may
+    // also know nothing of epochs above its own.
     bool durable_writes = false;
   };
 
-  // `in`: the epoch in which a quorum acknowledged the record. It may be later
-  // than the epoch of the record.
+  // `in`: the epoch in which a quorum acknowledged the record. It may be later than the epoch of
+  // the record.
   std::string OnAcked(const Position& at, const Epoch& in, bool durable) {
     // The acknowledgements were on their way while the promotion was made.
     for (const Lossy& promotion : lossy_) {
@@ -66,8 +65,8 @@ class QuorumSurvival {
   // What is left of the log of a machine, at its start and later.
   void OnLog(int machine, const Branch& log) { logs_[machine] = log; }
 
-  // A member is formed from here on, because `members` (as in FormedPromoted) have
-  // promised `epoch` and none has a greater log.
+  // A member is formed from here on, because `members` (as in FormedPromoted) have promised `epoch`
+  // and none has a greater log.
   std::string OnChosenByAll(const Epoch& epoch, const Branch& branch, uint32_t members,
                             const Excuse& excuse) {
     const Lossy& promotion = lossy_.emplace_back(Lossy{epoch, branch, begun_.size(), excuse});

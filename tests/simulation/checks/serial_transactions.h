@@ -1,11 +1,10 @@
-// SerialTransactions: checks that a transaction takes effect as if its body had run
-// at the place of its record: it has read what the log yields before the record, and
-// the record has its writes and no others.
+// SerialTransactions: checks that a transaction takes effect as if its body had run at the place of
+// its record: it has read what the log yields before the record, and the record has its writes and
+// no others.
 //
-// The body of an Update may run several times, on a replica also on data that a
-// failover then takes back. Each run publishes a text of its own, by which it is
-// known here. The group's log has at most one run of an Update, and none if the
-// caller was told that nothing was applied.
+// The body of an Update may run several times, on a replica also on data that a failover then takes
+// back. Each run publishes a text of its own, by which it is known here. The group's log has at
+// most one run of an Update, and none if the caller was told that nothing was applied.
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_SERIAL_TRANSACTIONS_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_SERIAL_TRANSACTIONS_H_
 
@@ -39,8 +38,8 @@ class SerialTransactions {
   }
   void OnRefused(uint64_t update) { refused_.insert(update); }
 
-  // Versions from another log mean nothing. They rarely happen to fit, so this
-  // does not wait for a wrong value.
+  // Versions from another log mean nothing. They rarely happen to fit, so this does not wait for a
+  // wrong value.
   std::string OnApplied(const std::string& text, const Position& at, const Branch& branch) {
     applied_[at] = text;
     const Position& read_at = runs_.at(text).read_at;
@@ -51,8 +50,7 @@ class SerialTransactions {
     return Wrong(at, absl::StrCat("has read at ", ToString(read_at), ", which is not in this log"));
   }
 
-  // `epochs_lost`: as in AccountedWrites. The lost epoch may be the one that has
-  // refused a run.
+  // `epochs_lost`: as in AccountedWrites. The lost epoch may be the one that has refused a run.
   std::string Check(const LogTree& tree, const Branch& branch, bool epochs_lost) const {
     Values data;
     std::set<uint64_t> ended = refused_;

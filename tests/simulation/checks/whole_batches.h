@@ -1,6 +1,5 @@
-// WholeBatches: checks that a batch is visible whole or not at all (invariant 8
-// of protocol.md). Batches move money between accounts, so the sum must never
-// change.
+// WholeBatches: checks that a batch is visible whole or not at all (invariant 8 of protocol.md).
+// Batches move money between accounts, so the sum must never change.
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_WHOLE_BATCHES_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_WHOLE_BATCHES_H_
 

@@ -1,5 +1,5 @@
-// DiskWorker: does the work of the engine's threads (log writer, syncer,
-// checkpointer, housekeeper) at virtual times, on a disk that may be slow.
+// DiskWorker: does the work of the engine's threads (log writer, syncer, checkpointer, housekeeper)
+// at virtual times, on a disk that may be slow.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_NODE_DISK_WORKER_H_

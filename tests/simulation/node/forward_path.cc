@@ -27,8 +27,8 @@ absl::StatusOr<internal::Outcome> ForwardedOutcome(const Command& command,
   return Concluded(command, receipt, std::move(outcome));
 }
 
-// Few slots: each is soon used again, while copies of its last write may still
-// be under way. Pops hold theirs for long.
+// Few slots: each is soon used again, while copies of its last write may still be under way. Pops
+// hold theirs for long.
 ForwardPath::ForwardPath(const Surroundings& surroundings)
     : with_(surroundings),
       session_{with_.world.random.Next(), with_.world.random.Next()},

@@ -1,6 +1,5 @@
-// ForwardPath: a single-threaded replacement for vigil/internal/forward/forwarder.h. It drives
-// the real ForwardCore, which decides what this node sends to the master, and
-// when it sends it again.
+// ForwardPath: a single-threaded replacement for vigil/internal/forward/forwarder.h. It drives the
+// real ForwardCore, which decides what this node sends to the master, and when it sends it again.
 //
 // Thread-compatible. If the process dies, its writes are never answered.
 #ifndef VIGIL_TESTS_SIMULATION_NODE_FORWARD_PATH_H_

@@ -20,15 +20,14 @@ class Host {
   virtual const std::string& name() const = 0;
   virtual int machine() const = 0;
   virtual bool paused() const = 0;
-  // Kills the process. Its parts do nothing any more, and are destroyed a
-  // moment later.
+  // Kills the process. Its parts do nothing any more, and are destroyed a moment later.
   virtual void Die(const std::string& why) = 0;
-  // The process dies at a moment that is known to be dangerous; every second
-  // time its machine loses its power, too. `when` names the moment.
+  // The process dies at a moment that is known to be dangerous; every second time its machine loses
+  // its power, too. `when` names the moment.
   virtual void Crash(const std::string& when) = 0;
   virtual bool dead() const = 0;
-  // Calls run() in this process after `delay`: not while the process is paused,
-  // and never once it is dead.
+  // Calls run() in this process after `delay`: not while the process is paused, and never once it
+  // is dead.
   virtual void Post(absl::Duration delay, std::function<void()> run) = 0;
 
   // Returns `call` in a wrapper that does nothing once this process is dead.
@@ -39,8 +38,8 @@ class Host {
     };
   }
 
-  // Notes the progress of the log for the checks. Call it before anyone else
-  // learns of that progress.
+  // Notes the progress of the log for the checks. Call it before anyone else learns of that
+  // progress.
   virtual void Observe() = 0;
 
   // --- What a part tells the other parts.

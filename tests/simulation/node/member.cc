@@ -112,9 +112,9 @@ void Member::OnMessage(LinkId link, Message message) {
 
 void Member::OnClosed(LinkId link, const std::string& why) { Put(LinkClosed{link, why}); }
 
-// Now and then replaces `welcome` by the one that is the hardest to tell from
-// it: that for an earlier process of this machine, at the same place of the same
-// log. TCP alone never does that, but the protocol must not rely on it.
+// Now and then replaces `welcome` by the one that is the hardest to tell from it: that for an
+// earlier process of this machine, at the same place of the same log. TCP alone never does that,
+// but the protocol must not rely on it.
 void Member::MaybeReplay(Welcome& welcome) {
   if (!world_.profile.replayed_welcomes) return;
   const auto place = std::tuple(machine(), welcome.epoch, welcome.from);

@@ -1,6 +1,6 @@
-// Member: stands for Replicator. It connects the same parts (CoreDriver with
-// ExecuteActions, StatusPublisher, PendingRequests, Inbox), but the
-// scheduler takes the place of EventLoop, and VirtualLinks that of LinkTable.
+// Member: stands for Replicator. It connects the same parts (CoreDriver with ExecuteActions,
+// StatusPublisher, PendingRequests, Inbox), but the scheduler takes the place of EventLoop, and
+// VirtualLinks that of LinkTable.
 // The process may die between any two actions.
 //
 // Thread-compatible.

@@ -25,8 +25,8 @@ void MemberProbe::AdoptHistory() {
   history_ = core_.state().history;
 }
 
-// The state that others are about to learn must be on disk, unless they also
-// learn that the disk is broken.
+// The state that others are about to learn must be on disk, unless they also learn that the disk is
+// broken.
 void MemberProbe::CheckPersisted() {
   if (!engine_.health().ok()) return;
   // A copy of a directory has the identity of its original, but not its promises.
@@ -45,8 +45,8 @@ void MemberProbe::OnStatus() {
   const replication::Configuration& members = core_.state().configurations.At(log.last);
   world_.checks.OnState(host_.machine(), core_.state().formed && counts(), log);
   if (members.version != 0) world_.checks.fences.OnLog(members, history_.PositionAt(log.last));
-  // ConfigurationLog keeps only the last few entries. A log that is behind them
-  // all goes by the oldest.
+  // ConfigurationLog keeps only the last few entries. A log that is behind them all goes by the
+  // oldest.
   const auto& kept = core_.state().configurations.entries();
   if (!kept.empty() && log.last < kept.front().index) return;
   host_.Observe();

@@ -28,8 +28,7 @@ class MemberProbe {
   Branch branch() const { return {lineage_, history_, engine_.last_index()}; }
 
  private:
-  // The recorded configuration names this member with its identity, or none is
-  // recorded.
+  // The recorded configuration names this member with its identity, or none is recorded.
   bool counts() const;
   void Before(const replication::OpenGate& action);
   void Before(const replication::AppendConfiguration& action);

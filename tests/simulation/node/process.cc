@@ -391,8 +391,8 @@ void Process::OnDataReplaced() {
   CheckData();
 }
 
-// No write of this master may be lost, whatever its Ack. So all that it has must
-// be committed, even if a client writes once more.
+// No write of this master may be lost, whatever its Ack. So all that it has must be committed, even
+// if a client writes once more.
 void Process::OnHandoverDrained() {
   world_.Fault("handover", name_);
   world_.OnRecovery("handover", machine_);

@@ -1,5 +1,4 @@
-// Process: one node of a group, with its machine, its disk, and the process
-// that runs on it.
+// Process: one node of a group, with its machine, its disk, and the process that runs on it.
 //
 //   MemoryDisk ── Engine ── DiskWorker        The disk, the machine's clock,
 //                   ├── Member ── WritePath   and the files of dropped writes
@@ -75,8 +74,8 @@ class Process final : public Host {
   // A member that has lost its identity, and is not replaced yet.
   bool wiped() const { return wiped_; }
   bool reader() const { return number() >= world_.profile.members; }
-  // Whether the configuration of `master` has this read replica. True for a
-  // member. REQUIRES: `master` is alive.
+  // Whether the configuration of `master` has this read replica. True for a member. REQUIRES:
+  // `master` is alive.
   bool IsRecordedBy(Process& master) const;
   // How often the process was started.
   uint64_t starts() const { return starts_; }

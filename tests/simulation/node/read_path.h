@@ -1,6 +1,5 @@
-// ReadPath: a single-threaded replacement for vigil/internal/read/fresh_read.h. It waits
-// until the node is as fresh as the read demands, reads, and waits until what
-// it saw is committed.
+// ReadPath: a single-threaded replacement for vigil/internal/read/fresh_read.h. It waits until the
+// node is as fresh as the read demands, reads, and waits until what it saw is committed.
 //
 // Thread-compatible. If the process dies, its reads are never answered.
 #ifndef VIGIL_TESTS_SIMULATION_NODE_READ_PATH_H_
@@ -25,8 +24,8 @@ class ReadPath {
   ReadPath(engine::Engine& engine, Member& member, DiskWorker& disk)
       : engine_(engine), member_(member), disk_(disk) {}
 
-  // Calls read() when the node is fresh enough, perhaps several times: the last
-  // call counts. A staleness counts as zero.
+  // Calls read() when the node is fresh enough, perhaps several times: the last call counts. A
+  // staleness counts as zero.
   void Read(const Freshness& freshness, MonoTime deadline, std::function<void()> read, Done done);
 
  private:

@@ -1,5 +1,5 @@
-// ServePath: runs the product's ForwardedAttempt without threads, as
-// ForwardServer does, and reports to the checks what it applies.
+// ServePath: runs the product's ForwardedAttempt without threads, as ForwardServer does, and
+// reports to the checks what it applies.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_NODE_SERVE_PATH_H_

@@ -1,8 +1,7 @@
-// TransactionPath: a single-threaded replacement for vigil/internal/node/transactions.h. The
-// body gets the product's Transaction. On a master the product's Writer commits it,
-// as in Transact. On a replica the engine makes a batch of checks and effects, which
-// is forwarded; if a check fails, the replica backs off as the product's ProposalLoop
-// says, catches up, and runs the body again.
+// TransactionPath: a single-threaded replacement for vigil/internal/node/transactions.h. The body
+// gets the product's Transaction. On a master the product's Writer commits it, as in Transact. On a
+// replica the engine makes a batch of checks and effects, which is forwarded; if a check fails, the
+// replica backs off as the product's ProposalLoop says, catches up, and runs the body again.
 //
 // Thread-compatible. If the process dies, its calls are never answered.
 #ifndef VIGIL_TESTS_SIMULATION_NODE_TRANSACTION_PATH_H_

@@ -160,8 +160,7 @@ void VirtualLinks::Pump(LinkId link) {
     in_.streams.Send(in_.end, link, *std::move(message));
   }
   if (feeder->ended) {
-    // Not at once, so that the replica can read a refusal. It closes the stream
-    // itself then.
+    // Not at once, so that the replica can read a refusal. It closes the stream itself then.
     return in_.host.Post(options_.link_timeout, [this, link] { Close(link); });
   }
   if (std::exchange(feeder->heartbeat_planned, true)) return;

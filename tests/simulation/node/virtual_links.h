@@ -1,5 +1,5 @@
-// VirtualLinks: the port Links on virtual streams. It stands for LinkTable and
-// its feeders; what a feed sends is decided by the product's FeedSource.
+// VirtualLinks: the port Links on virtual streams. It stands for LinkTable and its feeders; what a
+// feed sends is decided by the product's FeedSource.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_NODE_VIRTUAL_LINKS_H_

@@ -1,5 +1,5 @@
-// VirtualMonitor: a single-threaded replacement for sentinel/monitor.h. It drives the
-// real core of a sentinel, on virtual calls.
+// VirtualMonitor: a single-threaded replacement for sentinel/monitor.h. It drives the real core of
+// a sentinel, on virtual calls.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_NODE_VIRTUAL_MONITOR_H_

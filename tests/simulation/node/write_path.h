@@ -1,5 +1,5 @@
-// WritePath: runs the product's Writer and AckQueue without threads, as
-// CommandExecutor does for asynchronous writes.
+// WritePath: runs the product's Writer and AckQueue without threads, as CommandExecutor does for
+// asynchronous writes.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_NODE_WRITE_PATH_H_
@@ -30,8 +30,8 @@ std::string NameOf(const Command& command);
 
 // Every node has this procedure. It appends its argument to its key.
 inline constexpr char kAppendProcedure[] = "append";
-// And this one, which pops and writes. It returns the first job of its first key, or nothing. With a job,
-// it stores its argument in its second key.
+// And this one, which pops and writes. It returns the first job of its first key, or nothing. With
+// a job, it stores its argument in its second key.
 inline constexpr char kBookProcedure[] = "book";
 // The new size of the value, after kAppendProcedure or a plain Append.
 uint64_t AppendedSize(Command::Kind kind, std::string_view tuple);
@@ -45,8 +45,8 @@ class WritePath final : private ReplicationPort {
     Epoch epoch;
     engine::MutationResult result;  // of the first mutation
   };
-  // One mutation, or a batch of them. `done` may be called before it returns; on
-  // an error it is not called.
+  // One mutation, or a batch of them. `done` may be called before it returns; on an error it is not
+  // called.
   absl::Status Write(absl::Span<const engine::Mutation> mutations, Ack ack, absl::Duration timeout,
                      const std::function<void(const Applied&)>& applied, AckQueue::Done done);
   // Waits for the Ack of what writer() has decided.

@@ -173,8 +173,8 @@ class Restart : Site {
     }
     const int64_t kept = given_.stores ? Count(Combination::kKept) : 0;
     if (master == nullptr) {
-      // Somebody must have data, or no replicaof. A strict master needs a majority of its old group,
-      // or a replica for a new one.
+      // Somebody must have data, or no replicaof. A strict master needs a majority of its old
+      // group, or a replica for a new one.
       const bool may_wait = kept == 0 ? !has_founder_ || (given_.strict && has_waiting_backup_)
                                       : kept == 1 && given_.strict;
       return may_wait ? "no master, explained" : "BAD: no master";
@@ -199,7 +199,8 @@ class Restart : Site {
   const bool clocks_agree_ = Toss();
 };
 
-// Runs each `stride`th combination, on all cores. With VIGIL_PART="I N", the Ith of N parts of those.
+// Runs each `stride`th combination, on all cores. With VIGIL_PART="I N", the Ith of N parts of
+// those.
 void Enumerate(uint64_t stride) {
   if (const char* const traced = std::getenv("VIGIL_SEED")) {
     const uint64_t number = std::stoull(traced);

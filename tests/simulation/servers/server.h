@@ -1,5 +1,6 @@
-// Server: stands for vigil-server's Membership. It runs the real PlacementDriver on a simulated node.
-// Time passes between a probe, a decision and its effect, so decisions of different servers overlap.
+// Server: stands for vigil-server's Membership. It runs the real PlacementDriver on a simulated
+// node. Time passes between a probe, a decision and its effect, so decisions of different servers
+// overlap.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_SERVERS_SERVER_H_
@@ -29,8 +30,8 @@ class Server final : private redis::PlacementDriver::Host {
   void Wipe();
   // Kills it, and damages the files of its node.
   void Damage();
-  // The process dies before its `step`th change of a file or of the node from now, counted from 1. Its
-  // supervisor starts it again. 0: it does not.
+  // The process dies before its `step`th change of a file or of the node from now, counted from 1.
+  // Its supervisor starts it again. 0: it does not.
   void CrashAtStep(int step) { steps_to_crash_ = step; }
   bool crash_is_pending() const { return steps_to_crash_ > 0; }
   // Puts a dump.rdb with that key into its dir.

@@ -1,7 +1,8 @@
 // Site: three servers a, b and c, three sentinels and a stranger, on the real cores. At first b and
 // c have `replicaof a`, and nothing runs. In a strict site the three are the `initial-members`.
 //
-// Checks knows only one group, and here groups are founded and left. So tests have their own checks.
+// Checks knows only one group, and here groups are founded and left. So tests have their own
+// checks.
 //
 // Thread-compatible. It shares nothing with other sites.
 #ifndef VIGIL_TESTS_SIMULATION_SERVERS_SITE_H_

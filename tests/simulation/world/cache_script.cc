@@ -1,4 +1,5 @@
-// The script "caches_over_failovers": loads and invalidations begin in one epoch, and end in the next.
+// The script "caches_over_failovers": loads and invalidations begin in one epoch, and end in the
+// next.
 #include <functional>
 
 #include "tests/simulation/world/scripts.h"
@@ -18,9 +19,9 @@ void ClearStoredEntries(Process& master) {
 
 }  // namespace
 
-// One master after the other is cut off, and runs ahead. So its loads have later positions than
-// the first invalidations of its successor. At last a master commits an invalidation, and dies
-// before the sender learns of that. The next master answers with a record of the earlier epoch.
+// One master after the other is cut off, and runs ahead. So its loads have later positions than the
+// first invalidations of its successor. At last a master commits an invalidation, and dies before
+// the sender learns of that. The next master answers with a record of the earlier epoch.
 void Scripts::FailOverUnderCaches(Process& first) {
   Process* master = &first;
   for (int round = 0; round < 3; ++round) {

@@ -1,5 +1,4 @@
-// Calls: the questions between sentinels, on a network that loses, repeats and
-// delays messages.
+// Calls: the questions between sentinels, on a network that loses, repeats and delays messages.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_CALLS_H_

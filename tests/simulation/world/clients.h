@@ -1,12 +1,11 @@
-// Clients: applications that write to the node that they believe to be the
-// master, and note the answers.
+// Clients: applications that write to the node that they believe to be the master, and note the
+// answers.
 //
-// They set registers, or compare and set them, append to values, increment
-// counters, add keys once, transfer money between accounts in one batch, write
-// keys that expire, publish, and run transactions. They also append, publish and
-// call Update through any node, which forwards the write to the master. They read
-// through any node, either linearizably or at least what they have seen before
-// (sessions).
+// They set registers, or compare and set them, append to values, increment counters, add keys once,
+// transfer money between accounts in one batch, write keys that expire, publish, and run
+// transactions. They also append, publish and call Update through any node, which forwards the
+// write to the master. They read through any node, either linearizably or at least what they have
+// seen before (sessions).
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_CLIENTS_H_

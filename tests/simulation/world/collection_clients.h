@@ -1,7 +1,7 @@
 // CollectionClients: applications that use collections through any node, until the faults end.
 //
-// They make the calls of CallMaker in the databases 1 and 2, and flush those. They push jobs
-// to a list, and pop them with a wait, or in a procedure that writes more.
+// They make the calls of CallMaker in the databases 1 and 2, and flush those. They push jobs to a
+// list, and pop them with a wait, or in a procedure that writes more.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_COLLECTION_CLIENTS_H_

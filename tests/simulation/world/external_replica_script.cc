@@ -1,4 +1,5 @@
-// The script "external_replica": the group follows another system. Clients try to write all the time.
+// The script "external_replica": the group follows another system. Clients try to write all the
+// time.
 #include "tests/simulation/world/scripts.h"
 #include "tests/support/source_stream.h"
 
@@ -18,8 +19,8 @@ void ApplySourceCommand(Process& node) {
 
 }  // namespace
 
-// One master after the other is cut off, and runs ahead. It may then lose its process or its
-// power. Each successor resumes at its own offset. At last the store is promoted.
+// One master after the other is cut off, and runs ahead. It may then lose its process or its power.
+// Each successor resumes at its own offset. At last the store is promoted.
 void Scripts::FollowOverFailovers(Process& first) {
   Process* master = &first;
   const auto follow_until = [&](absl::FunctionRef<bool()> done) {

@@ -16,8 +16,8 @@ constexpr size_t kTinyLogMemory = 2 << 10;
 constexpr uint64_t kTinyLogDisk = 1 << 10;
 constexpr size_t kSmallMessage = 256;
 constexpr size_t kLittleMemory = 12 << 10;
-// Percent of the questions and answers between sentinels. It causes failovers
-// that are not needed, while the streams are intact.
+// Percent of the questions and answers between sentinels. It causes failovers that are not needed,
+// while the streams are intact.
 constexpr uint64_t kMuchLoss = 20;
 constexpr absl::Duration kSlowNetwork = absl::Milliseconds(20);
 
@@ -283,8 +283,8 @@ bool FaultProfile::Force(std::string_view kind) {
     memory_only = true;
     Force("kills");
     Force("wipes");
-    // Simulation::Stop() sees to it that enough members are left. Nothing else
-    // may kill them, and there is no disk that could fail.
+    // Simulation::Stop() sees to it that enough members are left. Nothing else may kill them, and
+    // there is no disk that could fail.
     crash_one_in = 0;
     crash_in_syncs = false;
     failing_disks = false;
@@ -328,8 +328,8 @@ bool FaultProfile::Force(std::string_view kind) {
 
 FaultProfile FaultProfile::Draw(Random& random, const std::vector<std::string>& kinds) {
   FaultProfile profile = Draw(random);
-  // These would undo some of the other kinds. From a copy of `random`, so that
-  // `--faults` changes nothing else about a seed.
+  // These would undo some of the other kinds. From a copy of `random`, so that `--faults` changes
+  // nothing else about a seed.
   Random rare = random;
   // Whatever the kinds are. The other draws use the low bits of this number.
   const bool caches = Random(random).Next() >> 62 == 0;

@@ -1,8 +1,8 @@
 // FaultProfile: the size of the group in a run, and the faults that may happen.
 //
-// Each run draws its own selection of faults (swarm testing: Groce and others,
-// 2012). If every run had all of them, the faults that stop progress would hide
-// those that show only while there is progress.
+// Each run draws its own selection of faults (swarm testing: Groce and others, 2012). If every run
+// had all of them, the faults that stop progress would hide those that show only while there is
+// progress.
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_FAULT_PROFILE_H_
 #define VIGIL_TESTS_SIMULATION_WORLD_FAULT_PROFILE_H_
 
@@ -51,8 +51,7 @@ struct FaultProfile {
 
   // --- The group.
   int members = 3;
-  // Read replicas, in a chain: each follows the node before it, and the first
-  // one follows a member.
+  // Read replicas, in a chain: each follows the node before it, and the first one follows a member.
   int readers = 0;
   // The first member founds the group alone; the others join and are added.
   bool one_founder = false;
@@ -107,14 +106,14 @@ struct FaultProfile {
   bool kills = false;
   bool power_cuts = false;
   bool power_cut_everywhere = false;  // several machines at once, often
-  // A process starts anew, and soon afterwards its machine loses power and all
-  // that it has not synced: it is back where it began.
+  // A process starts anew, and soon afterwards its machine loses power and all that it has not
+  // synced: it is back where it began.
   bool relapses = false;
   bool wipes = false;          // never so many that a record held by a quorum is gone
   bool wipes_of_many = false;  // of all members but one
-  // Now and then a member is removed, and added again later. REQUIRES: an odd
-  // number of members, so that the quorum is as large with one member fewer; no
-  // wipes, because a group of two cannot replace a member that is lost.
+  // Now and then a member is removed, and added again later. REQUIRES: an odd number of members, so
+  // that the quorum is as large with one member fewer; no wipes, because a group of two cannot
+  // replace a member that is lost.
   bool changes = false;
   bool pauses = false;
   uint64_t crash_one_in = 0;  // one crash in so many actions; 0: none
@@ -137,8 +136,8 @@ struct FaultProfile {
   // For a while there are reads, but no writes.
   bool lulls = false;
   bool storms = false;  // for a while the faults follow each other quickly
-  // A second fault often follows the beginning of a full sync, a rewind, a handover or
-  // a start. It hits that node or the master. The script `damage` does the same to repairs.
+  // A second fault often follows the beginning of a full sync, a rewind, a handover or a start. It
+  // hits that node or the master. The script `damage` does the same to repairs.
   bool aims = false;
 
   // --- The healing phase (healing.h).

@@ -1,9 +1,8 @@
 // ForwardCalls: the connections on which nodes send writes to their master.
 //
-// Each batch has a connection of its own, so a later one may arrive first. A
-// connection may break. Then the sender learns of it, but not whether the
-// request has arrived: it may be lost, or only its answer, or it may come later
-// than the sender's next copy.
+// Each batch has a connection of its own, so a later one may arrive first. A connection may break.
+// Then the sender learns of it, but not whether the request has arrived: it may be lost, or only
+// its answer, or it may come later than the sender's next copy.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_FORWARD_CALLS_H_

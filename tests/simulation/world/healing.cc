@@ -10,8 +10,7 @@
 namespace vigil::simulation {
 namespace {
 
-// Elections, back-offs, full syncs and the last slow write of a disk take far
-// less than this.
+// Elections, back-offs, full syncs and the last slow write of a disk take far less than this.
 constexpr absl::Duration kHealing = absl::Seconds(30);
 constexpr absl::Duration kLook = absl::Milliseconds(100);
 // Until every sentinel knows who is up, or a group has elected a master.
@@ -173,8 +172,8 @@ void Healing::Operate() {
     process->Kill("restart");
     return process->Wipe();
   }
-  // Only a majority is waited for: for its directories, or for the operator's
-  // word if it was opened with `join`.
+  // Only a majority is waited for: for its directories, or for the operator's word if it was opened
+  // with `join`.
   const FaultProfile& profile = world_.profile;
   if (world_.majority_wiped && !profile.unclean_elections &&
       (!profile.memory_only || profile.rejoins) &&

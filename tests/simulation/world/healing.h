@@ -1,5 +1,5 @@
-// Healing: the end of a run, without new faults, and with an operator who does only
-// what docs/recovery.md asks for. It demands invariant 5 of protocol.md.
+// Healing: the end of a run, without new faults, and with an operator who does only what
+// docs/recovery.md asks for. It demands invariant 5 of protocol.md.
 //
 //   minority_stays_down   the others must take a write without it, if the
 //                         protocol promises that

@@ -1,8 +1,8 @@
 // LedgerUpdate: one call of Update, which tells the checks what it does.
 //
-// Its body reads two keys of a ledger. It deletes or sets the second, signs the
-// ledger, and publishes a message. The first key is only read, so two such calls can
-// conflict without writing the same key (write skew). Some bodies give up at the end.
+// Its body reads two keys of a ledger. It deletes or sets the second, signs the ledger, and
+// publishes a message. The first key is only read, so two such calls can conflict without writing
+// the same key (write skew). Some bodies give up at the end.
 // With collections, a list has the last signatures.
 //
 // Thread-compatible. Lifetime: `process` lives whenever a method is called.

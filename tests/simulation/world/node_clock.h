@@ -1,5 +1,5 @@
-// NodeClock: the clocks of one machine. They run at their own rate, and the wall clock
-// jumps when somebody sets it.
+// NodeClock: the clocks of one machine. They run at their own rate, and the wall clock jumps when
+// somebody sets it.
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_NODE_CLOCK_H_
 #define VIGIL_TESTS_SIMULATION_WORLD_NODE_CLOCK_H_
 

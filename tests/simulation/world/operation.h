@@ -1,5 +1,5 @@
-// Operation, ReadOperation: what a client asked for, and the outcome. Each copy
-// of a forwarded write that was applied is an Operation of its own.
+// Operation, ReadOperation: what a client asked for, and the outcome. Each copy of a forwarded
+// write that was applied is an Operation of its own.
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_OPERATION_H_
 #define VIGIL_TESTS_SIMULATION_WORLD_OPERATION_H_
 

@@ -22,8 +22,8 @@ bool ExpectsFailover(const WitnessReport& report, bool available, int members) {
 
 }  // namespace
 
-// A copy of a member's directory runs at another address. The original answers everybody, while
-// the others restart, hand over and lose each other. The copy must neither acknowledge nor lead: it
+// A copy of a member's directory runs at another address. The original answers everybody, while the
+// others restart, hand over and lose each other. The copy must neither acknowledge nor lead: it
 // would vouch for writes that only the original has, or the other way round.
 void Scripts::CopyDirectory() {
   Process& original = *processes_[world_.random.Uniform(processes_.size())];
@@ -110,8 +110,8 @@ void Scripts::ChangeMode(Process& master) {
   for (VirtualWitness& witness : witnesses_) witness.Restart();
 }
 
-// Replicas die, lose power or lose their disks. If the witnesses then expect that a failover
-// would succeed, the master dies, and another one must take writes.
+// Replicas die, lose power or lose their disks. If the witnesses then expect that a failover would
+// succeed, the master dies, and another one must take writes.
 void Scripts::CheckQuorum(Process& master) {
   const FaultProfile& profile = world_.profile;
   Side replicas = All();

@@ -52,8 +52,8 @@ void RogueLeaders::Lead(const std::shared_ptr<Leader>& leader, uint64_t rounds_l
 
 // False: those who have promised so far allow no promotion.
 bool RogueLeaders::TryPromote(const std::shared_ptr<Leader>& leader) {
-  // The members are those of the log with the greatest position. Before any log
-  // names them, they are those of the options.
+  // The members are those of the log with the greatest position. Before any log names them, they
+  // are those of the options.
   std::vector<MemberView> views;
   const MemberView* best = nullptr;
   const auto rank = [](const MemberView& view) {

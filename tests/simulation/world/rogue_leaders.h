@@ -1,11 +1,10 @@
-// RogueLeaders: leaders of failovers that nobody elected, as if the sentinels'
-// votes had gone wrong. The members alone must keep the data safe from them.
+// RogueLeaders: leaders of failovers that nobody elected, as if the sentinels' votes had gone
+// wrong. The members alone must keep the data safe from them.
 //
-// Several run at once, some with the same epoch number. They stall, give up at
-// any point, and fence members that need no failover. Their requests pass
-// through partitions, but are lost, repeated, late and out of order. Each obeys
-// only the rules for Promote: one in its epoch, to the member that
-// replica_selection.h chooses.
+// Several run at once, some with the same epoch number. They stall, give up at any point, and fence
+// members that need no failover. Their requests pass through partitions, but are lost, repeated,
+// late and out of order. Each obeys only the rules for Promote: one in its epoch, to the member
+// that replica_selection.h chooses.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_ROGUE_LEADERS_H_

@@ -1,7 +1,7 @@
 // Scheduler: virtual time, and the functions planned for it.
 //
-// Functions planned for the same moment run in the order in which they were
-// planned, so a run depends only on its seed.
+// Functions planned for the same moment run in the order in which they were planned, so a run
+// depends only on its seed.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_SCHEDULER_H_
@@ -49,8 +49,7 @@ class Scheduler {
     if (!stop()) now_ = end;
   }
 
-  // Drops all planned functions. Call it while everything that their
-  // destructors use still exists.
+  // Drops all planned functions. Call it while everything that their destructors use still exists.
   void Clear() {
     queue_ = {};
     free_slots_.clear();

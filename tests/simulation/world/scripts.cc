@@ -69,8 +69,8 @@ void Scripts::Play() {
   }
 }
 
-// c is cut off; d and e are added, and a write commits; a and b restart empty, and
-// reach only c. If those three elected a master, d and e would drop the write.
+// c is cut off; d and e are added, and a write commits; a and b restart empty, and reach only c. If
+// those three elected a master, d and e would drop the write.
 void Scripts::MissChanges(Process& master) {
   Process& other = After(master, 1);
   Process& stale = After(master, 2);
@@ -80,8 +80,8 @@ void Scripts::MissChanges(Process& master) {
   RunFor(10 * world_.profile.down_after);
 }
 
-// The same, but a and b would restart with the first list of members. Then nothing could
-// keep them from electing c. So e is added only when c is back.
+// The same, but a and b would restart with the first list of members. Then nothing could keep them
+// from electing c. So e is added only when c is back.
 void Scripts::OutdateLists(Process& master) {
   Process& other = After(master, 1);
   Process& stale = After(master, 2);
@@ -98,9 +98,9 @@ void Scripts::OutdateLists(Process& master) {
   RunFor(10 * world_.profile.down_after);
 }
 
-// c misses that d and e are added. b restarts empty, reaches only c, and those two hold an
-// unclean election. a, d and e keep their quorum, so they must keep their writes, in whichever
-// order the links come back.
+// c misses that d and e are added. b restarts empty, reaches only c, and those two hold an unclean
+// election. a, d and e keep their quorum, so they must keep their writes, in whichever order the
+// links come back.
 void Scripts::TakeOverStale(Process& master) {
   Process& other = After(master, 1);
   Process& stale = After(master, 2);
@@ -144,8 +144,8 @@ void Scripts::FailOverAPair(Process& master) {
 }
 
 // A master stays while only its replicas have lost it, and goes when only the witnesses have.
-// One witness forces a failover. A master that has been cut off from all learns of its
-// successor from a witness.
+// One witness forces a failover. A master that has been cut off from all learns of its successor
+// from a witness.
 void Scripts::JudgeByWitnesses(Process& master) {
   const Side others = {&After(master, 1), &After(master, 2)};
   const uint64_t promotions = world_.checks.promotions;
@@ -172,8 +172,8 @@ void Scripts::JudgeByWitnesses(Process& master) {
         [&] { return !third->member().core().is_master(); });
 }
 
-// The master is cut off from its replicas, is killed, and is back within down_after. They
-// must not have replaced it for refusing their connections.
+// The master is cut off from its replicas, is killed, and is back within down_after. They must not
+// have replaced it for refusing their connections.
 bool Scripts::RestartAhead(Process& master) {
   const absl::Duration down_after = world_.profile.down_after;
   Isolate({&master});
@@ -186,8 +186,8 @@ bool Scripts::RestartAhead(Process& master) {
   return Merge(ahead) == &master;
 }
 
-// The last member takes over. The two others return first, and elect a master in a higher
-// epoch, unseen. The side that the witnesses name must win: the survivor if it lives, else theirs.
+// The last member takes over. The two others return first, and elect a master in a higher epoch,
+// unseen. The side that the witnesses name must win: the survivor if it lives, else theirs.
 void Scripts::LoseTwoInTurn(Process& master) {
   master.Kill("kill");
   Process* const second = AwaitWrite({&After(master, 1), &After(master, 2)});
@@ -224,8 +224,8 @@ void Scripts::TakeOverAstray(Process& master) {
   if (AwaitWrite({&replica}) != nullptr) Merge(AwaitWeakWrite(master));
 }
 
-// No witness is in reach. The initial master starts alone, and keeps its writes, because the
-// others name it. Later it does the same with old data, and one that names another keeps its own.
+// No witness is in reach. The initial master starts alone, and keeps its writes, because the others
+// name it. Later it does the same with old data, and one that names another keeps its own.
 void Scripts::RestartInOrder() {
   Process& first = *processes_[0];
   const auto restart_first_alone = [&] {
@@ -252,9 +252,9 @@ void Scripts::RestartInOrder() {
   Merge(later);
 }
 
-// The master is cut off, and the others go through two epochs. One of them restarts
-// empty, and holds an unclean election with the old master. What those two commit
-// must outlast the return of the third, whatever epoch that has seen.
+// The master is cut off, and the others go through two epochs. One of them restarts empty, and
+// holds an unclean election with the old master. What those two commit must outlast the return of
+// the third, whatever epoch that has seen.
 void Scripts::MissEpochs(Process& master) {
   const Side others = {&After(master, 1), &After(master, 2)};
   Isolate({&master});
@@ -268,8 +268,8 @@ void Scripts::MissEpochs(Process& master) {
   AwaitWrite({&master, second});
 }
 
-// The master is cut off with a newcomer, and begins to replace a member by it. Those
-// two are a majority of the new members, and the others one of the old members.
+// The master is cut off with a newcomer, and begins to replace a member by it. Those two are a
+// majority of the new members, and the others one of the old members.
 void Scripts::ChangeAlone(Process& master) {
   Process& newcomer = *processes_.back();
   const Side others = {&After(master, 1), &After(master, 2)};
@@ -286,8 +286,8 @@ void Scripts::ChangeAlone(Process& master) {
   AddMember(*next, newcomer.name());
 }
 
-// All replicas restart empty, and need seconds for their full sync. The master goes
-// on taking writes, but for the moment of the election that records them.
+// All replicas restart empty, and need seconds for their full sync. The master goes on taking
+// writes, but for the moment of the election that records them.
 void Scripts::CopyLong(Process& master) {
   constexpr absl::Duration kPauseMax = absl::Milliseconds(500);
   for (int i = 0; i < 200; ++i) {
@@ -314,9 +314,9 @@ void Scripts::CopyLong(Process& master) {
     world_.checks.Fail("script: the copy was too short to show anything");
 }
 
-// All lose power, and with it writes of a quorum. The promotion that says so is
-// written, but its sync fails. The member restarts formed, without ever having been
-// master, and the checks must know why it lacks those writes.
+// All lose power, and with it writes of a quorum. The promotion that says so is written, but its
+// sync fails. The member restarts formed, without ever having been master, and the checks must know
+// why it lacks those writes.
 void Scripts::FailPromotion() {
   const Side all = All();
   Epoch before;

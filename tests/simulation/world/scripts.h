@@ -1,7 +1,6 @@
-// Scripts: directed tests. Each is a sequence of faults that chance rarely finds. It
-// waits for states, never for moments, so every seed goes through it; the seed
-// varies the timing. The clients write meanwhile, and the run heals and is checked
-// like any other.
+// Scripts: directed tests. Each is a sequence of faults that chance rarely finds. It waits for
+// states, never for moments, so every seed goes through it; the seed varies the timing. The clients
+// write meanwhile, and the run heals and is checked like any other.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_SCRIPTS_H_
@@ -83,7 +82,8 @@ class Scripts {
   Process* AwaitWrite(const Side& side);
   // Waits until `master` takes a write that needs no quorum, and returns its position.
   Position AwaitWeakWrite(Process& master);
-  // Starts all, and mends the network. Returns the master once all are level members, and have `kept`.
+  // Starts all, and mends the network. Returns the master once all are level members, and have
+  // `kept`.
   Process* Merge(const Position& kept);
   // Fails with `otherwise` unless `done` becomes true in time. Asks every `period`.
   bool Await(const char* otherwise, absl::FunctionRef<bool()> done,

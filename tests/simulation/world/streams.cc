@@ -81,8 +81,7 @@ void Streams::Break(Stream& stream) {
   Pump(stream, 1, network_.Delay());
 }
 
-// `side` is gone. The other side learns it after it has read the messages in
-// flight.
+// `side` is gone. The other side learns it after it has read the messages in flight.
 void Streams::Leave(Stream& stream, int side, const std::string& why) {
   Side& gone = stream.sides[side];
   index_.erase({gone.end, gone.link});

@@ -1,7 +1,7 @@
 // Streams: the replication streams between processes.
 //
-// Like TCP, a stream is ordered and reliable while it lives. Messages in flight
-// wait while the network is cut. A stream ends when an end dies or closes it.
+// Like TCP, a stream is ordered and reliable while it lives. Messages in flight wait while the
+// network is cut. A stream ends when an end dies or closes it.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_STREAMS_H_

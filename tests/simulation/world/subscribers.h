@@ -1,10 +1,10 @@
-// Subscribers: applications that watch changes, as vigil/internal/watch/change_stream.h
-// delivers them. They move from node to node, and continue from the position
-// where they stopped. ChangeCursor, the place in the log, is the real one, and so
-// is the filter that selects their messages.
+// Subscribers: applications that watch changes, as vigil/internal/watch/change_stream.h delivers
+// them. They move from node to node, and continue from the position where they stopped.
+// ChangeCursor, the place in the log, is the real one, and so is the filter that selects their
+// messages.
 //
-// Every second subscriber wants changes before they are committed. Half of them
-// listen to all channels, and the others to one.
+// Every second subscriber wants changes before they are committed. Half of them listen to all
+// channels, and the others to one.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_SUBSCRIBERS_H_

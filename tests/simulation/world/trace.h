@@ -1,5 +1,4 @@
-// Trace: what happened in a run, line by line. Two runs are the same if their
-// digests are equal.
+// Trace: what happened in a run, line by line. Two runs are the same if their digests are equal.
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_TRACE_H_
 #define VIGIL_TESTS_SIMULATION_WORLD_TRACE_H_
 

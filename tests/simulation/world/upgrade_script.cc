@@ -8,7 +8,8 @@
 namespace vigil::simulation {
 
 // All nodes are upgraded, and the group keeps its protocol. Then, in any order, each is rolled back
-// and upgraded again. The upgrade ends by itself, or by an operator's word. Afterwards one of them is replaced by an empty node of the old version.
+// and upgraded again. The upgrade ends by itself, or by an operator's word. Afterwards one of them
+// is replaced by an empty node of the old version.
 void Scripts::UpgradeInTurn(Process& master) {
   using replication::kProtocol;
   constexpr uint32_t kPrevious = kProtocol - 1;

@@ -38,8 +38,8 @@ struct World {
     ++faults[kind];
     trace.Say(who, "FAULT " + kind);
   }
-  // The simulation does what only an operator can do, in one of the states that
-  // docs/recovery.md lists. The report of a run counts these like faults.
+  // The simulation does what only an operator can do, in one of the states that docs/recovery.md
+  // lists. The report of a run counts these like faults.
   void Operate(const std::string& state, const std::string& who) {
     ++faults["operator_for_" + state];
     trace.Say(who, "OPERATOR " + state);

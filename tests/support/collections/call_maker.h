@@ -1,5 +1,5 @@
-// CallMaker: random calls of every rule that writes, and of the main reads. Keys and names
-// are few, so that calls meet. With pages of kTinyPageBytes, trees get three or four levels.
+// CallMaker: random calls of every rule that writes, and of the main reads. Keys and names are few,
+// so that calls meet. With pages of kTinyPageBytes, trees get three or four levels.
 #ifndef VIGIL_TESTS_SUPPORT_COLLECTIONS_CALL_MAKER_H_
 #define VIGIL_TESTS_SUPPORT_COLLECTIONS_CALL_MAKER_H_
 

@@ -1,5 +1,5 @@
-// ReferenceStore: the main operations of all five types, on vectors. After a rule that it
-// does not have, it knows nothing about the keys of that call.
+// ReferenceStore: the main operations of all five types, on vectors. After a rule that it does not
+// have, it knows nothing about the keys of that call.
 #ifndef VIGIL_TESTS_SUPPORT_COLLECTIONS_REFERENCE_STORE_H_
 #define VIGIL_TESTS_SUPPORT_COLLECTIONS_REFERENCE_STORE_H_
 

@@ -1,11 +1,11 @@
-// InProcessForwarding: carries forwarded writes between nodes of one process,
-// and injects faults on demand. It needs no port and no thread.
+// InProcessForwarding: carries forwarded writes between nodes of one process, and injects faults on
+// demand. It needs no port and no thread.
 //
 //   network.Listen("a:1", server_a);
 //   forwarder_b sends over network.From("b:1")
 //
-// Thread-safety: thread-safe. Lifetime: it must outlive its ports. A handler
-// must live until Unlisten() has returned.
+// Thread-safety: thread-safe. Lifetime: it must outlive its ports. A handler must live until
+// Unlisten() has returned.
 #ifndef VIGIL_TESTS_SUPPORT_FAKES_IN_PROCESS_FORWARDING_H_
 #define VIGIL_TESTS_SUPPORT_FAKES_IN_PROCESS_FORWARDING_H_
 
@@ -25,9 +25,8 @@ namespace vigil {
 class InProcessForwarding {
  public:
   void Listen(const std::string& address, ForwardHandler& handler);
-  // Callers that wait for an answer from `address` learn that the connection
-  // broke. Returns when the handler is not running and will not be called
-  // again.
+  // Callers that wait for an answer from `address` learn that the connection broke. Returns when
+  // the handler is not running and will not be called again.
   void Unlisten(const std::string& address);
 
   // The transport of the node at `address`.

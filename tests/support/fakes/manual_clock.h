@@ -10,8 +10,8 @@
 
 namespace vigil {
 
-// Thread-safety: thread-safe. The clock starts at a monotonic time of 1 s and a
-// wall time in 2023, so that neither is zero by accident.
+// Thread-safety: thread-safe. The clock starts at a monotonic time of 1 s and a wall time in 2023,
+// so that neither is zero by accident.
 class ManualClock final : public Clock {
  public:
   MonoTime Mono() const override { return {mono_ns_.load()}; }

@@ -12,8 +12,7 @@ namespace {
 using Generation = MemoryGeneration;
 using Image = MemoryImage;
 
-// Drops the blobs that are wholly below both the checkpoint and the newest
-// bytes.
+// Drops the blobs that are wholly below both the checkpoint and the newest bytes.
 void Trim(Generation& generation, uint64_t bytes_kept) {
   uint64_t bytes = 0;
   auto it = generation.log.end();
@@ -35,8 +34,7 @@ std::map<uint64_t, LogSlice>::const_iterator BlobOf(const Generation& generation
   return before->second.last >= index ? before : it;
 }
 
-// The blob that holds `index`, without the records above it. first == 0: there
-// is no such blob.
+// The blob that holds `index`, without the records above it. first == 0: there is no such blob.
 absl::StatusOr<LogSlice> PrefixOfHolder(const Generation& generation, uint64_t index) {
   const auto it = BlobOf(generation, index);
   if (it == generation.log.end() || it->first > index) return LogSlice{};

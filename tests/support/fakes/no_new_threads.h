@@ -1,5 +1,5 @@
-// NoNewThreads: while it exists, the system refuses every new thread of this
-// process, as it does at a limit of threads or of memory. Needs no privilege.
+// NoNewThreads: while it exists, the system refuses every new thread of this process, as it does at
+// a limit of threads or of memory. Needs no privilege.
 #ifndef VIGIL_TESTS_SUPPORT_FAKES_NO_NEW_THREADS_H_
 #define VIGIL_TESTS_SUPPORT_FAKES_NO_NEW_THREADS_H_
 

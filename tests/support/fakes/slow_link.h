@@ -1,5 +1,5 @@
-// SlowLink: passes connections from one Unix socket on to another. It counts the
-// bytes that come back, and can limit their rate on each connection.
+// SlowLink: passes connections from one Unix socket on to another. It counts the bytes that come
+// back, and can limit their rate on each connection.
 //
 // Thread-safety: thread-safe.
 // Lifetime: its destructor waits until one end has closed each connection.

@@ -24,8 +24,7 @@ struct Pipe {
   UniqueFd write;
 };
 
-// Closed on exec: if a sibling inherited the write end, the end of the output
-// would never be seen.
+// Closed on exec: if a sibling inherited the write end, the end of the output would never be seen.
 absl::StatusOr<Pipe> MakePipe() {
   int fds[2];
   if (pipe2(fds, O_CLOEXEC) != 0) return absl::ErrnoToStatus(errno, "pipe");
@@ -73,8 +72,8 @@ absl::StatusOr<std::unique_ptr<Child>> Child::Spawn(const std::string& program,
     if (!log_fd.valid()) return absl::ErrnoToStatus(errno, log);
   }
   std::vector<char*> argv{const_cast<char*>(program.c_str())};
-  // The kernel cannot run our programs if they are another processor's. The
-  // emulator needs the real path: /proc/self/exe would be the emulator itself.
+  // The kernel cannot run our programs if they are another processor's. The emulator needs the real
+  // path: /proc/self/exe would be the emulator itself.
   char path[PATH_MAX];
   char* const emulator = std::getenv("VIGIL_EMULATOR");
   if (emulator && program.starts_with('/') && realpath(argv[0], path)) argv = {emulator, path};

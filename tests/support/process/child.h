@@ -1,8 +1,8 @@
 // Child: a child process, with pipes to its stdin and stdout.
 //
 // Thread-safety: none; use one thread, which must live as long as the child.
-// Lifetime: the process never outlives this object, nor the program, however
-// that ends: the kernel kills it when the thread that started it is gone.
+// Lifetime: the process never outlives this object, nor the program, however that ends: the kernel
+// kills it when the thread that started it is gone.
 #ifndef VIGIL_TESTS_SUPPORT_PROCESS_CHILD_H_
 #define VIGIL_TESTS_SUPPORT_PROCESS_CHILD_H_
 
@@ -27,8 +27,8 @@ namespace vigil::process {
 
 class Child {
  public:
-  // Runs `program`, a path or a name in PATH. Its stderr is appended to the
-  // file `log`, or is ours if `log` is empty.
+  // Runs `program`, a path or a name in PATH. Its stderr is appended to the file `log`, or is ours
+  // if `log` is empty.
   static absl::StatusOr<std::unique_ptr<Child>> Spawn(const std::string& program,
                                                       const std::vector<std::string>& arguments,
                                                       const std::string& log = "");
@@ -47,19 +47,18 @@ class Child {
   // Readable when there is something to Read.
   int output_fd() const { return output_.get(); }
 
-  // Reads what there is of its stdout, without waiting. Returns false when the
-  // output has ended: nothing more will come, and Reap() will not wait long.
+  // Reads what there is of its stdout, without waiting. Returns false when the output has ended:
+  // nothing more will come, and Reap() will not wait long.
   bool Read();
 
   // The next whole line of what was read, valid until the next Read().
   std::optional<std::string_view> NextLine() { return lines_.Next(); }
 
-  // Reads until there is a next line. nullopt: the output has ended, or the
-  // deadline has passed.
+  // Reads until there is a next line. nullopt: the output has ended, or the deadline has passed.
   std::optional<std::string_view> AwaitLine(absl::Time deadline = absl::InfiniteFuture());
 
-  // Writes a message (line_codec.h) to its stdin. kUnavailable: the process
-  // does not read, or is gone.
+  // Writes a message (line_codec.h) to its stdin. kUnavailable: the process does not read, or is
+  // gone.
   template <typename Message>
   absl::Status Send(Message message) {
     return Write(Encode(std::move(message)) + '\n');
@@ -70,8 +69,8 @@ class Child {
   void Resume();     // SIGCONT
   void Terminate();  // SIGTERM
 
-  // Waits for the end of the process, and says how it ended: "exited with
-  // status 1", "was killed by signal 9 (Killed)".
+  // Waits for the end of the process, and says how it ended: "exited with status 1", "was killed by
+  // signal 9 (Killed)".
   const std::string& Reap();
   // The status with which the process exited; -1 if it was killed. REQUIRES:
   // Reap() was called.

@@ -1,7 +1,7 @@
 // EventLoop: waits for file descriptors and for the signals that end a program.
 //
-// A signal only makes Await() return, so that the program ends in the ordinary
-// way: destructors run, and nothing is left behind.
+// A signal only makes Await() return, so that the program ends in the ordinary way: destructors
+// run, and nothing is left behind.
 //
 // Thread-safety: none. REQUIRES: the process has no other thread.
 #ifndef VIGIL_TESTS_SUPPORT_PROCESS_EVENT_LOOP_H_
@@ -32,13 +32,11 @@ class EventLoop {
   // During Await(), calls `tick` once every `period`.
   void SetTimer(absl::Duration period, std::function<void()> tick);
 
-  // Ends this and every later Await(), unless `status` is OK. The first error
-  // stays.
+  // Ends this and every later Await(), unless `status` is OK. The first error stays.
   void Fail(const absl::Status& status) { failure_.Update(status); }
 
-  // Handles events until `done` returns true. An error is that of Fail(),
-  // kCancelled after a signal, or kDeadlineExceeded: "no <what> within
-  // <timeout>".
+  // Handles events until `done` returns true. An error is that of Fail(), kCancelled after a
+  // signal, or kDeadlineExceeded: "no <what> within <timeout>".
   absl::Status Await(const std::string& what, absl::Duration timeout,
                      absl::FunctionRef<bool()> done);
   // Handles events for `time`.

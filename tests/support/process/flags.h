@@ -1,5 +1,4 @@
-// FlagSet: the options of a command line, each declared once, with its range
-// and its help text.
+// FlagSet: the options of a command line, each declared once, with its range and its help text.
 //
 // Errors name the option, the value and what is allowed.
 #ifndef VIGIL_TESTS_SUPPORT_PROCESS_FLAGS_H_
@@ -17,8 +16,8 @@
 
 namespace vigil::process {
 
-// The targets must outlive the set; their values at the time of Add are the
-// defaults that Help() shows.
+// The targets must outlive the set; their values at the time of Add are the defaults that Help()
+// shows.
 class FlagSet {
  public:
   void Add(std::string name, bool* target, std::string help);

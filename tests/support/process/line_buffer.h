@@ -12,9 +12,8 @@ class LineBuffer {
  public:
   void Append(std::string_view bytes) { bytes_ += bytes; }
 
-  // Returns the next whole line without its newline, valid until Append();
-  // nullopt if none is complete. A line that a killed writer left unfinished is
-  // never returned.
+  // Returns the next whole line without its newline, valid until Append(); nullopt if none is
+  // complete. A line that a killed writer left unfinished is never returned.
   std::optional<std::string_view> Next() {
     const size_t end = bytes_.find('\n', begin_);
     if (end == std::string::npos) {

@@ -1,6 +1,6 @@
-// The line protocol between a process and its children: one message a line, a
-// verb and its fields, separated by tabs. A field may hold any bytes. A message
-// is a struct that names its verb, and its fields if it has any:
+// The line protocol between a process and its children: one message a line, a verb and its fields,
+// separated by tabs. A field may hold any bytes. A message is a struct that names its verb, and its
+// fields if it has any:
 //
 //   struct Dump {
 //     static constexpr std::string_view kVerb = "dump";
@@ -115,9 +115,8 @@ std::string Encode(Message message) {
   return line;
 }
 
-// Decodes `line`, and calls the handler of its message. Each handler is a
-// lambda that takes a `const Message&` and returns nothing. kInvalidArgument
-// shows a line that no handler takes.
+// Decodes `line`, and calls the handler of its message. Each handler is a lambda that takes a
+// `const Message&` and returns nothing. kInvalidArgument shows a line that no handler takes.
 template <typename... Handlers>
 absl::Status Dispatch(std::string_view line, const Handlers&... handlers) {
   const std::vector<std::string_view> parts = SplitAtTabs(line);

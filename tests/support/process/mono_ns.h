@@ -1,5 +1,5 @@
-// CLOCK_MONOTONIC in nanoseconds: all processes of a machine read the same
-// clock, so times from different processes can be compared.
+// CLOCK_MONOTONIC in nanoseconds: all processes of a machine read the same clock, so times from
+// different processes can be compared.
 #ifndef VIGIL_TESTS_SUPPORT_PROCESS_MONO_NS_H_
 #define VIGIL_TESTS_SUPPORT_PROCESS_MONO_NS_H_
 

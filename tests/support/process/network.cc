@@ -50,8 +50,8 @@ absl::Status RunTool(const std::string& command, const std::string& log) {
   return absl::InternalError(absl::StrCat(command, " ", ending, ": ", output.str()));
 }
 
-// A namespace exists as long as this object, or a process in it. It has no name
-// outside the sandbox.
+// A namespace exists as long as this object, or a process in it. It has no name outside the
+// sandbox.
 class Namespaces : public Network {
  public:
   Namespaces(std::vector<std::string> addresses, const std::string& folder)
@@ -92,8 +92,7 @@ class Namespaces : public Network {
 
   absl::Status Slow(int node, int kilobits_per_second) override {
     host(node).slow = true;
-    // Buffer one second of data, so that packets are delayed before they are
-    // lost.
+    // Buffer one second of data, so that packets are delayed before they are lost.
     return Tools(node, {absl::StrCat("tc qdisc replace dev eth0 root tbf rate ",
                                      kilobits_per_second, "kbit burst 16kb latency 1000ms")});
   }

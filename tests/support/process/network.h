@@ -1,7 +1,7 @@
 // Network: the addresses of a group's nodes, and the faults between them.
 //
-// This class is the loopback device, which has no faults. MakeNamespaces()
-// returns one in which every fault is possible.
+// This class is the loopback device, which has no faults. MakeNamespaces() returns one in which
+// every fault is possible.
 //
 // Thread-safety: none; one thread.
 #ifndef VIGIL_TESTS_SUPPORT_PROCESS_NETWORK_H_
@@ -68,9 +68,9 @@ absl::StatusOr<std::unique_ptr<Network>> MakeLoopback(int nodes);
 //     b: eth0 10.77.0.2 ──┼── bridge, in the sandbox of this process
 //     c: eth0 10.77.0.3 ──┘
 //
-// Faults are nftables rules in the node's namespace, and tbf on its eth0. The
-// output of the tools goes to `folder`. An error tells what this machine does
-// not support. REQUIRES: this process is in a sandbox (sandbox.h).
+// Faults are nftables rules in the node's namespace, and tbf on its eth0. The output of the tools
+// goes to `folder`. An error tells what this machine does not support. REQUIRES: this process is in
+// a sandbox (sandbox.h).
 absl::StatusOr<std::unique_ptr<Network>> MakeNamespaces(int nodes, const std::string& folder);
 
 }  // namespace vigil::process

@@ -1,5 +1,5 @@
-// The process of a supervised node: it embeds a vigil::Node and an application,
-// and speaks node_protocol.h. Its log goes to stderr.
+// The process of a supervised node: it embeds a vigil::Node and an application, and speaks
+// node_protocol.h. Its log goes to stderr.
 #ifndef VIGIL_TESTS_SUPPORT_PROCESS_NODE_PROCESS_H_
 #define VIGIL_TESTS_SUPPORT_PROCESS_NODE_PROCESS_H_
 
@@ -15,16 +15,14 @@
 
 namespace vigil::process {
 
-// What runs beside the node. It sends its own reports (parent.h), from any
-// thread.
+// What runs beside the node. It sends its own reports (parent.h), from any thread.
 class Application {
  public:
   virtual ~Application() = default;
 
   virtual void Start() = 0;  // REQUIRES: not running
   virtual void Stop() = 0;   // waits for the writes in flight, if any
-  // Executes a command that is not in node_protocol.h. An error ends the
-  // process.
+  // Executes a command that is not in node_protocol.h. An error ends the process.
   virtual absl::Status Execute(std::string_view command) = 0;
 
   // Called on the callback thread of the node.
@@ -39,8 +37,8 @@ void LogToStderr(LogSeverity severity, std::string_view line);
 
 NodeState StateOf(const Node& node);
 
-// Opens the node and serves commands until Quit. Reports its state every
-// `state_period`. Returns the exit status.
+// Opens the node and serves commands until Quit. Reports its state every `state_period`. Returns
+// the exit status.
 int RunNode(const Options& options, absl::Duration state_period,
             absl::FunctionRef<std::unique_ptr<Application>(Node&)> make);
 

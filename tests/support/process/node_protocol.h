@@ -1,5 +1,5 @@
-// What a Supervisor (supervisor.h) and the process of a node (node_process.h)
-// tell each other. Each application adds messages of its own.
+// What a Supervisor (supervisor.h) and the process of a node (node_process.h) tell each other. Each
+// application adds messages of its own.
 //
 //   supervisor ── commands ──▶ stdin   node's process
 //   supervisor ◀── reports ── stdout   node's process
@@ -16,8 +16,8 @@
 
 namespace vigil::process {
 
-// The command line of a node's process is kNodeArgument, its NodeConfig, and
-// the options of its application, each encoded as a message.
+// The command line of a node's process is kNodeArgument, its NodeConfig, and the options of its
+// application, each encoded as a message.
 inline constexpr char kNodeArgument[] = "--node-process";
 
 inline bool IsNodeProcess(const std::vector<std::string>& arguments) {

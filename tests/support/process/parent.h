@@ -1,5 +1,5 @@
-// The child's end of the pipes of child.h: commands come on stdin, and reports
-// go to stdout (line_codec.h).
+// The child's end of the pipes of child.h: commands come on stdin, and reports go to stdout
+// (line_codec.h).
 #ifndef VIGIL_TESTS_SUPPORT_PROCESS_PARENT_H_
 #define VIGIL_TESTS_SUPPORT_PROCESS_PARENT_H_
 
@@ -39,8 +39,8 @@ void SendReport(Message message) {
   SendLine(Encode(std::move(message)) + '\n');
 }
 
-// Calls execute(line) for each command, and tick() at least once every
-// `period`, until execute() returns false or the input ends.
+// Calls execute(line) for each command, and tick() at least once every `period`, until execute()
+// returns false or the input ends.
 inline void ServeCommands(absl::Duration period, absl::FunctionRef<bool(std::string_view)> execute,
                           absl::FunctionRef<void()> tick) {
   LineBuffer lines;

@@ -1,9 +1,9 @@
-// Supervisor: runs each node of a group in a process of its own, which is this
-// program again (node_process.h), and keeps what the processes report. A
-// subclass handles the reports of its application.
+// Supervisor: runs each node of a group in a process of its own, which is this program again
+// (node_process.h), and keeps what the processes report. A subclass handles the reports of its
+// application.
 //
-// Nothing blocks outside the event loop, and every wait has a deadline. A
-// process that fails, or ends unasked, ends every wait with an error.
+// Nothing blocks outside the event loop, and every wait has a deadline. A process that fails, or
+// ends unasked, ends every wait with an error.
 //
 // Thread-safety: none; one thread.
 // Lifetime: the destructor kills every process.

@@ -35,8 +35,8 @@ class UniqueFd {
   int fd_ = -1;
 };
 
-// `time` as an argument of poll(). Rounded up, so that the last millisecond
-// before a deadline is not spent spinning.
+// `time` as an argument of poll(). Rounded up, so that the last millisecond before a deadline is
+// not spent spinning.
 inline int PollTimeout(absl::Duration time) {
   return static_cast<int>(
       absl::ToInt64Milliseconds(absl::Ceil(std::min(time, absl::Hours(1)), absl::Milliseconds(1))));

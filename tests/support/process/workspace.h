@@ -22,8 +22,7 @@ namespace vigil::process {
 class Workspace {
  public:
   // If `dir` is empty, uses a new temporary folder, below $TMPDIR or /tmp.
-  // Otherwise uses the folder `dir`, which is created if necessary, must be
-  // empty, and is kept.
+  // Otherwise uses the folder `dir`, which is created if necessary, must be empty, and is kept.
   static absl::StatusOr<std::unique_ptr<Workspace>> Create(const std::string& dir);
 
   ~Workspace();

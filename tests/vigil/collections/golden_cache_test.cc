@@ -1,5 +1,5 @@
-// The bytes of the messages of caches that name no rule of the engine. If a test fails, nodes of two
-// versions would misread each other: change the code, not the bytes.
+// The bytes of the messages of caches that name no rule of the engine. If a test fails, nodes of
+// two versions would misread each other: change the code, not the bytes.
 #include <gtest/gtest.h>
 
 #include <string>

@@ -1,7 +1,7 @@
 // Calls each rule, and compares the command, its result and the value that it stores with
-// testdata/rules.txt and values.txt. These bytes are sent and stored, so if a test fails, nodes of two
-// versions would misread each other: change the code, not the files. For a new rule, add a call after
-// all others, and add the lines that the tests print.
+// testdata/rules.txt and values.txt. These bytes are sent and stored, so if a test fails, nodes of
+// two versions would misread each other: change the code, not the files. For a new rule, add a call
+// after all others, and add the lines that the tests print.
 #include <gtest/gtest.h>
 
 #include <fstream>

@@ -1,5 +1,5 @@
-// Tests of what Options::Validate() refuses. Each error names the option, its
-// value, and the allowed range.
+// Tests of what Options::Validate() refuses. Each error names the option, its value, and the
+// allowed range.
 #include "vigil/options.h"
 
 #include <gmock/gmock.h>

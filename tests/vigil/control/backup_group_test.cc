@@ -1,5 +1,5 @@
-// Tests of backups on a hanging disk: no caller waits longer than its deadline,
-// and each gets an error.
+// Tests of backups on a hanging disk: no caller waits longer than its deadline, and each gets an
+// error.
 #include <gtest/gtest.h>
 
 #include <future>

@@ -1,5 +1,5 @@
-// Tests of how many batches a ForwardCore has in flight, in virtual time. The core talks to a
-// model of a master, over a connection with a delay.
+// Tests of how many batches a ForwardCore has in flight, in virtual time. The core talks to a model
+// of a master, over a connection with a delay.
 #include <gtest/gtest.h>
 
 #include <algorithm>

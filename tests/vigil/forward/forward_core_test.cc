@@ -1,5 +1,4 @@
-// Tests of the outcome of forwarded writes, whichever answers arrive or are
-// lost.
+// Tests of the outcome of forwarded writes, whichever answers arrive or are lost.
 #include "vigil/internal/forward/forward_core.h"
 
 #include <gtest/gtest.h>

@@ -245,8 +245,7 @@ TEST_F(Forwarding, ACopyForAnEpochThatIsOverDoesNothing) {
 }
 
 TEST_F(Forwarding, AfterAFailoverTheNewMasterDeduplicatesReplicatedWrites) {
-  // The master dies while its answer is in flight; both replicas have the
-  // write.
+  // The master dies while its answer is in flight; both replicas have the write.
   net_.HoldAnswers(true);
   BeginIncrementOn(1);
   ASSERT_TRUE(group_.Eventually([&] { return On(1, "n") == "1" && On(2, "n") == "1"; }));
@@ -340,8 +339,7 @@ TEST_F(Forwarding, AWriteWaitsForTheMasterThatIsToCome) {
   EXPECT_EQ(done->value, 1);
 }
 
-// During a clean shutdown a node serves forwarded writes a little longer than
-// its own callers.
+// During a clean shutdown a node serves forwarded writes a little longer than its own callers.
 TEST_F(Forwarding, AMasterThatEndsLeavesTheWritesOfOthersToTheNextOne) {
   nodes_[0]->commands.Close();
   BeginIncrementOn(1);
@@ -356,8 +354,7 @@ TEST_F(Forwarding, AMasterThatEndsLeavesTheWritesOfOthersToTheNextOne) {
 TEST_F(Forwarding, WithoutAMasterTheErrorSaysThatNothingWasApplied) {
   Close(0);
   const auto late = nodes_[1]->Increment("n", 1, {.timeout = absl::Milliseconds(50)});
-  // The write was sent to the old master's address, so its outcome may be
-  // unknown.
+  // The write was sent to the old master's address, so its outcome may be unknown.
   EXPECT_TRUE(absl::IsDeadlineExceeded(late.status()) || absl::IsUnavailable(late.status()))
       << late.status();
   const auto at_once = nodes_[1]->Increment("n", 1, {.timeout = absl::ZeroDuration()});
@@ -399,8 +396,8 @@ TEST_F(Forwarding, ConcurrentDuplicatesAreAppliedOnce) {
   EXPECT_EQ(nodes_[0]->server().counters().duplicates, kWrites * (kCopies - 1));
 }
 
-// If the present master applied a write again, the old master's copy is not a
-// lost write, however much the sender has written since.
+// If the present master applied a write again, the old master's copy is not a lost write, however
+// much the sender has written since.
 TEST_F(Forwarding, AReappliedWriteIsStillRecognizedAfterLaterWrites) {
   for (const uint64_t sequence : {1, 2, 3, 4})
     Serve(0, AnIncrement(sequence, /*in_doubt=*/sequence == 2));
@@ -477,10 +474,9 @@ TEST_F(ForwardingToABoundedMaster, ABlockingWriteWaitsOutItsBackPressure) {
   EXPECT_EQ(On(0, "n"), "1");
 }
 
-// Many threads increment counters through replicas while one master after the
-// other is killed and answers are lost. Every increment that returned OK was
-// applied exactly once; beyond these only increments with an unknown outcome
-// may have been applied.
+// Many threads increment counters through replicas while one master after the other is killed and
+// answers are lost. Every increment that returned OK was applied exactly once; beyond these only
+// increments with an unknown outcome may have been applied.
 TEST_F(Forwarding, ManyIncrementsOverManyFailoversAreAppliedOnceEach) {
   constexpr int kThreads = 4;
   constexpr int kRounds = 6;
@@ -517,8 +513,7 @@ TEST_F(Forwarding, ManyIncrementsOverManyFailoversAreAppliedOnceEach) {
     const size_t other = 2 - master;
     FenceReply fenced = group_.Fence(group_[other], epoch);
     const FenceReply forwards = group_.Fence(group_[1], epoch);
-    // Node 1 must not stay master. If the other node is behind, it first
-    // catches up with node 1.
+    // Node 1 must not stay master. If the other node is behind, it first catches up with node 1.
     if (forwards.view.position > fenced.view.position) {
       was_master = true;
       const Epoch first{epoch.number, NodeId{10}};
@@ -548,8 +543,8 @@ TEST_F(Forwarding, ManyIncrementsOverManyFailoversAreAppliedOnceEach) {
     const int value = std::stoi(On(1, absl::StrCat("n", t)));
     EXPECT_GE(value, done[t]) << "what was acknowledged is lost";
     EXPECT_LE(value, done[t] + unknown[t]) << "something was done twice";
-    // Writes that node 1 accepts as master are not forwarded, and become
-    // unknown when it loses the role.
+    // Writes that node 1 accepts as master are not forwarded, and become unknown when it loses the
+    // role.
     EXPECT_TRUE(was_master || unknown[t] == 0) << "there was a master in time";
   }
 }

@@ -176,8 +176,8 @@ TEST_F(GrpcForwarding, ABrokenStreamTakesNothingUntilItsSenderKnows) {
   EXPECT_TRUE(sender_.not_sent);
 }
 
-// The system accepts the connection, and nobody reads. If the batch waited, its
-// sender could not tell at the deadline that nothing was applied.
+// The system accepts the connection, and nobody reads. If the batch waited, its sender could not
+// tell at the deadline that nothing was applied.
 TEST_F(GrpcForwarding, ABatchDoesNotWaitForAConnection) {
   const std::string silent = address_ + "2";
   const auto master = *replication::ListeningSockets::Open(silent);

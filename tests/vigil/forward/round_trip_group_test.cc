@@ -1,5 +1,5 @@
-// What a forwarded write costs, in messages and in threads; and what happens when the answer
-// that goes with the log does not come.
+// What a forwarded write costs, in messages and in threads; and what happens when the answer that
+// goes with the log does not come.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <pthread.h>
@@ -42,8 +42,8 @@ class RoundTrip : public ::testing::TestWithParam<Ack::Level> {
     }
   }
 
-  // Stops the replicators' own threads. They keep the pace and send the heartbeats, which
-  // depends on the time, and not on the number of writes.
+  // Stops the replicators' own threads. They keep the pace and send the heartbeats, which depends
+  // on the time, and not on the number of writes.
   void StopThePace() {
     for (size_t i = 0; i < 3; ++i) {
       group_[i].on_tick = [this] {
@@ -84,8 +84,8 @@ class RoundTrip : public ::testing::TestWithParam<Ack::Level> {
   std::array<std::unique_ptr<NodeWriters>, 3> nodes_;
 };
 
-// No acknowledgement arrives, and the third node hears nothing. What is left is the batch, and
-// the message with the record.
+// No acknowledgement arrives, and the third node hears nothing. What is left is the batch, and the
+// message with the record.
 TEST_P(RoundTrip, ALoneWriteTakesTwoMessagesAndOnlyTheNetworksThreads) {
   StopThePace();
   group_.network().Freeze(group_[0].address, true);

@@ -1,5 +1,5 @@
-// Tests of asynchronous writes with real replicators and engines in one
-// process. They have the same guarantees as blocking writes.
+// Tests of asynchronous writes with real replicators and engines in one process. They have the same
+// guarantees as blocking writes.
 #include <gtest/gtest.h>
 
 #include <string>
@@ -211,8 +211,7 @@ TEST(Async, AFullLogRefusesAtOnceAndAHangingDiskIsWaitedForByNobody) {
   EXPECT_LE(applied, 66u);
 }
 
-// Asynchronous writes that wait for the disk report its failure, as blocking
-// writes do.
+// Asynchronous writes that wait for the disk report its failure, as blocking writes do.
 TEST(Async, AFailedDiskIsReported) {
   EngineGroup group({.members = 1});
   group.Bootstrap();

@@ -1,5 +1,4 @@
-// Tests of the freshness of reads, in a group of real replicators and engines
-// in one process.
+// Tests of the freshness of reads, in a group of real replicators and engines in one process.
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -100,8 +99,7 @@ TEST_F(FreshReads, ALinearizableReadSeesEveryAcknowledgedWriteOnEveryNode) {
 }
 
 TEST_F(FreshReads, WhatALinearizableReadSawIsCommittedBeforeItIsAnswered) {
-  // The replicas freeze after they confirmed the master, but before the value
-  // is read.
+  // The replicas freeze after they confirmed the master, but before the value is read.
   bool was_read = false;
   const auto read = [&] {
     was_read = true;

@@ -1,5 +1,5 @@
-// Awaits every asynchronous call. Those whose options can own memory are awaited with default
-// and with inline options, because g++ 12 destroys such temporaries twice (Owned in items.h).
+// Awaits every asynchronous call. Those whose options can own memory are awaited with default and
+// with inline options, because g++ 12 destroys such temporaries twice (Owned in items.h).
 #include <gtest/gtest.h>
 
 #include <chrono>

@@ -77,8 +77,8 @@ class WaitingLine {
     outcome.receipt.index = master_->Execute(command, outcome).value();
     return outcome;
   }
-  // Each call has begun before those ahead of it in the line, as it may if threads race. So
-  // this node's order of waiters is not that of the line.
+  // Each call has begun before those ahead of it in the line, as it may if threads race. So this
+  // node's order of waiters is not that of the line.
   void Ask() {
     began_ = began_ + -absl::Nanoseconds(1);
     Contender& contender = *line_.emplace_back(std::make_unique<Contender>(

@@ -1,5 +1,5 @@
-// Vigil and the real redis-server get the same commands, and must give the same
-// replies, notifications and data. forms/README.md tells how to add commands.
+// Vigil and the real redis-server get the same commands, and must give the same replies,
+// notifications and data. forms/README.md tells how to add commands.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

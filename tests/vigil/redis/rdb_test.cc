@@ -1,4 +1,5 @@
-// The calls of vigil/redis/rdb.h. tests/cluster/rdb_files_test.py compares files with the real Redis.
+// The calls of vigil/redis/rdb.h. tests/cluster/rdb_files_test.py compares files with the real
+// Redis.
 #include "vigil/redis/rdb.h"
 
 #include <gmock/gmock.h>

@@ -11,8 +11,7 @@
 namespace vigil::redis {
 namespace {
 
-// The commands of `input` with | after each word and ; after each command, then the
-// error, if any.
+// The commands of `input` with | after each word and ; after each command, then the error, if any.
 std::string Parsed(std::string_view input, const RequestLimits& limits = {}) {
   RequestParser parser;
   std::string text;

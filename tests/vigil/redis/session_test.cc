@@ -1,5 +1,5 @@
-// What the comparison with Redis cannot show: limits, waiting, several clients at
-// once, and the application beside them.
+// What the comparison with Redis cannot show: limits, waiting, several clients at once, and the
+// application beside them.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
-// TestClient: a client of a Service without a socket. RedisTest: a private store
-// with all commands, and one such client.
+// TestClient: a client of a Service without a socket. RedisTest: a private store with all commands,
+// and one such client.
 #ifndef VIGIL_TESTS_REDIS_TEST_CLIENT_H_
 #define VIGIL_TESTS_REDIS_TEST_CLIENT_H_
 

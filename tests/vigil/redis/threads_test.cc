@@ -1,5 +1,5 @@
-// The port with many clients on many threads. A private store starts neither gRPC nor
-// RocksDB, so ThreadSanitizer sees all locks that are taken here.
+// The port with many clients on many threads. A private store starts neither gRPC nor RocksDB, so
+// ThreadSanitizer sees all locks that are taken here.
 #include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

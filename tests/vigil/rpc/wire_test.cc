@@ -20,8 +20,8 @@ namespace {
 
 using testing::HasSubstr;
 
-// Describes every field, a line each. With `fill` it first gives each a value that
-// is not its default.
+// Describes every field, a line each. With `fill` it first gives each a value that is not its
+// default.
 struct EveryField {
   void operator()(const char* name, auto& value, const auto& /*column*/, const auto&... /*more*/) {
     (*this)(name, value);

@@ -1,4 +1,5 @@
-// The decisions of the server b. tests/simulation/servers has the conversations of whole deployments.
+// The decisions of the server b. tests/simulation/servers has the conversations of whole
+// deployments.
 #include "vigil/server/placement/placement.h"
 
 #include <gmock/gmock.h>

@@ -1,5 +1,4 @@
-// Tests of work that hangs: callers stop waiting in time, and the work is
-// undone when it ends.
+// Tests of work that hangs: callers stop waiting in time, and the work is undone when it ends.
 #include "vigil/internal/tasks/blocking_task.h"
 
 #include <gtest/gtest.h>

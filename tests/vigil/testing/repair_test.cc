@@ -1,4 +1,5 @@
-// Damage in a node's memory, and what the group does about it. Files are in tests/cluster/node/damage_test.cc.
+// Damage in a node's memory, and what the group does about it. Files are in
+// tests/cluster/node/damage_test.cc.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -12,8 +12,7 @@ constexpr Epoch kNewEpoch{2, NodeId{9}};
 constexpr Epoch kOtherTwo{2, NodeId{8}};  // the same number, but another leader
 constexpr Epoch kThree{3, NodeId{9}};
 
-// Epoch 1 wrote the records 1 to 99, epoch 2 wrote 100 to 119, and epoch 3 the
-// rest.
+// Epoch 1 wrote the records 1 to 99, epoch 2 wrote 100 to 119, and epoch 3 the rest.
 LogFacts Facts(uint64_t generation = 1) {
   return {.generation = generation,
           .history = History({{kOldEpoch, 1}, {kNewEpoch, 100}, {kThree, 120}})};
@@ -42,8 +41,7 @@ struct Lost {
 
 TEST(ChangeCursor, GetsAGapWhenItsRecordsAreNotOnTheLog) {
   const Lost table[] = {
-      // The old master of epoch 1 kept writing up to 105; 100 to 105 were
-      // dropped.
+      // The old master of epoch 1 kept writing up to 105; 100 to 105 were dropped.
       {{kOldEpoch, 105}, {100, kLast}},
       // That epoch is not in this log at all, so the common part is unknown.
       {{kOtherTwo, 110}, {1, kLast}},

@@ -153,8 +153,7 @@ TEST_F(ChangeStreamTest, BeginsWithTheLogIfAsked) {
 }
 
 // There are far more changes than fit into one group while the callback blocks.
-// The subscriber misses nothing as long as the log holds them, and the size of
-// groups is limited.
+// The subscriber misses nothing as long as the log holds them, and the size of groups is limited.
 TEST_F(ChangeStreamTest, ASlowSubscriberFallsBehindInTheLogAndMissesNothing) {
   options_.log_memory_bytes = 64 << 20;
   OpenInMemory();
@@ -266,8 +265,8 @@ TEST_F(ChangeStreamTest, ASlowReloadDoesNotCauseOneGapAfterTheOther) {
   EXPECT_TRUE(lines[2].ends_with("set k=")) << lines[2];
 }
 
-// A master wrote up to 3 in epoch 1, and was replaced at 2. A full sync then
-// replaces its log by that of epoch 2.
+// A master wrote up to 3 in epoch 1, and was replaced at 2. A full sync then replaces its log by
+// that of epoch 2.
 TEST_F(ChangeStreamTest, AFullSyncThatDropsWhatWasDeliveredIsAGap) {
   Set("a", "1");
   Set("b", "2");
@@ -413,8 +412,7 @@ TEST_F(ChangeStreamTest, EndsWhileACallbackRuns) {
   watch->Cancel();
 }
 
-// Writers, subscriptions that begin and end, and commits at the same time, for
-// ThreadSanitizer.
+// Writers, subscriptions that begin and end, and commits at the same time, for ThreadSanitizer.
 TEST_F(ChangeStreamTest, WritesCommitsAndSubscriptionsMayRunConcurrently) {
   constexpr int kWrites = 2000;
   CollectedChanges committed;

@@ -13,8 +13,8 @@ namespace {
 
 Event Named(const std::string& name) { return {.name = name}; }
 
-// A listener that blocks in its first call until the test releases it, and
-// reports when it gets the event "last".
+// A listener that blocks in its first call until the test releases it, and reports when it gets the
+// event "last".
 class Slow {
  public:
   void operator()(const Event& event) {

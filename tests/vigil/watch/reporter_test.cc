@@ -131,8 +131,7 @@ class StandardErrorLogTest : public testing::Test {
     for (const int end : pipe_) close(end);
   }
 
-  // Returns how many were written. On another thread, whose signal mask may
-  // change.
+  // Returns how many were written. On another thread, whose signal mask may change.
   int Write(StandardErrorLog& log, int lines, MonoTime now) {
     int written = 0;
     std::thread([&] {

@@ -68,8 +68,8 @@ TEST_F(RoleFeedTest, SlowListenerMissesViewsInBetweenButNeverTheLast) {
   EXPECT_EQ(seen.UntilEpoch(100), (std::vector<uint64_t>{0, 100}));
 }
 
-// Views that wait for a busy callback thread take a single place in its queue,
-// and the last one is always delivered, however many other callbacks wait.
+// Views that wait for a busy callback thread take a single place in its queue, and the last one is
+// always delivered, however many other callbacks wait.
 TEST_F(RoleFeedTest, ViewsThatWaitPostOneTaskAndTheLastIsNeverLost) {
   Seen seen;
   std::promise<void> entered;

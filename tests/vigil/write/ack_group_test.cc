@@ -1,5 +1,5 @@
-// Tests of what each Ack means, and of when a master refuses or delays writes,
-// in a group of real replicators and engines in one process.
+// Tests of what each Ack means, and of when a master refuses or delays writes, in a group of real
+// replicators and engines in one process.
 #include <gtest/gtest.h>
 
 #include <functional>
@@ -124,8 +124,8 @@ class HookedClock final : public Clock {
   SystemClock clock_;
 };
 
-// A writer reads the time for its bounds, after it has asked for the epoch. Each time, the
-// node loses its role and gets it back.
+// A writer reads the time for its bounds, after it has asked for the epoch. Each time, the node
+// loses its role and gets it back.
 TEST(AckLevels, AReceiptNeverNamesTheEpochBeforeThatOfTheRecord) {
   GroupOptions options = PatientWithoutSyncs();
   options.members = 1;
@@ -218,8 +218,8 @@ TEST(AckLevels, TheOutcomeIsUnknownUntilHangingDisksHaveSynced) {
   EXPECT_EQ(waited->reached, Ack::kQuorumDurable);
 }
 
-// The value that decided the condition may still be dropped, or be older than
-// another master's, until a quorum confirms it.
+// The value that decided the condition may still be dropped, or be older than another master's,
+// until a quorum confirms it.
 TEST(AckLevels, ANoOpWriteWaitsForTheQuorumToo) {
   EngineGroup group(PatientWithoutSyncs());
   group.Bootstrap();

@@ -38,8 +38,8 @@ AckProgress At(uint64_t durable, uint64_t committed, const Epoch& epoch = kFirst
           .health = std::move(health)};
 }
 
-// The progress in a group of four: the indexes that are committed, that a
-// quorum has synced, and that one, two and three replicas hold.
+// The progress in a group of four: the indexes that are committed, that a quorum has synced, and
+// that one, two and three replicas hold.
 AckProgress Group(uint64_t committed, uint64_t durable, std::array<uint64_t, 3> held_by) {
   AckProgress progress = At(0, committed);
   progress.group.durable = durable;

@@ -70,8 +70,7 @@ TEST_F(AckWaiterTest, SixtyFourWritesAreServedAsOneGroup) {
       EXPECT_EQ(answers[result + i].name, static_cast<int>(i + 1));
       EXPECT_TRUE(answers[result + i].status.ok());
     }
-    // One poll serves the group. At most two more may follow from the first
-    // writes.
+    // One poll serves the group. At most two more may follow from the first writes.
     EXPECT_LE(waiter_.polls() - before, 3u);
     durable_ = committed_ = from + 64;
   }
@@ -201,8 +200,8 @@ TEST_F(AckWaiterTest, StopAnswersAllOnTheCallbackThreadAndAcceptsNothingMore) {
   waiter_.Cancel(number_);
 }
 
-// A write that is in progress while the node is destroyed already has its
-// permit. So its callback is called, and the destructor waits for that.
+// A write that is in progress while the node is destroyed already has its permit. So its callback
+// is called, and the destructor waits for that.
 TEST_F(AckWaiterTest, AnOperationBegunBeforeStopIsAnsweredHoweverLateItArrives) {
   ASSERT_TRUE(waiter_.AcquirePermit().ok());
   ASSERT_TRUE(waiter_.AcquirePermit().ok());
@@ -229,8 +228,7 @@ TEST_F(AckWaiterTest, AnOperationBegunBeforeStopIsAnsweredHoweverLateItArrives) 
   EXPECT_EQ(ReceiptOf(result[2].status)->index, 8u);
 }
 
-// Three threads add waiters while both watermarks move: every waiter is
-// answered.
+// Three threads add waiters while both watermarks move: every waiter is answered.
 TEST_F(AckWaiterTest, EveryWaiterIsAnsweredUnderConcurrency) {
   constexpr int kEach = 2000;
   std::vector<std::thread> threads;

@@ -7,8 +7,8 @@
 //
 // Thread-safety: thread-safe. The lock is never held while a loader runs. Post() is the only
 // backend operation that is started under the lock.
-// Lifetime: owned by shared_ptrs, because a load may outlive the store. The backend must live
-// until Stop() has returned.
+// Lifetime: owned by shared_ptrs, because a load may outlive the store. The backend must live until
+// Stop() has returned.
 #ifndef VIGIL_INTERNAL_CACHE_CACHE_SERVICE_H_
 #define VIGIL_INTERNAL_CACHE_CACHE_SERVICE_H_
 

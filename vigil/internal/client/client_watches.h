@@ -12,8 +12,8 @@
 // changes pile up for a slow subscriber.
 //
 // Thread-safety: thread-safe.
-// Lifetime: close the transport and stop the callbacks before they or this object are
-// destroyed. Subscriptions may outlive all three.
+// Lifetime: close the transport and stop the callbacks before they or this object are destroyed.
+// Subscriptions may outlive all three.
 #ifndef VIGIL_INTERNAL_CLIENT_CLIENT_WATCHES_H_
 #define VIGIL_INTERNAL_CLIENT_CLIENT_WATCHES_H_
 

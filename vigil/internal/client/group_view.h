@@ -7,8 +7,8 @@
 // again with low epochs. A master that a majority of its members currently name therefore takes
 // precedence over a higher epoch.
 //
-// A wrong guess is harmless: a write is applied only in the epoch for which it was
-// sent, and only by that epoch's master.
+// A wrong guess is harmless: a write is applied only in the epoch for which it was sent, and only
+// by that epoch's master.
 //
 // Pure. Thread-compatible.
 #ifndef VIGIL_INTERNAL_CLIENT_GROUP_VIEW_H_

@@ -80,8 +80,8 @@ absl::Status ClaimGrpc() {
       "before the first Open, or exec in the child");
 }
 
-// Returns the lowest memory limit of this process' cgroup and its ancestors; UINT64_MAX if there
-// is none. In a container the cgroup's own folder may be mounted in place of the root.
+// Returns the lowest memory limit of this process' cgroup and its ancestors; UINT64_MAX if there is
+// none. In a container the cgroup's own folder may be mounted in place of the root.
 uint64_t CgroupMemoryLimit(const std::string& root) {
   uint64_t lowest = UINT64_MAX;
   const std::string lines = ReadWholeFile(root + "/proc/self/cgroup").value_or("");

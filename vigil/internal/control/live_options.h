@@ -1,8 +1,7 @@
 // LiveOptions: the options of a running node. A change is validated as a whole before any part of
 // it is applied.
 //
-// Thread-safety: thread-safe. Changes are applied one at a time; get() does not
-// wait for them.
+// Thread-safety: thread-safe. Changes are applied one at a time; get() does not wait for them.
 #ifndef VIGIL_INTERNAL_CONTROL_LIVE_OPTIONS_H_
 #define VIGIL_INTERNAL_CONTROL_LIVE_OPTIONS_H_
 
@@ -23,8 +22,8 @@ namespace vigil {
 
 class LiveOptions {
  public:
-  // Hands valid options to the parts of the node. It cannot fail, and waits for
-  // neither the disk nor the network.
+  // Hands valid options to the parts of the node. It cannot fail, and waits for neither the disk
+  // nor the network.
   using Apply = std::function<void(const Options&)>;
 
   LiveOptions(const Options& opened, Apply apply, Logger logger)

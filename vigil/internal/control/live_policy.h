@@ -69,8 +69,8 @@ class LivePolicy {
   // Held while the engine applies new options. That may take long, so `mu_` is not held meanwhile.
   Mutex update_mu_;
   engine::EngineOptions engine_options_ ABSL_GUARDED_BY(update_mu_);
-  // The result of InheritsEviction(). Written with `update_mu_` held, and never changes from false to
-  // true.
+  // The result of InheritsEviction(). Written with `update_mu_` held, and never changes from false
+  // to true.
   std::atomic<bool> inherits_;
   std::atomic<bool> group_evicts_keys_{false};
   mutable Mutex mu_;

@@ -19,8 +19,8 @@ constexpr absl::Duration kBatchGapMin = absl::Microseconds(250);
 // a round trip for the next batch. More batches would only cost processor time.
 constexpr int kBatchesPerRoundTrip = 6;
 
-// No further batch is sent while this many bytes are in flight. This bounds the transport's
-// queue for a master that does not read.
+// No further batch is sent while this many bytes are in flight. This bounds the transport's queue
+// for a master that does not read.
 constexpr size_t kWindowBytes = 512 << 10;
 
 // The period over which the minimum round trip is measured. It is long enough to contain a moment

@@ -1,5 +1,5 @@
-// BatchWindow: tracks the batches that the master has not answered, and decides when the next
-// batch may be sent.
+// BatchWindow: tracks the batches that the master has not answered, and decides when the next batch
+// may be sent.
 //
 //   quick network   ├─ 1 ─┤├─ 2 ─┤├─ 3 ─┤       one batch at a time
 //
@@ -7,8 +7,8 @@
 //                     ├─────── 2 ───────┤
 //                       ├─────── 3 ───────┤
 //
-// On a quick network the processors are the limit, and few large batches cost less than many
-// small ones. On a slow network, a write that waits for the previous answer takes two round trips.
+// On a quick network the processors are the limit, and few large batches cost less than many small
+// ones. On a slow network, a write that waits for the previous answer takes two round trips.
 //
 // The smallest recent round trip tells the two apart, as in BBR (Cardwell et al., 2016). A busy
 // machine makes most round trips long, but only distance makes all of them long. Until the first

@@ -1,5 +1,5 @@
-// ForwardCore: decides how the writes of this node reach the master: which are
-// sent, which wait, and what to do when no answer comes.
+// ForwardCore: decides how the writes of this node reach the master: which are sent, which wait,
+// and what to do when no answer comes.
 //
 //            Begin                        no slot
 //              │          ┌───────────────────────────────── waiting (bounded)
@@ -14,8 +14,8 @@
 //
 // A lone write is sent at once, and writes that begin meanwhile share the next batch. BatchWindow
 // decides when that batch leaves: on a quick network after the previous answer, on a slow network
-// sooner. The master answers each batch at once, so a write that waits for its Ack does not
-// delay other writes.
+// sooner. The master answers each batch at once, so a write that waits for its Ack does not delay
+// other writes.
 //
 // Each transmission of a write is called a *copy*. A write keeps its slot and sequence number until
 // it ends, so every master recognises all copies as the same write (write_session.h).
@@ -32,8 +32,8 @@
 // until the lost writes have been resent. Only a write that the master refuses temporarily may be
 // overtaken.
 //
-// Pure: no thread, lock or clock. Time: passed by the caller. Random numbers
-// come from a seed. Thread-safety: thread-compatible.
+// Pure: no thread, lock or clock. Time: passed by the caller. Random numbers come from a seed.
+// Thread-safety: thread-compatible.
 // Invariant: each write that has begun is finished exactly once.
 #ifndef VIGIL_INTERNAL_FORWARD_FORWARD_CORE_H_
 #define VIGIL_INTERNAL_FORWARD_FORWARD_CORE_H_

@@ -35,8 +35,7 @@ struct ForwardRequest {
   SessionId session;
   uint32_t slot = 0;
   uint64_t sequence = 0;
-  // Only the master of this epoch applies the write, so a late copy does
-  // nothing.
+  // Only the master of this epoch applies the write, so a late copy does nothing.
   Epoch epoch;
   // True if another copy may have been applied, or may still be. The master then records the result
   // even if nothing changes, so that all copies get the same result.
@@ -104,8 +103,8 @@ inline absl::Status NotSentError(const ForwardBatch& batch, const std::string& w
 }
 inline bool IsNotSent(const absl::Status& status) { return absl::IsFailedPrecondition(status); }
 
-// ForwardTransport: the interface through which a node sends writes to its
-// master. ForwardHandler: the master's side of it.
+// ForwardTransport: the interface through which a node sends writes to its master. ForwardHandler:
+// the master's side of it.
 //
 // Thread-safe. Lifetime: a listener must live until Close() has returned.
 class ForwardTransport {

@@ -14,11 +14,10 @@
 // executes actions.
 //
 // Thread-safety: thread-safe. `done` is called under no lock, on any thread.
-// Lifetime: the arguments of the constructor must outlive it. Before it is
-// destroyed, `transport` must be closed, and `own_server` and `replica`
+// Lifetime: the arguments of the constructor must outlive it. Before it is destroyed, `transport`
+// must be closed, and `own_server` and `replica`
 // must have no callback left.
-// Invariant: each write that has begun is answered exactly once, by Stop() at
-// the latest.
+// Invariant: each write that has begun is answered exactly once, by Stop() at the latest.
 #ifndef VIGIL_INTERNAL_FORWARD_FORWARDER_H_
 #define VIGIL_INTERNAL_FORWARD_FORWARDER_H_
 
@@ -96,8 +95,8 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
   uint64_t Begin(const Command& command, OnFull on_full, Done done,
                  std::optional<uint32_t> slot = {});
   void Cancel(uint64_t write) override;
-  // Answers kCancelled to all writes that begin from now on, and waits until the
-  // others have ended, but not beyond `deadline`.
+  // Answers kCancelled to all writes that begin from now on, and waits until the others have ended,
+  // but not beyond `deadline`.
   void Drain(MonoTime deadline);
   bool draining() const { return draining_; }
   // Answers kCancelled to the writes that wait, and to all that begin later.

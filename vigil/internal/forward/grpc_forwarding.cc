@@ -39,8 +39,7 @@ using replication::GrpcService;
 
 constexpr char kForwardPath[] = "/vigil.v1.Forwarding/Forward";
 
-// When this many answers of a stream wait to be sent, no further request is
-// read from it.
+// When this many answers of a stream wait to be sent, no further request is read from it.
 constexpr size_t kAnswersMax = 4 * kSessionSlots;
 
 // A larger command is split into parts of this size, which every node accepts. A node's message

@@ -1,6 +1,5 @@
-// Forwarded writes over gRPC: both ends of proto/forwarding.proto. One
-// stream carries all writes from a node to its master; no thread waits for a
-// write.
+// Forwarded writes over gRPC: both ends of proto/forwarding.proto. One stream carries all writes
+// from a node to its master; no thread waits for a write.
 #ifndef VIGIL_INTERNAL_FORWARD_GRPC_FORWARDING_H_
 #define VIGIL_INTERNAL_FORWARD_GRPC_FORWARDING_H_
 

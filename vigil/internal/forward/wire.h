@@ -1,6 +1,5 @@
-// Converts forwarded writes to and from the protobuf messages of
-// proto/forwarding.proto. Only the form of a received message is checked
-// here; the Writer checks its meaning.
+// Converts forwarded writes to and from the protobuf messages of proto/forwarding.proto. Only the
+// form of a received message is checked here; the Writer checks its meaning.
 #ifndef VIGIL_INTERNAL_FORWARD_WIRE_H_
 #define VIGIL_INTERNAL_FORWARD_WIRE_H_
 

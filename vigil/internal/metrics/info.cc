@@ -33,8 +33,7 @@ std::string Human(uint64_t bytes) {
 
 std::string Usec(absl::Duration d) { return Sprintf("%.3f", absl::ToDoubleMicroseconds(d)); }
 
-// The parts of "host:port". For "unix:/path": the path, and port 0, as in
-// Redis.
+// The parts of "host:port". For "unix:/path": the path, and port 0, as in Redis.
 struct HostPort {
   std::string host;
   std::string port;

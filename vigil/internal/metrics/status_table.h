@@ -1,5 +1,5 @@
-// The table of a node's status: a row for each member of NodeStatus, and of the
-// structs in it that hold counters.
+// The table of a node's status: a row for each member of NodeStatus, and of the structs in it that
+// hold counters.
 //
 //   row("hits", s.hits,                     JSON and the admin service
 //       Info{kStats, "keyspace_hits"},      a line of INFO
@@ -47,8 +47,8 @@ struct Info {
   MetricUnit unit = kNumber;
 };
 
-// A metric, named as prometheus.io/docs/practices/naming says: base units, and _total
-// for counters. Rows that differ only in the label must follow each other.
+// A metric, named as prometheus.io/docs/practices/naming says: base units, and _total for counters.
+// Rows that differ only in the label must follow each other.
 struct Metric {
   Metric Where(const char* key, const char* value) const { return {type, name, help, key, value}; }
 

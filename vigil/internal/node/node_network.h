@@ -52,8 +52,8 @@ class NodeNetwork {
   // REQUIRES: the users of both transports have stopped.
   virtual void Halt() = 0;
 
-  // Returns kFailedPrecondition if SecurityOptions::protected_mode forbids `security` on the address
-  // that this node has bound.
+  // Returns kFailedPrecondition if SecurityOptions::protected_mode forbids `security` on the
+  // address that this node has bound.
   virtual absl::Status CheckProtectedMode(const SecurityOptions& /*security*/) const {
     return absl::OkStatus();
   }

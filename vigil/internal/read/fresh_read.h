@@ -8,13 +8,13 @@
 //                 │    ─▶ what was seen is committed, in the same epoch ─▶ done
 //                 └────── no: the master has changed
 //
-// A linearizable read reads first, and then waits until what it saw is
-// committed, because the memory of master and replicas is ahead of the commit.
+// A linearizable read reads first, and then waits until what it saw is committed, because the
+// memory of master and replicas is ahead of the commit.
 //
-// Thread-safety: Cancel() may be called from any thread. `run` must run the
-// steps one after the other. No thread waits.
-// Lifetime: every step that is still to run keeps the read alive. `node` must
-// live until the read has ended.
+// Thread-safety: Cancel() may be called from any thread. `run` must run the steps one after the
+// other. No thread waits.
+// Lifetime: every step that is still to run keeps the read alive. `node` must live until the read
+// has ended.
 #ifndef VIGIL_INTERNAL_READ_FRESH_READ_H_
 #define VIGIL_INTERNAL_READ_FRESH_READ_H_
 

@@ -1,5 +1,5 @@
-// AdminServer: serves the requests of clients, and keeps them off the threads that
-// the group depends on.
+// AdminServer: serves the requests of clients, and keeps them off the threads that the group
+// depends on.
 //
 //   Serve ─┬─ health ─▶ answered at once
 //          ├─ poll ───▶ LongPolls
@@ -88,8 +88,8 @@ class AdminServer {
   std::atomic<size_t> awaiting_bytes_{0};
   ReplyBudget replies_;
   LongPolls polls_;
-  // The thread pools are separate, so that reads cannot starve an operator's requests. reports_ runs
-  // the requests that never wait, and changes_ runs the requests that need admin access.
+  // The thread pools are separate, so that reads cannot starve an operator's requests. reports_
+  // runs the requests that never wait, and changes_ runs the requests that need admin access.
   Executor reports_{{.thread = "vigil-admin", .threads_max = 8, .queues = false}};
   Executor reads_{{.thread = "vigil-admin", .threads_max = 32, .queues = false}};
   Executor changes_{{.thread = "vigil-admin", .threads_max = 8, .queues = false}};

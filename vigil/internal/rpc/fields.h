@@ -1,12 +1,12 @@
-// The fields of the structs that the admin service sends, by name. A field has the
-// same name in proto/admin/, so these tables are the whole mapping: wire.cc
-// encodes, decodes and prints any struct through them.
+// The fields of the structs that the admin service sends, by name. A field has the same name in
+// proto/admin/, so these tables are the whole mapping: wire.cc encodes, decodes and prints any
+// struct through them.
 //
 //   VisitFields(s, visit)  calls  visit("role", s.role), visit("epoch", s.epoch), ...
 //
-// A member that is missing from its table does not compile. One that is missing
-// from the .proto file fails tests/vigil/rpc/wire_test.cc. The tables of NodeStatus
-// and its counters have more columns, and are in metrics/status_table.h.
+// A member that is missing from its table does not compile. One that is missing from the .proto
+// file fails tests/vigil/rpc/wire_test.cc. The tables of NodeStatus and its counters have more
+// columns, and are in metrics/status_table.h.
 #ifndef VIGIL_INTERNAL_RPC_FIELDS_H_
 #define VIGIL_INTERNAL_RPC_FIELDS_H_
 

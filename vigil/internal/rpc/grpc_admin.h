@@ -1,5 +1,4 @@
-// The admin service over gRPC, with health checking and reflection: both ends of
-// proto/admin/.
+// The admin service over gRPC, with health checking and reflection: both ends of proto/admin/.
 //
 // gRPC's built-in health and reflection services are not used. They are enabled for all servers of
 // a process at once, start their own threads, and answer unauthenticated clients.

@@ -30,9 +30,8 @@ using Field = pb::FieldDescriptor;
 // The name of the map field that holds the status counters without a protobuf field of their own.
 constexpr char kMoreCounters[] = "more_counters";
 
-// The types of proto/admin/, in a pool of their own: the application may have
-// linked gRPC's health checking or reflection, and a second definition in the
-// global pool would abort the process.
+// The types of proto/admin/, in a pool of their own: the application may have linked gRPC's health
+// checking or reflection, and a second definition in the global pool would abort the process.
 struct Schema {
   Schema() {
     static constexpr unsigned char kBytes[] = {
@@ -167,8 +166,8 @@ class Encoder {
   const Field* field_ = nullptr;
 };
 
-// Fills the fields of a struct from a message. Clears `valid` if an enumeration
-// has an unknown value.
+// Fills the fields of a struct from a message. Clears `valid` if an enumeration has an unknown
+// value.
 class Decoder {
  public:
   Decoder(const pb::Message& from, bool& valid)

@@ -1,5 +1,5 @@
-// Converts the requests and replies of the admin service to and from the bytes of
-// their messages, and answers gRPC's server reflection. Thread-safe.
+// Converts the requests and replies of the admin service to and from the bytes of their messages,
+// and answers gRPC's server reflection. Thread-safe.
 #ifndef VIGIL_INTERNAL_RPC_WIRE_H_
 #define VIGIL_INTERNAL_RPC_WIRE_H_
 

@@ -10,8 +10,8 @@
 // returns, and the thread remains until the disk responds or the process ends.
 //
 // Thread-safety: thread-safe.
-// Lifetime: the thread keeps the task alive, and destroys `work` and `undo`
-// before AwaitEnd() returns.
+// Lifetime: the thread keeps the task alive, and destroys `work` and `undo` before AwaitEnd()
+// returns.
 // Invariant: work that succeeds after Await() has given it up is undone.
 #ifndef VIGIL_INTERNAL_TASKS_BLOCKING_TASK_H_
 #define VIGIL_INTERNAL_TASKS_BLOCKING_TASK_H_
@@ -43,8 +43,8 @@ class BlockingTask {
                                              std::function<void()> undo = nullptr);
   BlockingTask(std::string what, const Limit& limit);
 
-  // Returns the result, or kDeadlineExceeded or kCancelled if the limit comes
-  // first. Call it only once.
+  // Returns the result, or kDeadlineExceeded or kCancelled if the limit comes first. Call it only
+  // once.
   absl::Status Await();
   void Cancel() { stop_.request_stop(); }
 

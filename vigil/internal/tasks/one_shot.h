@@ -1,6 +1,6 @@
-// OneShot: a value that one thread waits for and another supplies. It turns a call with a
-// callback into one that blocks. Unlike with std::promise, several threads may race to
-// supply the value, and the wait can be cancelled.
+// OneShot: a value that one thread waits for and another supplies. It turns a call with a callback
+// into one that blocks. Unlike with std::promise, several threads may race to supply the value, and
+// the wait can be cancelled.
 //
 // Thread-safety: thread-safe.
 // Lifetime: the object may be destroyed once it has a value. If Set() may be called after the

@@ -5,8 +5,8 @@
 //            └─ full: the oldest report is dropped, and counted
 //
 // Time: the machine's monotonic clock.
-// Thread-safety: thread-safe. The sink is called under no lock, for one report
-// at a time, in their order.
+// Thread-safety: thread-safe. The sink is called under no lock, for one report at a time, in their
+// order.
 // Lifetime: must be owned by a shared_ptr. The delivering task shares ownership, so the task can be
 // abandoned if the sink never returns.
 #ifndef VIGIL_INTERNAL_TASKS_REPORT_QUEUE_H_

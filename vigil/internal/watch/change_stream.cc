@@ -23,8 +23,8 @@ struct ChangeStream::Watcher {
   const Callback callback;
   CallbackGate gate;
   ChangeReader reader;  // Used only on the stream's thread.
-  // The index up to which changes were delivered, and the number of gaps. Other
-  // threads read them, too.
+  // The index up to which changes were delivered, and the number of gaps. Other threads read them,
+  // too.
   std::atomic<uint64_t> delivered;
   std::atomic<uint64_t> gaps{0};
   // True while a batch is queued for the callback or is being handled. Guarded by State::mu.

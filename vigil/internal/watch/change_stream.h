@@ -1,5 +1,4 @@
-// ChangeStream: reads the log for the subscribers to changes, each of which has
-// its own position.
+// ChangeStream: reads the log for the subscribers to changes, each of which has its own position.
 //
 //                  ┌───────── commit, log appended: Wake ─────────┐
 //   Engine::ReadLog ─▶ vigil-watch: read, filter, a batch per subscriber ─▶ Executor
@@ -10,10 +9,9 @@
 // separately for each subscriber. With many subscribers, the newest part of the log, which is in
 // memory, is therefore read many times.
 //
-// Thread-safety: thread-safe. Callbacks run on the executor's thread, under no
-// lock.
-// Lifetime: `engine`, `facts` and `executor` must live until Stop() has
-// returned. Subscriptions may outlive the stream, but get nothing more.
+// Thread-safety: thread-safe. Callbacks run on the executor's thread, under no lock.
+// Lifetime: `engine`, `facts` and `executor` must live until Stop() has returned. Subscriptions may
+// outlive the stream, but get nothing more.
 #ifndef VIGIL_INTERNAL_WATCH_CHANGE_STREAM_H_
 #define VIGIL_INTERNAL_WATCH_CHANGE_STREAM_H_
 
@@ -54,8 +52,8 @@ class ChangeStream {
   // are too many polls.
   absl::Status Poll(ChangePoll::Request request);
 
-  // To be called when the facts have changed: more is committed, or a full sync
-  // has begun or ended. Does not block, and does nothing without subscribers.
+  // To be called when the facts have changed: more is committed, or a full sync has begun or ended.
+  // Does not block, and does nothing without subscribers.
   void Wake();
   // Returns true if there is a subscriber or a poll, so that Wake() must be called. Adding a
   // subscriber notifies engine.progress().

@@ -21,12 +21,12 @@ namespace vigil {
 
 // RoleFeed: delivers the role of a node to subscribers.
 //
-// Level-triggered: each subscriber gets the present view when it subscribes and
-// the latest view after that, never an old one after a newer one. A slow
-// subscriber misses views in between, but never the last one.
+// Level-triggered: each subscriber gets the present view when it subscribes and the latest view
+// after that, never an old one after a newer one. A slow subscriber misses views in between, but
+// never the last one.
 //
-// Thread-safe. `executor` must outlive the feed, and be stopped before the feed
-// is destroyed. Subscriptions may outlive both.
+// Thread-safe. `executor` must outlive the feed, and be stopped before the feed is destroyed.
+// Subscriptions may outlive both.
 class RoleFeed {
  public:
   explicit RoleFeed(Executor& executor) : executor_(executor) {}
@@ -54,16 +54,13 @@ class RoleFeed {
   bool posted_ ABSL_GUARDED_BY(mu_) = false;
 };
 
-// EventFeed: delivers events to the application, in order, on the callback
-// thread.
+// EventFeed: delivers events to the application, in order, on the callback thread.
 //
-// Every event counts, not only the latest. But an application that blocks must
-// not hold up the sentinel. So at most kEventsMax events wait; a further one
-// pushes out the oldest, and the next event that is delivered says how many are
-// missing before it.
+// Every event counts, not only the latest. But an application that blocks must not hold up the
+// sentinel. So at most kEventsMax events wait; a further one pushes out the oldest, and the next
+// event that is delivered says how many are missing before it.
 //
-// Thread-safe. `executor` must outlive the feed, and be stopped before the feed
-// is destroyed.
+// Thread-safe. `executor` must outlive the feed, and be stopped before the feed is destroyed.
 class EventFeed {
  public:
   // This many events take about 1 MiB. A failover causes about twenty events.

@@ -9,8 +9,8 @@
 //   in a new group.
 //
 // Time: from `clock`. Thread-safety: thread-safe.
-// Lifetime: the arguments of the constructor must outlive it. It must live until
-// the replicator has stopped, and while a Now is called.
+// Lifetime: the arguments of the constructor must outlive it. It must live until the replicator has
+// stopped, and while a Now is called.
 #ifndef VIGIL_INTERNAL_WATCH_GROUP_NOW_H_
 #define VIGIL_INTERNAL_WATCH_GROUP_NOW_H_
 

@@ -1,5 +1,5 @@
-// InitialKeys: the keys of a prefix at one position of the log, found without holding up
-// writers (WatchOptions::initial).
+// InitialKeys: the keys of a prefix at one position of the log, found without holding up writers
+// (WatchOptions::initial).
 //
 //   log   ──┬────── changes, applied in order ──────┬── end ──▶ complete
 //   scan    └─ page ── page ── page ── last page ───┘

@@ -1,5 +1,5 @@
-// Listeners: functions of the application that are called together, each for as long as
-// its Subscription lives. A subscription may end at any time, also within its own call.
+// Listeners: functions of the application that are called together, each for as long as its
+// Subscription lives. A subscription may end at any time, also within its own call.
 //
 // Thread-safety: thread-safe. No lock is held during a call.
 // Lifetime: a subscription owns its function, and may outlive the list.

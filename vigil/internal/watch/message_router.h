@@ -1,14 +1,14 @@
-// MessageRouter: implements Node::Subscribe. One change stream reads the messages
-// for all subscribers, so a message costs one look-up of its channel, however many
-// other channels have subscribers.
+// MessageRouter: implements Node::Subscribe. One change stream reads the messages for all
+// subscribers, so a message costs one look-up of its channel, however many other channels have
+// subscribers.
 //
 //   log ─▶ ChangeStream ─▶ channel ─▶ each subscriber that is older than the message
 //
 // The log is watched only while there are subscribers.
 //
 // Thread-safety: thread-safe. Callbacks run on the stream's executor, under no lock.
-// Lifetime: `changes` must outlive it, and what `facts` and `ask_now` use must live
-// until the executor has stopped. Subscriptions may outlive all that.
+// Lifetime: `changes` must outlive it, and what `facts` and `ask_now` use must live until the
+// executor has stopped. Subscriptions may outlive all that.
 #ifndef VIGIL_INTERNAL_WATCH_MESSAGE_ROUTER_H_
 #define VIGIL_INTERNAL_WATCH_MESSAGE_ROUTER_H_
 

@@ -77,8 +77,7 @@ inline constexpr size_t kWatermarks =
 size_t WatermarkOf(const PendingAck& ack);
 uint64_t IndexAt(size_t mark, const AckProgress& progress);
 
-// Updates the receipt and what the write still waits for. Does nothing if the
-// epoch has changed.
+// Updates the receipt and what the write still waits for. Does nothing if the epoch has changed.
 void UpdateAck(PendingAck& ack, const AckProgress& progress);
 
 // Returns the result of a write that has reached its Ack.

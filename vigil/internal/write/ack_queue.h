@@ -1,5 +1,5 @@
-// AckQueue: the writes that wait for their Ack, sorted by index for each
-// watermark (ack.h), and by deadline.
+// AckQueue: the writes that wait for their Ack, sorted by index for each watermark (ack.h), and by
+// deadline.
 //
 //   disk        41 42 43 | 50 51       Advance() removes all writes up to the
 //   quorum      40 44    | 47          watermark, which is drawn as "|"
@@ -46,9 +46,9 @@ class AckQueue {
   uint64_t Add(const PendingAck& ack, MonoTime deadline, Done done,
                AckDelivery delivery = AckDelivery::kPosted);
 
-  // Answers the writes whose Ack is reached or can no longer be reached, and
-  // then those whose deadline has passed. Writes that wait for the same
-  // watermark are answered in the order of the log.
+  // Answers the writes whose Ack is reached or can no longer be reached, and then those whose
+  // deadline has passed. Writes that wait for the same watermark are answered in the order of the
+  // log.
   // REQUIRES: `progress` was read after the last Add().
   std::vector<Answer> Advance(const AckProgress& progress, MonoTime now);
 

@@ -10,8 +10,8 @@
 // Time: from `clock`.
 // Thread-safety: thread-safe. `done` runs on the executor's thread with no lock held, unless the
 // operation uses AckDelivery::kInline.
-// Lifetime: `disk`, `executor`, `clock` and what `progress` uses must live
-// until Stop() has returned. Cancel() may be called even later.
+// Lifetime: `disk`, `executor`, `clock` and what `progress` uses must live until Stop() has
+// returned. Cancel() may be called even later.
 // Invariant: an operation that got a permit is answered exactly once, even if Stop() is called
 // meanwhile. An operation that was refused a permit is never answered.
 #ifndef VIGIL_INTERNAL_WRITE_ACK_WAITER_H_
@@ -59,9 +59,8 @@ class AckWaiter final : public Cancellable {
   //   kFailedPrecondition in a forked child, or in the body of a transaction
   // A kInline operation is exempt from the limit, so that slow callbacks cannot block it.
   absl::Status AcquirePermit(AckDelivery delivery = AckDelivery::kPosted);
-  // Call exactly one of these for each permit: Answer() with the result, or
-  // Await() with the Ack that the operation waits for. Await() returns the
-  // number for Cancel().
+  // Call exactly one of these for each permit: Answer() with the result, or Await() with the Ack
+  // that the operation waits for. Await() returns the number for Cancel().
   void Answer(Done done, absl::StatusOr<Receipt> result,
               AckDelivery delivery = AckDelivery::kPosted);
   uint64_t Await(PendingAck ack, MonoTime deadline, Done done,

@@ -10,10 +10,10 @@
 // queue on this node. The first waiter in the queue therefore looks up whose turn it is, and wakes
 // that waiter (Rule::kTakesTurns).
 //
-// Thread-safety: thread-safe. It borrows the thread of the AckWaiter, which, unlike the
-// callback thread, never waits for the application.
-// Lifetime: the arguments of the constructor must live until Stop() has returned. Cancel()
-// may be called even later.
+// Thread-safety: thread-safe. It borrows the thread of the AckWaiter, which, unlike the callback
+// thread, never waits for the application.
+// Lifetime: the arguments of the constructor must live until Stop() has returned. Cancel() may be
+// called even later.
 #ifndef VIGIL_INTERNAL_WRITE_TURN_WAITER_H_
 #define VIGIL_INTERNAL_WRITE_TURN_WAITER_H_
 

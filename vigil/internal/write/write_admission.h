@@ -1,5 +1,5 @@
-// WriteAdmission: decides whether this node may begin a write now, and counts
-// the writes that it refuses. It checks, in this order:
+// WriteAdmission: decides whether this node may begin a write now, and counts the writes that it
+// refuses. It checks, in this order:
 //
 //   closed? ─▶ master? ─▶ can the Ack be kept? ─▶ min_replicas_to_write
 //           ─▶ refuse_writes_when_isolated ─▶ max_unreplicated_*
@@ -27,8 +27,8 @@
 
 namespace vigil {
 
-// What a write does under back-pressure: while the log is full, or a
-// max_unreplicated_ bound is reached.
+// What a write does under back-pressure: while the log is full, or a max_unreplicated_ bound is
+// reached.
 enum class OnFull {
   kWait,    // The write waits until its timeout.
   kRefuse,  // The write fails at once with kResourceExhausted.

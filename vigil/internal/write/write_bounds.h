@@ -1,5 +1,4 @@
-// WriteBounds: limits for the writes that a master has accepted but its group
-// does not have yet.
+// WriteBounds: limits for the writes that a master has accepted but its group does not have yet.
 //
 // Pure: no thread, lock or clock.
 #ifndef VIGIL_INTERNAL_WRITE_WRITE_BOUNDS_H_
@@ -24,8 +23,8 @@ struct WriteBounds {
 };
 WriteBounds BoundsIn(const Options& options);
 
-// WriteBounds that change while writers read them, without a lock. A writer may
-// see some of the old bounds with some of the new ones.
+// WriteBounds that change while writers read them, without a lock. A writer may see some of the old
+// bounds with some of the new ones.
 class AtomicWriteBounds {
  public:
   explicit AtomicWriteBounds(const WriteBounds& bounds) { Store(bounds); }

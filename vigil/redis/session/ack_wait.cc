@@ -3,8 +3,8 @@
 namespace vigil::redis {
 namespace {
 
-// A reply marked IfMissed::kKeepWaiting waits until the outcome of its write is known. If the client has
-// stopped sending, and so may be gone, that wait is abandoned after this time.
+// A reply marked IfMissed::kKeepWaiting waits until the outcome of its write is known. If the
+// client has stopped sending, and so may be gone, that wait is abandoned after this time.
 constexpr absl::Duration kAckWaitAfterEofMax = absl::Minutes(10);
 constexpr absl::Duration kAckRetryPause = absl::Milliseconds(100);
 

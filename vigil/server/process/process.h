@@ -1,5 +1,5 @@
-// Process: vigil-server as its supervisor sees it: the log, the pid file, signals
-// and systemd's readiness protocol.
+// Process: vigil-server as its supervisor sees it: the log, the pid file, signals and systemd's
+// readiness protocol.
 //
 // Thread-safety: thread-safe. The only instance must be created before any other thread starts.
 #ifndef VIGIL_SERVER_PROCESS_PROCESS_H_

@@ -1,6 +1,6 @@
-// Scripts: runs a sentinel's notification and client-reconfiguration scripts by
-// Redis' rules. A script that exits with 1, is killed, or takes more than a minute
-// is run again after a pause that doubles, up to ten times in all.
+// Scripts: runs a sentinel's notification and client-reconfiguration scripts by Redis' rules. A
+// script that exits with 1, is killed, or takes more than a minute is run again after a pause that
+// doubles, up to ten times in all.
 //
 // Thread-safety: thread-compatible. The destructor neither kills nor waits for running scripts.
 #ifndef VIGIL_SERVER_SENTINEL_PORT_SCRIPTS_H_

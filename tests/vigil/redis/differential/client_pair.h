@@ -22,8 +22,8 @@ class ClientPair {
   ClientPair(const Sockets& sockets, const Forms& forms)
       : ours(sockets.ours), theirs(sockets.theirs), forms_(forms) {}
 
-  // Sends `command`, and compares the replies. `eval` is put before it: an EVAL
-  // that runs its arguments as a command.
+  // Sends `command`, and compares the replies. `eval` is put before it: an EVAL that runs its
+  // arguments as a command.
   testing::AssertionResult Agree(const Words& command, const Words& eval = {});
   // Compares all keys of the databases 0 and 1.
   testing::AssertionResult AgreeOnData();
@@ -33,8 +33,8 @@ class ClientPair {
   void DeleteAllKeys();
 
   bool in_multi() const { return in_multi_; }
-  // Whether the last command may have flushed or swapped a database. Vigil's WATCH
-  // then also fails for a key that neither database had.
+  // Whether the last command may have flushed or swapped a database. Vigil's WATCH then also fails
+  // for a key that neither database had.
   bool replaced_database() const { return replaced_database_; }
   void LetWatchFail() { watch_may_fail_ = true; }
 

@@ -45,8 +45,8 @@ bool IsSameLongDouble(const std::string& ours, const std::string& theirs) {
          NumberIn(ours) == NumberIn(theirs);
 }
 
-// Fields of XINFO that are about commands of Redis 8. And the lag: where Redis does not know it,
-// a script's table lacks it.
+// Fields of XINFO that are about commands of Redis 8. And the lag: where Redis does not know it, a
+// script's table lacks it.
 bool IsLeftOut(const std::string& field) {
   static const Words kNames =
       ElementsOf(EncodeCommand({"idmp-duration", "idmp-maxsize", "pids-tracked", "iids-tracked",

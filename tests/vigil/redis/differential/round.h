@@ -1,5 +1,5 @@
-// Round: sends Vigil and Redis a few hundred random commands from two
-// clients, and compares replies, notifications and data.
+// Round: sends Vigil and Redis a few hundred random commands from two clients, and compares
+// replies, notifications and data.
 #ifndef VIGIL_TESTS_REDIS_DIFFERENTIAL_ROUND_H_
 #define VIGIL_TESTS_REDIS_DIFFERENTIAL_ROUND_H_
 

@@ -43,8 +43,8 @@ class InterpreterTest : public ::testing::Test, private Host {
     return (writes == Interpreter::Writes::kUndo ? "undo " : "") + out.substr(7);
   }
 
-  // By the processor's time, which other processes do not stretch. The bound is
-  // Redis' default limit for scripts.
+  // By the processor's time, which other processes do not stretch. The bound is Redis' default
+  // limit for scripts.
   std::string RunBriefly(std::string_view source, const Limits& limits,
                          const std::vector<std::string>& arguments = {}) {
     const std::clock_t start = std::clock();

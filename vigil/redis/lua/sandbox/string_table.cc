@@ -1,9 +1,8 @@
 // Interns Lua's strings, in place of Lua's own luaS_newlstr (../CMakeLists.txt).
 //
-// Lua 5.1 hashes at most 32 bytes of a string. Similar long strings, such as JSON
-// documents, then share one chain, and making n of them takes n * n steps. Redis
-// patches its Lua to hash all bytes. This is the same hash, so `pairs` and
-// cjson.encode also give keys in Redis' order.
+// Lua 5.1 hashes at most 32 bytes of a string. Similar long strings, such as JSON documents, then
+// share one chain, and making n of them takes n * n steps. Redis patches its Lua to hash all bytes.
+// This is the same hash, so `pairs` and cjson.encode also give keys in Redis' order.
 //
 // Lua installs no header for the internals declared below. They match Lua 5.1.5, the last 5.1
 // release.

@@ -1,5 +1,5 @@
-// The arguments and replies that the commands on streams have in common. A function that
-// takes a Call has replied with Redis' error if it returns nullopt or false.
+// The arguments and replies that the commands on streams have in common. A function that takes a
+// Call has replied with Redis' error if it returns nullopt or false.
 #ifndef VIGIL_REDIS_TYPES_STREAM_TEXT_H_
 #define VIGIL_REDIS_TYPES_STREAM_TEXT_H_
 
