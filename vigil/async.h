@@ -114,7 +114,7 @@ class [[nodiscard]] Deferred {
  public:
   // Then(done) will call begin(done), which starts the work, usually by beginning another Deferred.
   template <std::invocable<Done<T>> Begin>
-  Deferred(Begin begin) : begin_(std::move(begin)) {}  // NOLINT
+  Deferred(Begin begin) : begin_(std::move(begin)) {}
 
   // Begins the call. Pass nullptr to ignore the result.
   AsyncOperation Then(Done<T> done) const { return begin_(std::move(done)); }

@@ -84,9 +84,7 @@ class CacheKey {
   static CacheKey OfCache(std::string_view cache);
 
   // The result is valid as long as this object.
-  operator KeyName() const {  // NOLINT
-    return {name_, {internal::kCacheDatabase}};
-  }
+  operator KeyName() const { return {name_, {internal::kCacheDatabase}}; }
 
  private:
   explicit CacheKey(std::string name) : name_(std::move(name)) {}

@@ -17,10 +17,10 @@ namespace vigil {
 class Duration : public absl::Duration {
  public:
   constexpr Duration() = default;
-  constexpr Duration(absl::Duration from) : absl::Duration(from) {}  // NOLINT
+  constexpr Duration(absl::Duration from) : absl::Duration(from) {}
   // The max() of any std::chrono duration type converts to an infinite duration.
   template <typename Rep, typename Period>
-  constexpr Duration(std::chrono::duration<Rep, Period> from) {  // NOLINT
+  constexpr Duration(std::chrono::duration<Rep, Period> from) {
     if (from == from.max()) {
       *this = absl::InfiniteDuration();
     } else if constexpr (requires { absl::FromChrono(from); }) {

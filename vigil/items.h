@@ -42,7 +42,7 @@ class Items : public absl::Span<const T> {
   Items(const T* items, size_t count) : View(items, count) {}
   Items(std::initializer_list<T> items) : View(items.begin(), items.size()) {}
   template <internal::ContainerOf<T> Container>
-  Items(const Container& items) {  // NOLINT: the conversion is its purpose.
+  Items(const Container& items) {  // The conversion is its purpose.
     if constexpr (std::is_convertible_v<const Container&, View>) {
       View::operator=(View(items));
     } else {
@@ -69,10 +69,10 @@ class Owned : public T {
   using T::T;
   using T::operator=;
   Owned() = default;
-  Owned(T value) : T(std::move(value)) {}  // NOLINT
+  Owned(T value) : T(std::move(value)) {}
   Owned(const Owned& other) : T(static_cast<const T&>(other)) {}
   Owned& operator=(const Owned& other) {
-    T::operator=(static_cast<const T&>(other));
+    if (this != &other) T::operator=(static_cast<const T&>(other));
     return *this;
   }
   ~Owned() {

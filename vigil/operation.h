@@ -83,7 +83,7 @@ class Ack {
   static constexpr Level kDefault = Level::kDefault;
 
   // kReplicas by itself means one replica.
-  constexpr Ack(Level level)  // NOLINT: a level is an Ack.
+  constexpr Ack(Level level)  // A level is an Ack.
       : level_(level), replicas_(level == kReplicas ? 1 : 0) {}
   // Returns an Ack that waits until `count` replicas hold the write. Range: 1 to the number of
   // other members.
@@ -167,11 +167,11 @@ using ReadOptions = KeyOptions;
 // A key with its database: `"stock"`, or `{"stock", {.database = 3}}`. It does not own its bytes.
 struct KeyName {
   // These constructors are implicit, so that a plain string can be passed as a KeyName.
-  constexpr KeyName(std::string_view key, KeyOptions options = {})  // NOLINT
+  constexpr KeyName(std::string_view key, KeyOptions options = {})
       : name(key), database(options.database) {}
-  KeyName(const std::string& key, KeyOptions options = {})  // NOLINT
+  KeyName(const std::string& key, KeyOptions options = {})
       : name(key), database(options.database) {}
-  constexpr KeyName(const char* key, KeyOptions options = {})  // NOLINT
+  constexpr KeyName(const char* key, KeyOptions options = {})
       : name(key), database(options.database) {}
   // These are deleted because the list {"stock", 0} would otherwise compile, with a null pointer as
   // its second key.
@@ -209,10 +209,8 @@ struct WriteOptions {
   Duration timeout = absl::Seconds(5);
   int database = 0;
 
-  operator DeleteOptions() const {  // NOLINT
-    return {.ack = ack, .timeout = timeout, .database = database};
-  }
-  operator IncrementOptions() const {  // NOLINT
+  operator DeleteOptions() const { return {.ack = ack, .timeout = timeout, .database = database}; }
+  operator IncrementOptions() const {
     return {.ack = ack, .timeout = timeout, .database = database};
   }
 };

@@ -25,7 +25,8 @@ jobs:
         # For a change; or at night, and on request.
         suite: >-
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
-          && '["change", "seeded", "newest", "arm64"]' || '["all", "fuzz", "newest", "arm64"]') }}
+          && '["change", "seeded", "newest", "analysis", "arm64"]'
+          || '["all", "fuzz", "newest", "arm64"]') }}
     runs-on: ${{ matrix.suite == 'arm64' && 'ubuntu-24.04-arm' || 'ubuntu-24.04' }}
     timeout-minutes: 300
     container:
@@ -57,6 +58,8 @@ jobs:
       # Each of these compiles much of the library once more, so they run beside .ci/run.
       - if: matrix.suite == 'seeded' || matrix.suite == 'newest'
         run: ./tests/run ${{ matrix.suite }}
+      - if: matrix.suite == 'analysis'
+        run: tests/tidy/analyze && docs/api/build
       - if: matrix.suite == 'all'
         run: ./tests/run all
       - if: matrix.suite == 'fuzz'

@@ -85,7 +85,7 @@ inline constexpr Ack kRecipeAck = Ack::kQuorum;
 // Identifies a rule by the FNV-1a hash of its name, so that no list of rule numbers is needed.
 struct RuleId {
   constexpr RuleId() = default;
-  consteval RuleId(const char* name) : number(Of(name).number) {}  // NOLINT
+  consteval RuleId(const char* name) : number(Of(name).number) {}
   static constexpr RuleId Of(std::string_view name) {
     RuleId id;
     id.number = 2166136261;

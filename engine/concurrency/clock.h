@@ -71,7 +71,7 @@ absl::Time SteadyNow();
 // first call of at(), and the time-out counts from then. Thread-compatible.
 class Deadline {
  public:
-  constexpr Deadline(MonoTime at = {}) : at_(at) {}  // NOLINT: a moment is a deadline.
+  constexpr Deadline(MonoTime at = {}) : at_(at) {}  // A moment is a deadline.
   Deadline(const Clock& clock, absl::Duration timeout) : clock_(&clock), timeout_(timeout) {}
 
   MonoTime at() const {

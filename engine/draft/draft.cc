@@ -287,6 +287,7 @@ void Draft::Publish(std::string_view channel, std::string_view message) {
   auto& [place, saved] =
       rare().undo.emplace_back(static_cast<size_t>(&change - changes_.data()), std::move(change));
   if (saved.owned == nullptr) return;
+  // NOLINTNEXTLINE(bugprone-use-after-move): the move has taken only `owned`.
   change.owned = std::make_unique<Change::Owned>(*saved.owned);
   change.effect.value = change.owned->logged;
   copied_bytes_ += change.size;

@@ -92,7 +92,7 @@ class LockPlan {
   };
   // State that the fast path for a single key does not need.
   struct Several {
-    Several() {}  // NOLINT: "= default" would fill the vectors with zeros
+    Several() {}  // "= default" would fill the vectors with zeros
     ShardList shards;
     SmallVector<Key, 32> keys;
     std::vector<uint64_t> hashes;  // The keys' hashes in ascending order, filled on first use.

@@ -47,9 +47,7 @@ struct MarkId {
 class BucketKey {
  public:
   explicit BucketKey(const MarkId& mark);
-  operator std::string_view() const {  // NOLINT
-    return {bytes_.data(), bytes_.size()};
-  }
+  operator std::string_view() const { return {bytes_.data(), bytes_.size()}; }
 
  private:
   std::array<char, 8> bytes_;

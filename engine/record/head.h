@@ -66,7 +66,7 @@ class PageKey {
       : size_(static_cast<size_t>(StoreVarint(number, bytes_ + kCollectionIdBytes) - bytes_)) {
     StoreLittleEndian<kCollectionIdBytes>(id, bytes_);
   }
-  operator std::string_view() const { return {bytes_, size_}; }  // NOLINT
+  operator std::string_view() const { return {bytes_, size_}; }
 
  private:
   char bytes_[kCollectionIdBytes + kVarintBytesMax];

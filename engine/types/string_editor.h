@@ -40,7 +40,7 @@ class StringEditor {
     for (const auto& [offset, byte] : edits_) {
       bytes += static_cast<char>(byte);
       if (runs.empty() || runs.back().offset + runs.back().bytes.size() != offset)
-        runs.push_back({offset, {&bytes.back(), 0}});
+        runs.push_back({offset, std::string_view(bytes).substr(bytes.size() - 1, 0)});
       runs.back().bytes = {runs.back().bytes.data(), runs.back().bytes.size() + 1};
     }
     op.Edit(op.Locate(), original_, runs);

@@ -32,8 +32,7 @@ class ConfigurationLog {
   ConfigurationLog() = default;
   // Creates a log with the single entry `initial`, which is in force before any record. The
   // conversion is intentionally implicit.
-  ConfigurationLog(Configuration initial)  // NOLINT
-      : entries_{{0, std::move(initial)}} {}
+  ConfigurationLog(Configuration initial) : entries_{{0, std::move(initial)}} {}
   // Skips entries whose indexes are not increasing, so that untrusted input cannot break the
   // invariant.
   explicit ConfigurationLog(std::vector<Entry> entries);

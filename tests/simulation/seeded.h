@@ -25,7 +25,7 @@ struct Bug {
 const std::vector<Bug>& Bugs();
 
 // The bug of the current run; empty: none.
-inline std::string_view chosen;  // NOLINT: the one global, in tests only
+inline std::string_view chosen;  // The one global, in tests only
 inline bool Is(std::string_view name) { return chosen == name; }
 
 }  // namespace vigil::seeded

@@ -7,6 +7,7 @@
 #include <new>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -78,7 +79,7 @@ int WithNode(vigil_node* node, bool valid, vigil_error** error, auto work) {
     if (NodeHandle* parents = node->handle; parents->forked()) {
       auto own = parents->ForChild();
       if (!own.ok()) return own.status();
-      if (node->handle.compare_exchange_strong(parents, own->get())) own->release();
+      if (node->handle.compare_exchange_strong(parents, own->get())) std::ignore = own->release();
     }
     return work(*node->handle);
   });

@@ -174,8 +174,9 @@ absl::Status Owner::OpenPort() {
                                {kCallCommand, -4, kFlags, CallCommand}});
   service_ = service.get();
   auto port = redis::Serve(std::move(service), listening_);
-  if (port.ok()) port_ = *std::move(port);
-  return port.status();
+  if (!port.ok()) return port.status();
+  port_ = *std::move(port);
+  return absl::OkStatus();
 }
 
 absl::Status Owner::AskToStop(const std::optional<HostRank>& successor) {

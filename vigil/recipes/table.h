@@ -61,7 +61,7 @@ class Table {
  public:
   // The name of a key, which converts to a KeyName.
   struct Key {
-    operator KeyName() const { return {name, {database}}; }  // NOLINT
+    operator KeyName() const { return {name, {database}}; }
     std::string name;
     int database;
   };

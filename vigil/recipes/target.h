@@ -17,8 +17,8 @@ namespace vigil {
 // The target of a recipe that works both on a store and in a transaction or procedure.
 class StoreOrTransaction {
  public:
-  StoreOrTransaction(Store& target) : store(&target) {}              // NOLINT
-  StoreOrTransaction(Transaction& target) : transaction(&target) {}  // NOLINT
+  StoreOrTransaction(Store& target) : store(&target) {}
+  StoreOrTransaction(Transaction& target) : transaction(&target) {}
 
   WriteCommands& commands() const {
     if (store != nullptr) return *store;

@@ -70,8 +70,9 @@ absl::Status LoadingPort::OpenFor(uint64_t bytes) {
   table.RefuseAll(kError);
   if (absl::Status s = Restrict(*service, config_); !s.ok()) return s;
   auto server = Serve(std::move(service), *sockets);
-  if (server.ok()) server_ = *std::move(server);
-  return server.status();
+  if (!server.ok()) return server.status();
+  server_ = *std::move(server);
+  return absl::OkStatus();
 }
 
 OnProgress LoadingPort::on_progress() const {

@@ -7,7 +7,7 @@
 
 namespace vigil::simulation {
 
-using namespace replication;  // NOLINT: its actions and events, all of them
+using namespace replication;  // Its actions and events, all of them
 
 namespace {
 

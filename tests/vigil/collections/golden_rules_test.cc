@@ -103,7 +103,7 @@ class Recorder final : public WriteCommands {
 // The recorder has judged the results.
 template <typename... Results>
 struct Calls {
-  Calls(const Results&...) {}  // NOLINT
+  Calls(const Results&...) {}
 };
 
 void CallStringsAndKeys(Recorder& store) {

@@ -32,7 +32,7 @@ auto TupleMembers(MemberPage<T>& s) {
 
 // A rule, and the keys that the rule receives in addition to the handle's own key.
 struct RuleAndKeys {
-  consteval RuleAndKeys(const char* name) : id(name) {}  // NOLINT
+  consteval RuleAndKeys(const char* name) : id(name) {}
   RuleAndKeys(internal::RuleId named, absl::Span<const std::string_view> with,
               std::optional<int> in = {})
       : id(named), keys(with), database(in) {}
@@ -81,11 +81,11 @@ class HandleCall {
   }
 
   template <typename T>
-  operator Deferred<T>() && {  // NOLINT
+  operator Deferred<T>() && {
     return Defer<T>(internal::Access::AsyncTarget(handle_), request_.command());
   }
   template <typename T>
-  operator absl::StatusOr<T>() && {  // NOLINT
+  operator absl::StatusOr<T>() && {
     internal::Outcome outcome;
     if (absl::Status s = Execute(outcome); !s.ok()) return s;
     return outcome.AsStatusOr<T>();
@@ -95,12 +95,12 @@ class HandleCall {
   // becomes kNotFound, as store.h describes.
   struct Found {
     template <typename T>
-    operator Deferred<T>() && {  // NOLINT
+    operator Deferred<T>() && {
       return Defer<T>(internal::Access::AsyncTarget(call.handle_), call.request_.command(),
                       DecodeFound<T>);
     }
     template <typename T>
-    operator absl::StatusOr<T>() && {  // NOLINT
+    operator absl::StatusOr<T>() && {
       internal::Outcome outcome;
       if (absl::Status s = call.Execute(outcome); !s.ok()) return s;
       return DecodeFound<T>(outcome);

@@ -38,8 +38,9 @@ absl::Status LiveSecurity::Update(const SecurityOptions& given, const Limit& lim
   const auto read = std::make_shared<Security>();
   const absl::Status done = updates_.Do(limit, [options, read](const Limit&) {
     auto security = SecurityOf(options);
-    if (security.ok()) *read = *std::move(security);
-    return security.status();
+    if (!security.ok()) return security.status();
+    *read = *std::move(security);
+    return absl::OkStatus();
   });
   if (!done.ok()) return done;
   const std::optional<absl::Time> expiry = CertificateExpiryIn(*read);

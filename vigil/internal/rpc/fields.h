@@ -44,7 +44,7 @@ struct NamedCounter {
 template <size_t>
 struct AnyValue {
   template <typename T>
-  operator T() const;  // NOLINT: it initializes any member.
+  operator T() const;  // It initializes any member.
 };
 
 // Returns true if the aggregate `Struct` has at least sizeof...(kIndex) members.

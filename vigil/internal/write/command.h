@@ -48,8 +48,9 @@ absl::Status Conclude(const Command& command, const absl::StatusOr<Receipt>& rec
 
 // Moves the outcome in `from`, if there is one, into `to`. Returns the status of `from`.
 inline absl::Status TakeOutcome(absl::StatusOr<Outcome>&& from, Outcome& to) {
-  if (from.ok()) to = *std::move(from);
-  return from.status();
+  if (!from.ok()) return from.status();
+  to = *std::move(from);
+  return absl::OkStatus();
 }
 
 }  // namespace vigil

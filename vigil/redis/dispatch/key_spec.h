@@ -56,8 +56,7 @@ struct KeySpec {
 
   constexpr KeySpec() = default;
   constexpr KeySpec(int first, int last, int step) : fixed{first, last, step} {}
-  constexpr KeySpec(KeyRange range, Search how = Search::kNone,  // NOLINT
-                    int search_from = 0)
+  constexpr KeySpec(KeyRange range, Search how = Search::kNone, int search_from = 0)
       : fixed(range), search(how), from(search_from) {}
 
   static constexpr KeySpec Counted(int numkeys_at) {

@@ -236,8 +236,9 @@ absl::Status EventLoop::Start() {
       }
     }
   });
-  if (thread.ok()) thread_ = *std::move(thread);
-  return thread.status();
+  if (!thread.ok()) return thread.status();
+  thread_ = *std::move(thread);
+  return absl::OkStatus();
 }
 
 std::vector<MovedClient> EventLoop::Stop() {

@@ -53,10 +53,11 @@ class RequestParser {
   const std::string& error() const { return error_; }
 
   // Returns the memory that the incomplete command will need in addition to its input bytes.
-  size_t memory_bytes() const { return partial_.words * sizeof(words_[0]); }
+  size_t memory_bytes() const { return partial_.words * sizeof(std::string_view); }
   // Returns the memory of the lists of words, which is kept from one command to the next.
   size_t allocated_bytes() const {
-    return words_.capacity() * sizeof(words_[0]) + inline_words_.capacity() * sizeof(std::string);
+    return words_.capacity() * sizeof(std::string_view) +
+           inline_words_.capacity() * sizeof(std::string);
   }
 
  private:

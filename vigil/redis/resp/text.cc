@@ -79,7 +79,7 @@ std::string FormatDouble(double value) {
   char text[32] = {};  // Receives text such as "1.2345e+02".
   std::to_chars(text, text + 31, value, std::chars_format::scientific);
   std::string digits(text, std::string_view(text).find('e'));
-  const int exponent = std::atoi(text + digits.size() + 1);
+  const int exponent = static_cast<int>(std::strtol(text + digits.size() + 1, nullptr, 10));
   std::erase(digits, '.');
   const int decimals = static_cast<int>(digits.size()) - 1 - exponent;
   if (decimals <= 0 && decimals > -8) return digits.append(-decimals, '0');

@@ -83,9 +83,9 @@ bool BlockingCommand::RunByProxy() {
   job.queue.Add(command_, arguments_);
   std::optional<RunResult> result = RunNow(job.context, job.MakePlan(), proxy_->mode,
                                            [&] { job.Run(CommandQueue::Values::kBorrowed); });
-  if (result && !job.context.effects.block)
-    served_.emplace(Served{std::move(job), *std::move(result)});
-  return result.has_value();
+  if (!result) return false;
+  if (!job.context.effects.block) served_.emplace(Served{std::move(job), *std::move(result)});
+  return true;
 }
 
 bool BlockingCommand::TakeTurn(bool forwards) {
