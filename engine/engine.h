@@ -281,8 +281,8 @@ class Engine {
   std::string database_map() const;
   // Returns the index of the record that last swapped databases, or 0 if there was no swap.
   uint64_t last_swap_index() const;
-  // Returns the index of the first flush that was applied since the previous call, or 0. Flushes
-  // that a start or a full sync has loaded do not count.
+  // Returns the index of the first FLUSHDB or FLUSHALL that was applied since the previous call, or
+  // 0. Those that were replayed at start-up or in a full sync do not count.
   uint64_t TakeUnreportedFlush();
   // Returns an error if the storage has failed and writes are refused.
   absl::Status health() const;

@@ -128,9 +128,9 @@ void CoreDriver::Step(Event event) {
     publisher_.PublishStatus(core_, dropped_.counters());
 }
 
-// Asks to be woken by the next disk write, but only if a replica is ahead of the local disk.
-// Otherwise an acknowledgement is still to come, and the disk's progress is read at that point
-// anyway.
+// The master's own disk write counts towards the quorum. If a replica has already acknowledged an
+// uncommitted record that is not written here yet, that write may commit it, so ask to be woken by
+// the write. Otherwise a commit needs another acknowledgement, which wakes the core anyway.
 void CoreDriver::AwaitDisk(const CommitPoint& commit) {
   if (commit.held_by[0] > std::max(commit.index, log_.held)) engine_.WakeOnPersisted(log_.held + 1);
 }

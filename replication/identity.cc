@@ -141,8 +141,9 @@ absl::Status FindAppended(engine::Engine& engine, MemberState& state) {
 absl::Status CheckProtocol(const MemberState& state, const Configuration& group, uint32_t own) {
   if (group.version == 0) return absl::OkStatus();
   std::string why = TooOld(state.name, own, group.protocol);
-  // An outdated protocol is no error if a build newer than 0.4 saved the state. That build was
-  // merely replaying old records.
+  // Refuse a group protocol that is too old for this build, but only if version 0.4 or older saved
+  // the state. If a newer build saved it, the group has been upgraded already, and this node
+  // stopped while it was still replaying configurations from before the upgrade.
   if (why.empty() && state.build_protocol <= kOldestProtocol)
     why = UnfinishedUpgrade(group.protocol);
   return why.empty() ? absl::OkStatus() : absl::FailedPreconditionError(why);
@@ -289,7 +290,7 @@ MemberState RestoredState(const MemberState& backed_up, const Identity& identity
   state.lineage = backed_up.lineage;
   state.history = backed_up.history;
   state.formed = false;
-  // Keep the promise, so that new epochs are higher than all epochs in the backup.
+  // Keep the highest accepted epoch, so that new epochs are higher than all epochs in the backup.
   state.promise = backed_up.promise;
   return state;
 }

@@ -1,4 +1,9 @@
-// Opens the member state that is stored with the data, or creates a new one.
+// Opens, creates and restores a node's MemberState (protocol/member_state.h), which is stored in
+// the engine's metadata. The state includes the node's ID, its group's members, and these fields:
+//   lineage   identifies the data set, like Redis' replication ID
+//   history   says which epoch (Raft's term) wrote which part of the log
+//   promise   the highest epoch that the node has accepted, like Raft's currentTerm
+//   formed    true if the node still has every record that it acknowledged
 #ifndef VIGIL_REPLICATION_IDENTITY_H_
 #define VIGIL_REPLICATION_IDENTITY_H_
 
@@ -12,8 +17,8 @@
 
 namespace vigil::replication {
 
-// The group name and node name of a private store that has never been named. It is not a valid name
-// in the options.
+// The group name and node name of a private store (a node opened without a group) that has never
+// been named. It is not a valid name in the options.
 inline constexpr char kUnnamed[] = "(private)";
 
 // Describes this member according to its options. For a private store, `group`, `name` and
@@ -26,13 +31,14 @@ struct Identity {
   bool may_move = false;        // True if the autopilot records new addresses.
   std::string data_dir;         // Used only in error messages.
   Configuration members;        // The members from the options, with version 0.
-  // Identifies the current boot of the machine; "-" if every record is synced before it is
-  // acknowledged.
+  // The machine's current boot ID. A different ID at the next start reveals a reboot, which may
+  // have lost unsynced records. It is "-" if every record is synced before it is acknowledged.
   std::string boot;
   uint32_t protocol = OwnProtocol();  // The newest protocol that this build supports.
   WallTime now = {};
-  // If nonzero, this node founds a group alone, and this tag is embedded in the group's new lineage
-  // (Redis' replication ID; see TaggedLineage). It has no effect on a node that has a group.
+  // If nonzero, this node founds a group alone, and stores this tag in the lowest bits of the new
+  // lineage (TaggedLineage). The tag tells later nodes where the group's first data came from. It
+  // has no effect on a node that has a group.
   uint64_t lineage_tag = 0;
   bool may_rename = false;  // True if the only node of a group may change its name.
 };
@@ -44,16 +50,18 @@ absl::Status CheckStoredProtocol(const engine::MetaMap& meta);
 
 // Reads the member state, or creates one with a new random ID.
 //
-// Returns kFailedPrecondition if the directory belongs to another group or node name, or if the
-// stored members or addresses differ from the options. However, the only node of a group may change
-// its address, and may take a name if it has none.
+// Returns kFailedPrecondition if the stored state conflicts with `identity` in any of these:
+//   - The group's or the node's name. An unnamed store may take names; see also `may_rename`.
+//   - The node's address, unless the node is alone, or `moved_from` or `may_move` allows the move.
+//   - The member list, which is compared only while the group has its first configuration.
+//   - The protocol version.
 //
-// Clears MemberState::formed, which says that the member has every record that it acknowledged, if
-// the machine went down or the disk failed while the member may have had unsynced data.
+// Clears MemberState::formed if the machine went down or the disk failed while the member may have
+// had unsynced data.
 absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine, const Identity& identity);
 
-// Returns the end of the rollback window, which lasts for `window` from the first start with this
-// build's protocol.
+// Returns the time until which this node keeps its group at the previous protocol, so that an
+// upgrade can be rolled back. That is `window` after the first start with this build's protocol.
 MonoTime RollbackUntil(const MemberState& state, absl::Duration window, const Clock& clock);
 
 // True if the member is the only node of its group, given that its log ends at `last`. Such a
@@ -72,10 +80,13 @@ absl::Status SaveMemberState(engine::Engine& engine, const MemberState& state);
 engine::MetaMap MemberMeta(const MemberState& state);
 // The inverse of MemberMeta. Returns kNotFound if no node has used the storage yet.
 absl::StatusOr<MemberState> MemberStateIn(const engine::MetaMap& meta);
-// An engine::RepairJudge. Returns true once the repaired member has caught up with a master
-// (MemberState::formed). It does not wait for a consistency check, for two reasons: a node that is
-// short of space would refuse writes meanwhile, and a check finds no majority while another member
-// is down.
+// An engine::RepairJudge, which tells the engine whether a node that started with damaged storage
+// has got its data back. Returns true once the member has caught up with a master
+// (MemberState::formed).
+//
+// It does not also wait for a consistency check of the new data. The damaged files stay on disk
+// until the repair is complete, so a node that is short of space would refuse writes meanwhile. And
+// while another member is down, a check may find no majority.
 bool IsRepairComplete(const engine::MetaMap& meta);
 
 // Returns the labels that identify the group and the node in a backup made now

@@ -152,15 +152,15 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   // Returns a time such that this node has every write acknowledged before it, or {} if unknown.
   // The time advances with each successful AskRead, and automatically about once a second.
   MonoTime fresh_as_of() const { return snapshot().fresh_as_of(); }
-  // True once a node that started empty has received its group's data. It becomes true before
-  // anybody can infer that from a promotion, an acknowledgement by this node, or a successful
-  // AskRead.
+  // True once a node that started empty has received its group's data. It is set before the node's
+  // promotion, its first acknowledgement or a successful AskRead becomes visible, so a caller that
+  // has seen one of these never reads false.
   bool has_caught_up() const { return snapshot().has_caught_up(); }
   // Makes has_caught_up() true. Call this after finding a record on this node that was written
   // since the node started. Takes no lock, so an answer callback may call it.
   void NoteCaughtUp() { publisher_.snapshot().NoteCaughtUp(); }
-  // Returns the epoch number of the last Fence request since this node started, or 0. That epoch
-  // was only just beginning when the request arrived.
+  // Returns the epoch number of the last Fence request since this node started, or 0. A failover
+  // sends Fence before it promotes the epoch's master.
   uint64_t last_fence() const { return last_fence_; }
   // A sequence counter that is odd while a full sync or a rewind switches to the new data. If it is
   // even and unchanged across a read of the data and of log_facts(), the two are consistent.

@@ -121,9 +121,9 @@ bool StatusPublisher::UpdateStatus(const ReplicationCore& core, const DroppedCou
   // data and must hand over. CoreDriver::WatchDisk handles an ordinary master.
   if (!core.is_master() || core.is_interim())
     status.view.application_healthy &= engine_.shortage().ok();
-  // Note here that a node has caught up through another replica, because it cannot reach the
-  // master. For other nodes this is noted when they persist MemberState::formed, which such a node
-  // never does.
+  // A node is normally marked as caught up when it persists that it has the master's log
+  // (MemberState::formed). A node that cannot reach the master and follows another replica instead
+  // never persists that, so mark it here.
   if (status.view.caught_up && !status.view.relay.empty()) snapshot_.NoteCaughtUp();
   reported_settled_ = status.settled_master;
   // If the disk failed while a sync was switching to new data, the core has the history of a log

@@ -28,9 +28,10 @@ const MemberView* ViewIn(const Answer& answer) {
       answer);
 }
 
-// Returns the epoch of the newest unclean election in the history of any node that this sentinel
-// may promote. It is sent with each request, so that nodes which reject that election refuse the
-// request, even if the local member has not replicated that epoch yet.
+// Returns the epoch of the newest unclean election (one without a regular quorum) in the history of
+// any node that this sentinel may promote. Each request carries this epoch. Members that kept a
+// quorum without that election then refuse the request, which protects their writes. The local
+// member's history is not enough, because it may lag behind the node that gets promoted.
 Epoch NewestLeapOf(const Topology& topology) {
   Epoch newest = topology.own().view->leap;
   for (const Instance& node : topology.instances()) {
@@ -126,7 +127,8 @@ void Sentinel::AnswerPing(const QuestionAsked& asked, MonoTime now) {
   const Ping& ping = std::get<Ping>(question.body);
   const bool doubts = filter_.Doubts(question);
   if (doubts) {
-    // The caller may be a copy of a member, so check whether that member's known address answers.
+    // The caller has a member's identity but a new address. Either the member has moved, or its
+    // data_dir was copied. Ping the member's known address to find out.
     gossip_.Refresh(*topology_.Find(question.from));
   } else {
     gossip_.OnPing(question, now);

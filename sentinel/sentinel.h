@@ -8,13 +8,15 @@
 //              │ Handover   FailoverCalls                      │
 //              └───────────────────────────────────────────────┘
 //
-// This class only calls the parts in order.
+// The picture shows the main parts, which this class calls in order. The class itself also marks
+// peers as down, and points the local member (this node's data store) at the current master.
 //
 // Pure: no thread, lock, socket or clock. The same options, state and calls give the same actions.
 //
-// Invariants: it votes once per epoch number. It sends Promote only in an epoch that it won, and to
-// one member only. It does both only after its vote is saved. Any other mistake costs time but no
-// data, because the members check every request (protocol.md).
+// Invariants: the sentinel votes once per epoch number. It sends Promote only in an epoch that it
+// won, and to one member only. Its vote is saved before it sends the vote or a Promote. Wrongly
+// suspecting the master loses no committed write, because the members check every request
+// (protocol.md).
 //
 // Time: an argument of Step; the caller steps at wake() at the latest.
 // Thread-safety: thread-compatible.
@@ -54,12 +56,12 @@ class Sentinel {
   Sentinel(const Sentinel&) = delete;
   Sentinel& operator=(const Sentinel&) = delete;
 
-  // `own` is the current view of the member next to this sentinel.
+  // Handles `event`, and returns the actions to execute. `own` is the local member's current state.
   std::vector<Action> Step(const Event& event, const replication::MemberView& own, MonoTime now);
 
-  // If the member has detached from its group since the last step, this sentinel's state is
-  // obsolete. Returns the options for the sentinel that must then replace this one, and otherwise
-  // nullopt.
+  // If the local member has left its group (REPLICAOF NO ONE) since the last step, it has a new
+  // identity, and a new Sentinel must replace this one. Returns the options for that Sentinel, or
+  // nullopt if the member has not left.
   std::optional<Options> OptionsIfDetached(const replication::MemberView& own) const;
 
   // When the next step is due, if nothing happens before.

@@ -97,8 +97,8 @@ class Batch {
   friend struct internal::Access;
 
   size_t size_ = 0;
-  // If LockGuard::Fenced created this batch, the lock's Ack. The write waits for it as well as for
-  // its own Ack.
+  // If LockGuard::Fenced made this batch conditional on holding a lock, the Ack of that lock. The
+  // write waits for this Ack as well as for its own.
   Ack fence_ack_ = Ack::kMemory;
   std::string commands_;
 };

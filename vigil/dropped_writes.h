@@ -48,7 +48,9 @@ struct DroppedWrite {
     kElement = 7,  // A collection was changed as `element` describes.
   };
   Kind kind = Kind::kSet;
-  int database = 0;  // The number of the database after the last kSwapped, if there is one.
+  // The key's database. If the dropped writes include swaps of databases, this is the number that
+  // the database had after the last swap.
+  int database = 0;
   std::string key;
   std::string value;           // Set for kSet, kPatched and kElement.
   uint64_t offset = 0;         // Set only for kPatched.
@@ -81,7 +83,7 @@ struct DroppedWrites {
 };
 
 // Calls visit(write) for each write in a file of dropped writes, in log order, on another thread,
-// and returns after the last call. It needs no node. Thread- safe. The writes that were visited
+// and returns after the last call. It needs no node. Thread-safe. The writes that were visited
 // before an error are valid.
 //   kNotFound          the file does not exist, or cannot be opened
 //   kUnavailable       a read error; try again

@@ -61,8 +61,10 @@ class Items : public absl::Span<const T> {
 // like a T.
 //
 // Within a co_await expression, g++ 12 copies the members of a temporary aggregate bit by bit, and
-// then destroys both copies (GCC bug 99576). An Owned knows its own address, so the second copy
-// frees nothing. For the same reason it is copied, and never moved.
+// then destroys both objects (GCC bug 99576). To prevent a double free, an Owned stores its own
+// address. A bitwise duplicate finds that the address is not its own, and frees nothing. An Owned
+// has no move operations, because moving from the duplicate would take memory that the original
+// still frees.
 template <typename T>
 class Owned : public T {
  public:

@@ -222,17 +222,17 @@ struct Options {
   // (Redis' min-replicas-max-lag, with its default.)
   Duration min_replicas_max_lag = absl::Seconds(10);
 
-  // This option and the next one bound what a master may have accepted that its group does not have
-  // yet: the writes of its epoch above the commit position.
-  // A failover at that moment would lose them (and hand them back:
-  // on_dropped_writes). While a bound is reached, a write waits for the group, up to its time-out.
-  // An asynchronous write, or one with a time-out of zero, is refused at once. A bound can be
-  // exceeded by one write for each that is in progress at the same time, and by deletes of expired
-  // and evicted keys, which count but do not wait. A smaller bound loses less, but makes writers
-  // wait sooner for the slowest member of the quorum. NodeStatus::unreplicated shows the present
-  // amounts. Zero: off.
+  // This option and the next one bound the writes that a master has accepted but that no quorum
+  // holds yet. A failover would lose those writes, and report them to on_dropped_writes. While a
+  // bound is reached, a write waits for the replicas, up to its time-out. An asynchronous write, or
+  // one with a time-out of zero, is refused at once.
   //
-  // This one counts the bytes that these records take in the log. Range: any.
+  // Concurrent writers may each exceed a bound by one write. Deletions of expired and evicted keys
+  // count, but never wait, so they may exceed it too. A smaller bound loses less, but makes writers
+  // wait sooner for the slowest member of the quorum. NodeStatus::unreplicated shows the present
+  // amounts.
+  //
+  // This option counts the bytes that the writes take in the log. Range: 0 (off) or more.
   uint64_t max_unreplicated_bytes = 0;
   // Bounds the age of the oldest unreplicated record, to within 100 ms. See max_unreplicated_bytes.
   // Range: 0 (off), or 10 ms to 1 h.
@@ -441,9 +441,10 @@ struct OptionChanges {
 
   std::optional<Labels> labels = {};  // Replaces all labels.
 
-  // Applies to writes that begin after the call. Two behaviours depend only on whether the node was
-  // opened with Fsync::kAlways. Such a node continues to sync each record, even if its writes no
-  // longer wait for the sync. And only such a node votes at once after a power cut.
+  // Applies to writes that begin after the call. However, a node that was opened with
+  // Fsync::kAlways keeps syncing each record, even if its writes no longer wait for the sync. Only
+  // such a node knows that a power cut has lost nothing that it acknowledged, and so may vote at
+  // once afterwards. Switching to kAlways at run time does not have that effect.
   std::optional<Fsync> fsync = {};
 };
 

@@ -29,13 +29,13 @@ namespace vigil {
 // TLS on every connection between nodes, in both directions. Certificates and keys are in PEM: give
 // either the three files, or their contents.
 struct TlsOptions {
-  // certificate: this node's certificate, followed by the intermediate ones, if any. The node uses
-  // it both as a server and as a client; if the certificate restricts its usage, it must allow
-  // both, or see client_certificate_file.
-  // key: its private key, without a pass phrase.
-  // ca: the certificates of one or more certificate authorities. Anyone with a certificate of such
-  // an authority is a member. So use an authority of the group's own; if you share one with others,
-  // set a secret, too.
+  // certificate  This node's certificate, followed by the intermediate ones, if any. The node uses
+  //              it both as a server and as a client. If the certificate restricts its usage, it
+  //              must allow both, unless client_certificate_file is set.
+  // key          The certificate's private key, without a pass phrase.
+  // ca           The certificates of one or more certificate authorities. Anyone with a certificate
+  //              of such an authority is a member. So use an authority of the group's own. If you
+  //              share an authority with others, set a secret, too.
   std::string certificate_file = {};
   std::string key_file = {};
   std::string ca_file = {};

@@ -127,7 +127,7 @@ struct FailoverReport {
 // Returns several human-readable lines, each ending with '\n'.
 std::string ToString(const FailoverReport& report);
 
-// One node's copy of the data in a CheckReport.
+// The result for one node in a CheckReport. A *copy* is the data set as one node holds it.
 struct CopyReport {
   std::string name;
   // False if the node was down, in a sync, or too slow. In that case `differs` is the result of the
@@ -249,32 +249,32 @@ struct BackPressureStatus {
 };
 
 struct MemoryStatus {
-  // `policy` and `limit_bytes` are the values in force, which may differ from the options. See
-  // `warning`.
+  // `policy` and `limit_bytes` are the values in force. They differ from this node's options if the
+  // group overrules those options (see `warning`).
   std::string policy;           // The eviction policy, such as "allkeys-lru".
   uint64_t limit_bytes = 0;     // max_memory, or 0 if there is no limit.
   uint64_t used_bytes = 0;      // What counts towards the limit: the sum of the next three fields.
   uint64_t entries_bytes = 0;   // Keys, values and their headers.
   uint64_t table_bytes = 0;     // The hash tables.
   uint64_t overhead_bytes = 0;  // The bookkeeping of the eviction policy.
-  // The limit does not count the following.
+  // The remaining sizes do not count towards the limit.
   uint64_t log_bytes = 0;         // The part of the log that is kept in memory.
   uint64_t free_bytes = 0;        // The unused parts of the pages for entries and the log.
   uint64_t storage_bytes = 0;     // RocksDB's memory, mostly unflushed writes
-  uint64_t staging_bytes = 0;     // Data staged by a running full sync or rewind.
+  uint64_t staging_bytes = 0;     // What a full sync or rewind has fetched but not installed.
   uint64_t forwarding_bytes = 0;  // The writes that this node is forwarding.
-  // All of the above and unfreed_bytes: about what the node adds to its process. Not included:
-  // messages on their way to other nodes, outstanding asynchronous operations, the slow log and the
-  // histograms, thread stacks, free memory that malloc keeps, and what the application holds.
+  // About what the node adds to its process: the sum of used_bytes, log_bytes, free_bytes,
+  // storage_bytes, staging_bytes, forwarding_bytes and unfreed_bytes. Not included are messages on
+  // their way to other nodes, outstanding asynchronous operations, the slow log and the histograms,
+  // thread stacks, free memory that malloc keeps, and what the application holds.
   uint64_t total_bytes = 0;
-  // The memory of deleted large values is returned to the system in the background. The unfreed_
-  // fields count what has not been returned yet, and unfreed_bytes includes copies of large values.
-  // freed_values counts the values returned since the node started.
+  // A background thread returns the memory of deleted or overwritten large values (64 KiB or more)
+  // to the operating system. unfreed_values and unfreed_bytes count what still waits for that
+  // thread. freed_values counts the values that the thread has handled since the node started.
   uint64_t unfreed_values = 0;
   uint64_t unfreed_bytes = 0;
   uint64_t freed_values = 0;
-  // Memory that the allocator took for entries, divided by what they need; 0:
-  // unknown.
+  // The memory that the allocator took for entries, divided by what they need, or 0 if unknown.
   double fragmentation = 0;
   // Set if the group overrules this node's max_memory or eviction, because the option would evict
   // keys that the group has kept so far. The text names the option and says what to do. Otherwise
@@ -282,8 +282,9 @@ struct MemoryStatus {
   std::string warning = {};
 };
 
-// Counts the timed operations that took less than `below`, but not less than the bucket before. A
-// bucket is 1/16 of a power of two wide; empty ones are left out.
+// One bucket of a latency histogram. It counts the timed operations that took less than `below` and
+// belong to no earlier bucket. There are 16 buckets between two powers of two. Empty buckets are
+// omitted.
 struct LatencyBucket {
   absl::Duration below;
   uint64_t count = 0;
@@ -400,7 +401,7 @@ struct CacheStatus {
   uint64_t undelivered_invalidations = 0;
 };
 
-// One of the largest entries found by the last walk over the keys.
+// One of the largest entries found by the last background scan of all keys.
 struct BigKey {
   int database = 0;
   std::string key;     // The first 128 bytes of the key.
@@ -447,8 +448,8 @@ struct StoreStatus {
 };
 
 // Counts how often a node has resynchronized as a replica since it started. A full sync copies all
-// data from the master. A rewind undoes the records that only this node has, by fetching just their
-// keys.
+// data from the master. A *rewind* undoes log records that the master does not have: the node
+// fetches the master's values of just the keys that those records changed.
 struct ReplicaCounters {
   uint64_t full_syncs = 0;
   uint64_t resumed_full_syncs = 0;  // Full syncs that continued after the stream broke.
@@ -550,8 +551,10 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
   std::string failover_mode_warning = {};
   // Says which of Options::databases, max_key_bytes and max_value_bytes the group overrules.
   std::string limits_warning = {};
-  // True if this node still has every write that it has acknowledged, and its identity is not in
-  // doubt. After a power cut, a member counts towards a failover only when this is true again.
+  // True if a failover may rely on this node: the node is known to still have every write that it
+  // has acknowledged, and is not suspected of running on an old copy of its data_dir. A power cut
+  // can lose unsynced writes, so afterwards a member counts towards a failover only when this is
+  // true again.
   bool formed = false;
   // True if the group no longer accepts this node's identity, because its data_dir is an old copy
   // or the group was recovered without it. `unavailable_reason` says what to do.
@@ -584,9 +587,9 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
   // How many witnesses (witness.h) this node currently hears from. A vigil-server's sentinels are
   // witnesses.
   int witnesses = 0;
-  // How many witnesses must agree on a failover. The value is 1 while no witness is present to
-  // report its quorum. It is 0 if the group does not rely on witnesses, or if the node runs release
-  // 0.4.
+  // How many witnesses must agree on a failover. The node learns this number from the witnesses,
+  // and assumes 1 until it has heard from a witness. The value is 0 if the group does not rely on
+  // witnesses, or if the node runs release 0.4.
   int witnesses_needed = 0;
   // How many callers this node's own port has refused for a wrong or missing credential. A Redis
   // port counts its own, as acl_access_denied_auth in INFO.

@@ -2,7 +2,7 @@
 //
 //   std::stop_source stop;  // stop.request_stop() from any thread
 //   node->admin().Backup(dir, {.timeout = absl::Minutes(5),
-//                      .cancel = stop.get_token()});
+//                              .cancel = stop.get_token()});
 //
 // The call returns at the time-out or when it is cancelled, even if the disk does not answer. The
 // task then stops before its next step, and is undone. A step that hangs in the kernel, because the

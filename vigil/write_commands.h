@@ -71,14 +71,19 @@ class WriteCommands : public Collections<WriteCommands> {
   //                        write was applied here, and its outcome is unknown;
   //                        without one nothing was applied
   // ReasonOf(status) tells the causes of one code apart (reason.h).
-  // A write whose condition does not hold is not an error: `applied` is false.
-  // (In a batch it is an error, because a batch is applied as a whole or not at all.) With kQuorum
-  // and kQuorumDurable, a quorum first confirms the result of a write that changed nothing, and the
-  // errors kAborted, kNotFound and kOutOfRange, so that no failover contradicts them; if that takes
-  // too long, the error is kUnavailable, or kDeadlineExceeded if the write was forwarded.
-  // With a time-out of zero or less, a write does not wait. A write that is invalid, whose
-  // condition does not hold, or for which no room can be made, evicts nothing, unless another
-  // writer causes that after room was made.
+  //
+  // A write whose condition does not hold is not an error: `applied` is false. (In a batch it is an
+  // error, because a batch is applied as a whole or not at all.)
+  //
+  // The result of a write that changed nothing, and the errors kAborted, kNotFound and kOutOfRange,
+  // may depend on earlier writes that a failover could still lose. So with kQuorum and
+  // kQuorumDurable, the call first waits until a quorum confirms the data that it saw. If that
+  // takes too long, the error is kUnavailable, or kDeadlineExceeded if the write was forwarded.
+  //
+  // With a time-out of zero or less, a write does not wait.
+  //
+  // Keys are evicted for a write only if the write is valid, its condition holds, and eviction
+  // makes enough room. The keys stay evicted if a concurrent writer then makes the write fail.
 
   // Replaces the value of the key, and its expiry unless `options` keep it.
   absl::StatusOr<SetResult> Set(std::string_view key, std::string_view value,

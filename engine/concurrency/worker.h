@@ -42,9 +42,9 @@ class Worker {
   static constexpr MonoTime kIdle = MonoTime::InfiniteFuture();
   // How long an idle thread stays. This is several thousand times the cost of starting a thread.
   static constexpr absl::Duration kLinger = absl::Milliseconds(250);
-  // Replaces kLinger if the thread was needed again within this time, as for a sync each second.
-  // Threads that keep exiting and restarting exchange their malloc arenas, until every arena has
-  // grown to the size that the most demanding work needs.
+  // Replaces kLinger if the thread was needed again this soon after it exited, as for a sync each
+  // second. Frequent restarts waste memory: each new thread may get a different malloc arena, so in
+  // time every arena grows to the size that the most demanding work needs.
   static constexpr absl::Duration kLingerIfRecurring = absl::Seconds(2);
 
   Worker(const char* name, Step step) : name_(name), step_(std::move(step)) {}

@@ -16,9 +16,9 @@ bool IsPlainString(const RecordView& effect) {
   return effect.value_type == ValueType::kString && !IsHidden(effect.database);
 }
 
-// Returns true if the effect counts towards the memory that a write needs. Internal entries do not
-// count, nor does page 0 of a collection (record/head.h). Deleting a collection writes its page 0,
-// and must work even when memory is full.
+// Returns true if the effect (the change of one key) counts towards the memory that a write needs.
+// Internal entries do not count, nor does page 0 of a collection. Deleting a collection stores the
+// list of its pages to be freed in page 0 (record/head.h), and must work even when memory is full.
 bool CountsAsData(const RecordView& effect) {
   return effect.database <= kCacheDatabase ||
          (effect.database != kOwnDatabase && IdOfPageZero(effect.key) == 0);
@@ -56,8 +56,9 @@ Draft::Change& Draft::Open(const KeyRef& key) {
   }
   std::string_view name = key.key;
   const size_t stored_size = StoredSize(key.stored);
-  // A key of kOwnDatabase is always copied. DataSet::Commit reads such a key again after applying
-  // the change, when the old cell may have been freed.
+  // The change needs a lasting view of the key's name, and normally points into the stored entry.
+  // The name of an internal key (kOwnDatabase) is copied instead, because DataSet::Commit reads it
+  // again after applying the change, which may free the stored entry.
   if (key.stored.cell != nullptr && key.database != kOwnDatabase) {
     name = key.stored.cell->key();
   } else if (name.size() <= room()) {
@@ -336,9 +337,9 @@ bool Draft::Adds() const {
 
 // --- The commit
 
-// Moves the effects on whole databases to the front of the record. The database mapping comes
-// first, so that a change stream reports the other effects under the new numbers. The flushes come
-// next, because a flush does not remove keys that its own record writes.
+// Moves the effects of SWAPDB and FLUSHDB to the front of the record. The swap comes first, so that
+// subscribers see the other changes under the new database numbers. The flushes come next, because
+// any key that this record still sets in a flushed database was written after the flush.
 [[gnu::noinline]] void Draft::PutDatabasesFirst() {
   std::ranges::stable_sort(changes_, {}, [](const Change& change) {
     const bool own = change.effect.database == kOwnDatabase;

@@ -23,9 +23,10 @@ struct TransactionScope {
   // How long the transaction may hold its locks before the node counts as busy. A node that stays
   // busy counts as down (replication/watchdog.h).
   absl::Duration busy_after = absl::InfiniteDuration();
-  // The log index at which the caller read the versions that the transaction compares, or 0. The
-  // transaction fails with kAborted if those versions may now mean something else: if databases
-  // were swapped since, or if `lost` says that the record at this index was lost.
+  // For an optimistic transaction, the caller reads keys first, and the transaction checks that
+  // their versions are unchanged. `read_at` is the log index at the time of those reads, or 0. An
+  // equal version proves nothing if databases were swapped since then, or if a failover has
+  // discarded the record at that index (`lost`). In both cases the transaction fails with kAborted.
   uint64_t read_at = 0;
   bool lost = false;
   // The value of Engine::gate() when the writer learned that it may write, or 0 for no check. The

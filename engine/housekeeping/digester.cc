@@ -121,10 +121,11 @@ void Digester::BeginScans(const std::shared_ptr<Sink>& sink) {
     data_.Write(i, [&](Shard& shard) { shard.BeginDigest(sink); });
 }
 
-// Starts a scan in every shard, and then appends the digest request to the log. This order makes
-// the digest exact at the request's index. An earlier writer keeps its shards locked until it has
-// applied its record, so the scans see its changes. A later writer finds the scan in place, and
-// passes it the old value before changing a key.
+// Starts a scan in every shard, and then appends the digest request to the log. The digest (a
+// checksum of all keys) must reflect exactly the records before the request, although writes
+// continue. A writer with an earlier record keeps its shards locked until it has applied the
+// record, so the scans see its changes. A writer with a later record finds the scan already
+// started. Before it changes a key that is not scanned yet, it adds the old value to the digest.
 void Digester::AppendRequest(const std::shared_ptr<Sink>& sink) {
   BeginScans(sink);
   const std::string key =

@@ -1,4 +1,5 @@
-// FlushTask reports the progress of erasing flushed keys to the TaskRegistry.
+// FLUSHDB and FLUSHALL only hide keys, which are then erased in the background. FlushTask reports
+// the progress of that erasing to the TaskRegistry.
 //
 // Thread-compatible. Lifetime: the constructor's arguments must outlive this object.
 #ifndef VIGIL_ENGINE_HOUSEKEEPING_FLUSH_TASK_H_

@@ -65,7 +65,9 @@ bool LazyFree::FreeSomeIn(Shard& shard) {
     return shard.FindStored(data_.Hash(database, key), database, key);
   };
   const Cell* const orphan = find(0);
-  // If the list of pages is gone, the database was flushed. Erase flushed entries without logging.
+  // Page 0 of a deleted collection (its *orphan*) lists the pages still to be freed. If it is not
+  // found, a FLUSHDB has since hidden it along with those pages. Every node erases flushed entries
+  // by itself, so no record is needed.
   if (orphan == nullptr) {
     shard.EraseSomeFlushed();
     return true;

@@ -117,7 +117,8 @@ class CellHeap {
   static size_t BytesOf(const Cell& cell);
 
   // Allocates a cell. `draft` must be null, empty, or have the same key and value as `content`. The
-  // draft's memory is reused if its layout matches, so not if just one of the two has an expiry.
+  // draft becomes the cell if their layouts match. If only one of them has an expiry field, a new
+  // cell is built instead.
   Cell* Make(const Cell::Content& content, CellDraft* draft = nullptr);
   // Copies a cell to another place. The caller frees `cell`.
   Cell* Copy(const Cell& cell);

@@ -194,10 +194,13 @@ class S3Fifo final : public Evictor {
     const bool main = QueueMark::Of(cell).main;
     (main ? main_ : small_).Left();
     if (!evicted || main) return;
-    // The ghost table gets at most one slot for each stored key. With more slots, a loop over more
-    // keys than the cache holds would replace the whole cache. The table counts towards max_memory,
-    // and allocating it at once would evict many keys. So the table grows with the number of
-    // evictions. It grows rarely, because growing clears it.
+    // Remember the evicted key in the ghost table, so that it enters the main queue if it returns.
+    // The table gets at most one slot for each stored key. With more slots, a loop over more keys
+    // than the cache holds would send them all to the main queue, and displace the hot keys.
+    //
+    // The table counts towards max_memory, so allocating it at once would evict many keys. Instead
+    // it grows whenever the number of evictions has doubled. Growing more often would hurt, because
+    // it clears the table.
     if (std::has_single_bit(++evictions_))
       ghost_.Grow(std::min(main_.live() + small_.live() + 1, 2 * evictions_));
     ghost_.Add(hash);

@@ -37,8 +37,10 @@ bool MayOverwriteInPlace(const Cell& cell, const Cell::Content& content) {
            (before == after ||
             (!cell.overflow() && CellSizes::ClassOf(before) == CellSizes::ClassOf(after)));
   }
-  // Reuse a large cell only if it keeps its value's bytes and no reader has pinned it. A new large
-  // value gets a new cell, which the writer may have built before locking the shard.
+  // The size is unchanged, so a small cell can be reused. A large cell is reused only if `content`
+  // points to the cell's own value, as when just the expiry changes, and no reader has pinned the
+  // cell. A new large value gets a new cell, which the writer may have built before locking the
+  // shard.
   return !IsLarge(cell) || (content.value.data() == cell.value().data() && !IsPinned(cell));
 }
 
@@ -198,8 +200,10 @@ void Shard::Restore(uint64_t hash, uint8_t database, std::string_view key,
 
 Cell* Shard::Store(uint64_t hash, const RecordView& effect, Cell* cell, bool loaded,
                    CellDraft* draft) {
-  // Internal entries do not raise newest_. The entry of a flush is stored just before Flush() is
-  // called, and would otherwise make Flush() scan all cells of the shard.
+  // Flush() implements FLUSHDB. It must scan the shard for surviving keys only if newest_, the
+  // highest version of any key, has reached the index of the flush. The flush itself is first
+  // stored as an internal entry with that index. So internal entries must not raise newest_, or
+  // they would force the scan.
   if (effect.database != kOwnDatabase) newest_ = std::max(newest_, effect.index);
   if (cell == nullptr) return Insert(hash, effect, loaded, draft);
   if (effect.index <= cell->version()) return nullptr;

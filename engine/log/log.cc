@@ -163,8 +163,9 @@ void Log::WakeOnPersisted(uint64_t index) {
   uint64_t before = wake_up_to_;
   while (before < index && !wake_up_to_.compare_exchange_weak(before, index)) {
   }
-  // Without a storage, always notify. A concurrent append may be about to advance the persisted
-  // index, and MarkPersisted() will never be called.
+  // Notify now if `index` is already persisted. Otherwise MarkPersisted() will do it. Without a
+  // storage, each append advances the persisted index itself and MarkPersisted() is never called,
+  // so always notify.
   if (memory_only_ || persisted_index() >= index) progress_signal_.Notify();
 }
 
@@ -339,8 +340,9 @@ absl::Status Log::AwaitPersisted(uint64_t index, const Limit& limit) {
   const std::stop_callback wake(limit.stop, [this] { persisted_signal_.Notify(); });
   for (;;) {
     const uint64_t seen = persisted_signal_.Seen();
-    // Read the persisted index under the lock, through persisted_mark(). Otherwise this thread
-    // could see AppendPersisted() half done, and wait for a notification that it never sends.
+    // Read the persisted index under the lock, through persisted_mark(). AppendPersisted() raises
+    // the last index and then the persisted index under that lock, and does not notify
+    // persisted_signal_. A thread that read between the two updates would never be woken.
     if (persisted_mark().index >= index) return absl::OkStatus();
     if (failed_) return health();
     if (absl::Status s = limit.Check(); !s.ok()) return s;

@@ -68,8 +68,10 @@ void Syncer::Tick() {
 
 MonoTime Syncer::Run() {
   while (background_ && log_.healthy()) {
-    // A request above last_index() was meant for a longer log that has since been replaced. It may
-    // have masked a lower request for the current log, so sync to be safe.
+    // requested_ keeps only the highest index that was requested. If a resync has replaced the log
+    // by a shorter one, that index may lie beyond the log's end, and Request() then ignores newer
+    // requests because they are lower. So reset such an index, and sync in case a request was
+    // ignored.
     uint64_t requested = requested_;
     const bool outdated =
         requested > log_.last_index() && requested_.compare_exchange_strong(requested, 0);

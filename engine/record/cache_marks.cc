@@ -18,9 +18,11 @@ struct MarkTable {
   size_t marks;  // The maximum number of marks in one bucket.
 };
 
-// Returns the size of a scope's table of marks. A mark is the log index of an invalidation. The
-// mark of a key only has to outlast the loads in flight. The marks of tags and caches are compared
-// with stored entries, so they should last longer. All tables together take less than 500 KB.
+// Returns the size of the table that remembers the invalidations of one scope: keys, tags or whole
+// caches. Each invalidation is stored as a *mark*, which is its log index. A full bucket drops its
+// oldest mark. A key's mark only serves to reject a value that was being loaded during the
+// invalidation, so small buckets suffice. The marks of tags and caches are checked when an entry is
+// read, so they should last longer. All tables together take less than 500 KB.
 MarkTable TableOf(CacheScope scope) {
   if (scope == CacheScope::kTag) return {1024, 16};
   if (scope == CacheScope::kCache) return {kClearBuckets, 16};
@@ -86,9 +88,10 @@ uint64_t FindMark(const KeyState& bucket, uint64_t hash) {
   return std::max(listed, floor);
 }
 
-// The new mark is stored as kOwnIndex, a placeholder for the index that this write will get. The
-// placeholders of earlier writes are replaced by bucket.version. Those of this write stay, because
-// a bucket that this write has already changed has the version kOwnIndex.
+// A write does not know its log index yet. So the new mark is stored as the placeholder kOwnIndex,
+// which readers interpret as the bucket's version. This write will change that version, so
+// VisitBucket() first replaces the previous write's placeholders by the real index. If this write
+// has already changed the bucket, bucket.version is itself kOwnIndex, and the placeholders stay.
 std::string WithMark(const KeyState& bucket, const MarkId& mark) {
   std::string bytes(kFloorBytes, '\0');
   uint64_t floor = VisitBucket(bucket, [&](uint64_t hash, uint64_t index) {

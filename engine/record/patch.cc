@@ -12,7 +12,9 @@ namespace {
 // No write produces a value or a page that is longer than this.
 constexpr size_t kPatchedBytesMax = kRecordBytesMax / 2;
 
-// An edit ends where this many consecutive bytes are equal. Compilers inline a memcmp of this size.
+// ForEachDifference() compares an old and a new value, and reports each range that differs as one
+// edit. A range ends where the two values agree again for this many consecutive bytes. Compilers
+// inline a memcmp of this size.
 constexpr size_t kCompared = 16;
 bool SameBlock(const char* a, const char* b) { return std::memcmp(a, b, kCompared) == 0; }
 

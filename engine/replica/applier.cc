@@ -20,10 +20,13 @@ bool IsSwapOrNote(const EncodedRecord& each) {
 
 }  // namespace
 
-// The visible index (the highest index that a read may have seen) is raised before records are
-// applied, but never past a database swap that is not applied yet. The reason is that a replica
-// reports this index with the versions that it has read, and the master interprets those versions
-// with the database mapping at that index.
+// Applies `records`, and raises the visible index, which is the highest index that a read may have
+// seen. Normally the index is raised first, for many records at once.
+//
+// A SWAPDB needs more care. A transaction on a replica sends the visible index to the master, which
+// aborts the transaction if databases were swapped after that index. If the index were raised
+// early, a read from before the swap would pass that check. So a swap is applied and made visible
+// in one step, with all shards locked.
 bool Applier::ApplyVisibly(absl::Span<const EncodedRecord> records) {
   bool found_bases = true;
   for (;;) {

@@ -61,8 +61,8 @@ absl::Status RequireAbsent(const std::string& dir) {
   return error ? Refused(dir, error.message()) : absl::OkStatus();
 }
 
-// Reads the checkpoint and the last index of the data in `dir`. Returns the generation of its
-// snapshot.
+// Fills `manifest` with two log indexes of the database in `dir`: where its snapshot begins, and
+// where its log ends. Returns the snapshot's generation, a number that changes with each snapshot.
 absl::StatusOr<uint64_t> ReadPosition(const std::string& dir, BackupManifest& manifest) {
   const auto db = OpenRocksDbReadOnly(dir);
   if (!db.ok()) return db.status();
@@ -242,7 +242,8 @@ absl::Status CreateDataDir(const std::string& data_dir, const Limit& limit,
   const auto claim = ClaimDirectory(claimed);
   if (!claim.ok()) return claim.status();
   const absl::Cleanup remove = [&] { RemoveTree(claimed).IgnoreError(); };
-  // A storage locks its directory, so it cannot use the claimed directory itself.
+  // Give `fill` a subdirectory. `fill` may open a storage, which locks its own directory, and
+  // `claimed` is already locked by this function.
   const std::string scratch = claimed + "/data";
   if (absl::Status s = fill(scratch); !s.ok()) return s;
   if (absl::Status s = limit.Check(); !s.ok()) return s;

@@ -1,16 +1,15 @@
 // A backup is a directory with the files of a database as of one moment, and the file BACKUP
 // (backup_manifest.h). BACKUP is written last, so a directory without it is not a complete backup.
 //
-// Tables are hard links where the file system allows it. Such a backup
-// takes little time, and no space until the database has rewritten the tables that it shares.
+// Tables are hard links where the file system allows it. Such a backup takes little time, and no
+// space until the database has rewritten the tables that it shares.
 //
-// A restored node has the data of the old node, but it is another node. So the named values with
-// the old node's identity, promises and votes are dropped.
+// A restored node has the data of the old node, but it is another node. So a restore drops the
+// metadata entries (named values) with the old node's identity and election state.
 //
-// All functions check `limit` after each block of a file and between
-// their steps. They then end with kDeadlineExceeded or kCancelled, as
-// after any error. Single RocksDB calls are not interrupted: opening a database, and making a
-// checkpoint, which copies the tables if the
+// Functions that take a `limit` check it after each block of a file and between their steps. If the
+// limit is reached, they clean up and return kDeadlineExceeded or kCancelled. Single RocksDB calls
+// are not interrupted: opening a database, and making a checkpoint, which copies the tables if the
 // backup is on another file system.
 #ifndef VIGIL_ENGINE_ROCKSDB_BACKUP_H_
 #define VIGIL_ENGINE_ROCKSDB_BACKUP_H_

@@ -74,7 +74,8 @@ absl::Status BlobCursor::VisitFrom(uint64_t index, absl::FunctionRef<bool(const 
     generation = blob_.generation;
     if (!ReadParts() || !visit(blob_)) break;
   }
-  // Skip the check if `visit` stopped in the newest generation, which nothing can have replaced.
+  // Skip the second seek if `visit` stopped in the newest generation. Only a tail with a higher
+  // generation could have replaced those blobs, and there is none.
   if (!status_.ok() || (valid_ && generation == newest_)) return status_;
   SeekBefore(valid_ ? last : UINT64_MAX);
   if (!valid_) return status_;

@@ -1,4 +1,5 @@
-// Reads and writes the blobs of the log in the database. A blob holds the records of one flush.
+// Reads and writes the blobs of the replication log in the database. A blob is a run of consecutive
+// log records that were appended together.
 //
 // RocksDB copies each value twice, into a batch and into a memtable. So the records of a large blob
 // are written as several rows (parts), followed by the blob's own row. Parts without that final row

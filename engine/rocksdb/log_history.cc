@@ -65,7 +65,8 @@ class RocksDbHistory final : public LogHistory {
                         const Limit& limit) const override;
 
  private:
-  // Both check what a start would check, and end at the first error of `visit`.
+  // VisitSnapshot() and VisitLog() return kDataLoss for missing or damaged data. They stop at the
+  // first error that `visit` returns.
   absl::Status VisitSnapshot(absl::FunctionRef<absl::Status(std::string_view)> visit) const;
   // Visits exactly the records after the checkpoint and up to `last`.
   absl::Status VisitLog(uint64_t last,
@@ -92,7 +93,8 @@ absl::Status RocksDbHistory::VisitSnapshot(
   return absl::DataLossError(absl::StrCat("the snapshot in '", dir_, "' is damaged"));
 }
 
-// Such a blob comes back if the file with its deletion is lost.
+// Returns true if `blob` belongs to a log tail that was truncated after a failover. Such a blob was
+// deleted, but reappears if the RocksDB file that holds the tombstone is lost.
 bool RocksDbHistory::WasRewound(const Blob& blob) const {
   return std::ranges::any_of(superblock_.rewinds, [&](const auto& rewind) {
     const auto& [generation, last_kept] = rewind;
@@ -127,7 +129,8 @@ absl::Status RocksDbHistory::VisitLog(
 
 absl::Status RocksDbHistory::ForEachChange(uint32_t kinds,
                                            absl::FunctionRef<void(const ChangeView&)> visit) const {
-  // Only the snapshot tells how the databases were swapped before the log begins.
+  // Load the mapping of database numbers from the snapshot. Each SWAPDB changes that mapping, and
+  // the swaps before the snapshot are not in the part of the log that is read here.
   DatabaseNumbers numbers;
   const absl::Status read = VisitSnapshot([&](std::string_view blob) {
     ForEachOfType(blob, RecordType::kSet, [&](const RecordView& entry) {
@@ -136,7 +139,8 @@ absl::Status RocksDbHistory::ForEachChange(uint32_t kinds,
     return absl::OkStatus();
   });
   if (!read.ok()) return read;
-  // A filter passes either the protected database or all others.
+  // Two filters are needed to get all changes. One filter matches either the ordinary databases or
+  // the protected database (which cannot be flushed), but never both.
   const ChangeFilter filters[] = {{.kinds = kinds},
                                   {.kinds = kinds & kAllChanges, .database = kProtectedDatabase}};
   return VisitLog(last_index_, [&](const LogSlice& slice) {
@@ -154,7 +158,8 @@ absl::Status RocksDbHistory::ForEachChange(uint32_t kinds,
   });
 }
 
-// The copy is written as a full sync is, so no later record ever gets into its files.
+// Builds a new database from the snapshot and the records up to `index`, as a replica does in a
+// full sync. No file is copied, so the new directory holds no trace of later records.
 absl::Status RocksDbHistory::CopyUpTo(uint64_t index, const std::string& data_dir,
                                       const MetaMap& meta, const Limit& limit) const {
   if (index < oldest_index() || index > last_index_) {
@@ -204,7 +209,9 @@ absl::StatusOr<std::unique_ptr<LogHistory>> LogHistory::Open(const std::string& 
   if (!superblock.ok()) return superblock.status();
   const auto last_index = LastIndexOf(**db, *superblock);
   if (!last_index.ok()) return last_index.status();
-  const auto mark = SyncedMark::Read(dir);  // A backup has none.
+  // Check against the file SYNCED, which says how far the log was synced. A backup has no such
+  // file.
+  const auto mark = SyncedMark::Read(dir);
   if (mark && SyncedMark::Content{superblock->serial, *last_index} < mark->content)
     return absl::DataLossError(absl::StrCat("'", dir, "' is damaged: it lacks synced writes"));
   return std::make_unique<RocksDbHistory>(dir, *std::move(lock), *std::move(db),

@@ -52,9 +52,10 @@ rocksdb::DBOptions DatabaseOptions(WALRecoveryMode mode, rocksdb::Env* env) {
   // Spreads the write-back, so that an fsync finds little left to do.
   options.wal_bytes_per_sync = 1 << 20;
   options.bytes_per_sync = 1 << 20;
-  // Keep the database's id out of the manifest, so that a restored backup gets a new id. The notes
-  // in its write-ahead log on how much was synced (wal_stamps.h) are then ignored. They may be
-  // wrong for a copy of a log that was still growing.
+  // Keep the database's id out of the manifest, so that a restored backup gets a new id. Each batch
+  // in the write-ahead log notes how far the log was synced, and a note counts only under the id
+  // that wrote it (wal_stamps.h). A backup may copy a log that is still growing, so its notes may
+  // claim writes that the copy lacks. The backup would then be reported as damaged.
   options.write_dbid_to_manifest = false;
   options.max_background_jobs = 2;
   // Limit the open tables. A long log has thousands, and they share the file descriptors of the
@@ -148,8 +149,8 @@ Opened OpenWith(const std::string& dir, const RocksDbOptions& options, WALRecove
   auto env = std::make_unique<RocksDbJobs>(files);
   rocksdb::DBOptions how = DatabaseOptions(mode, env.get());
   how.listeners.push_back(tables->listener());
-  // The disk overhead beyond the live rows is bounded in units of the volume (files/volume.h), here
-  // and in Families(). DiskBudget bounds the live rows.
+  // Scale RocksDB's files to the disk, so that their overhead cannot fill a small disk. `unit` is a
+  // 64th of the volume, and at most 16 MiB. DiskBudget limits the live data separately.
   const uint64_t unit = VolumeUnitBytes(dir);
   // This limit also bounds the time to open the database, which replays the write-ahead log.
   how.max_total_wal_size = unit + unit / 2;
@@ -344,8 +345,8 @@ absl::Status CheckSynced(const std::string& dir, const RocksDb& db, uint64_t sta
       dir, absl::StrCat("only ", there, " of ", synced, " synced changes are readable"));
 }
 
-// Checks that a cut of the write-ahead log at its break loses only what
-// was never synced.
+// Called if the write-ahead log has a corrupt record. Checks that truncating the log at that record
+// would lose only writes that were never synced.
 absl::Status CheckBreak(const std::string& dir, const RocksDbOptions& options) {
   const Opened cut = OpenWith(dir, options, WALRecoveryMode::kPointInTimeRecovery,
                               /*read_only=*/true);

@@ -15,7 +15,7 @@
 
 namespace vigil::engine {
 
-// A row of the log: what one flush wrote.
+// A row of the log: a run of consecutive records that were appended together.
 struct Blob {
   uint64_t size() const { return size_in_parts.value_or(records.size()); }
   uint64_t end() const { return offset + size(); }

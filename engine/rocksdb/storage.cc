@@ -39,6 +39,9 @@ void SetMeta(const MetaMap& values, Superblock& superblock) {
   for (const auto& [name, value] : values) superblock.meta[name] = value;
 }
 
+// The Storage on RocksDB. One row, the superblock, names the current snapshot and holds the node's
+// metadata.
+//
 // The log and the superblock go through RocksDB's one write-ahead log, so whatever a crash leaves
 // is a prefix of their writes: no superblock names a snapshot that is ahead of the log. (When
 // RocksDB writes a memtable to a file, it first syncs the older write-ahead logs, for the same
@@ -231,8 +234,9 @@ absl::Status RocksDbStorage::Backup(const std::string& dir, const MetaMap& label
 
 absl::Status RocksDbStorage::KeepAsDamaged() {
   const std::string folder = absl::StrCat(dir_, "/", schema::kDamagedFolder);
-  // Never remove the files of an earlier repair that is incomplete. The superblock that shows this
-  // needs no sync here, because BeginStaging has synced it.
+  // If an earlier repair has not finished replacing the data, keep the damaged files that it set
+  // aside. The superblock says whether it has finished. That superblock must be durable before any
+  // files are removed, and the caller's BeginStaging() has already synced it.
   if (!damaged_.empty() && !damaged_.AreReplaced(writer_.superblock()->meta)) {
     return absl::FailedPreconditionError(
         "the files of an earlier repair are kept instead, because that repair is not complete");

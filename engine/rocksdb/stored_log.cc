@@ -87,8 +87,10 @@ absl::Status StoredLog::Append(uint64_t first, uint64_t last, std::string_view r
 }
 
 BlobCursor StoredLog::Blobs() const {
-  // Read the generation before creating the iterator. Otherwise the cursor could see both a staged
-  // tail and the tail that it replaces.
+  // Read the log's generation (its highest committed key prefix) before creating the iterator. A
+  // replacement tail is written under a higher prefix, and one commit then raises the generation
+  // and deletes the old tail. An iterator from before that commit, with the generation from after
+  // it, would show both tails.
   const uint64_t newest = writer_.superblock()->log_generation;
   auto rows = db_.Iterate(db_.log());
   // Read log_begin after creating the iterator. The tables before that key are deleted in any

@@ -10,8 +10,8 @@
 namespace vigil::engine {
 namespace {
 
-// How often the disk budget is checked. The check runs even without writes: keys may have been
-// flushed, and other programs may have filled the volume.
+// How often the disk budget is checked. The check runs even without writes: the data may have
+// shrunk after a FLUSHDB, and other programs may have filled the volume.
 constexpr absl::Duration kBudgetCheckPeriod = absl::Seconds(30);
 // The shorter period that applies while writers wait for disk space to be freed.
 constexpr absl::Duration kBudgetCheckPeriodWhileLow = absl::Milliseconds(250);
@@ -97,7 +97,8 @@ absl::Status Checkpointer::CheckAndSnapshot(bool demanded) {
 }
 
 absl::Status Checkpointer::WriteSnapshot(bool demanded) {
-  // Do not share chunks with full syncs, whose chunks must fit into replication messages.
+  // A SnapshotCache lets concurrent iterators reuse each other's encoded chunks. Use a private
+  // cache, because the chunks of a full sync must fit into replication messages, and ours need not.
   SnapshotCache unshared;
   SnapshotIterator entries(data_, log_, unshared, /*resume=*/std::nullopt);
   absl::Status s = Stored(storage_.BeginStaging(entries.begin_index(), entries.hash_seed()));

@@ -21,8 +21,9 @@ constexpr size_t kRecordOverheadBytes = 3;
 // not progress evenly.
 constexpr double kGrantedAtOnce = 0.125;
 
-// Estimates how many bytes of records fit into `bytes` of table files. A short log is assumed to
-// have no overhead: its files are mostly trimmed records, and say nothing about the ratio.
+// Estimates how many bytes of records fit into `bytes` of RocksDB table files, from the ratio
+// between the present log's records and its files. For a short log the ratio is taken to be 1,
+// because its files mostly hold records that are trimmed but not deleted yet.
 int64_t RecordsInFiles(int64_t bytes, const StorageRoom& room) {
   if (room.log_file_bytes <= room.log_bytes || room.log_bytes <= 4 * room.unit_bytes) return bytes;
   return static_cast<int64_t>(static_cast<double>(bytes) * static_cast<double>(room.log_bytes) /
@@ -62,14 +63,18 @@ DiskPlan DiskPlan::Of(uint64_t log_disk_bytes, int64_t data_bytes, const Storage
   const int64_t beyond_floor = data_bytes + unit - (room.free_bytes + room.reserve_bytes);
   plan.fits = beyond_floor <= 0;
   if (!plan.fits) plan.kept = 0;
-  // Compute how much space the volume lacks. Include the growth of the data since the last
-  // snapshot, because the snapshot that stays on disk will grow by as much.
+  // Compute how much space the volume lacks. If the data have grown since the last snapshot, the
+  // next snapshot will permanently take that much more space than the one it replaces. So the
+  // growth does not count as spare space.
   plan.missing =
       std::max({spare_min - spare - std::min<int64_t>(shrunk, 0), beyond_floor, int64_t{0}});
   if (!flushed || plan.missing > 0) return plan;
 
-  // The log may grow as if the flushed data were still there, and by `log_disk_bytes` more. The
-  // higher limit outlasts the hold, so that writers have room during the snapshot that follows.
+  // A database was flushed (FLUSHDB or FLUSHALL) since the last snapshot. An operator needs that
+  // snapshot to undo the flush, so the next snapshot is postponed. This is called a *hold*.
+  // Meanwhile the log may grow to the size of the data before the flush, plus `log_disk_bytes`. The
+  // limit for writers stays raised after the hold has ended, or they would stall during the
+  // postponed snapshot.
   const int64_t held_until = std::min(std::max(rare, flushed->peak_bytes) + for_replicas, half);
   plan.limit = std::max(plan.limit, held_until + plan.snapshot_at / 2);
   plan.held = flushed->is_recent && room.replay_bytes < held_until;
@@ -129,7 +134,9 @@ StorageRoom DiskBudget::Measure() {
   return room;
 }
 
-// This must follow the measuring of the data, or a flush could shrink them unnoticed.
+// Checks whether a database was flushed since the last snapshot, and returns nullopt if not. Call
+// it after measuring data_bytes_. In the other order, a flush between the two steps would shrink
+// the data without starting a hold, and a snapshot could become due at once.
 std::optional<DiskPlan::Flushed> DiskBudget::UpdateHold(const StorageRoom& room) {
   if (!enforced_) return std::nullopt;
   const uint64_t snapshot_index = storage_.snapshot().end_index;

@@ -33,7 +33,8 @@ namespace vigil::engine {
 
 // The limits that follow from one measurement of the disk. Sizes are in bytes of records.
 struct DiskPlan {
-  // Describes a flush since the present snapshot (flush_hold.h).
+  // Describes a flush (FLUSHDB or FLUSHALL) since the present snapshot. The next snapshot is then
+  // postponed, so that an operator can still recover the deleted keys (flush_hold.h).
   struct Flushed {
     int64_t peak_bytes;
     bool is_recent;

@@ -1,10 +1,12 @@
-// FlushHold: decides how long the snapshot from before a flush is kept.
+// FlushHold decides how long the snapshot from before a flush (FLUSHDB or FLUSHALL) is kept. That
+// period is called the *hold*.
 //
 // A flush shrinks the data, which would make a new snapshot due at once. But an operator needs the
 // old snapshot and the log after it to undo the flush (rocksdb/log_history.h).
 //
-// Records carry no time, so a hold begins when the flush is noticed. The caller stores the hold as
-// a named value. Otherwise each restart would begin a new hold, and the log could grow without end.
+// Records carry no time, so a hold begins when the flush is noticed. The caller saves the hold in
+// the storage's metadata. Otherwise each restart would begin a new hold, and the log could grow
+// without end.
 //
 // Pure. Thread-compatible.
 #ifndef VIGIL_ENGINE_SNAPSHOT_FLUSH_HOLD_H_

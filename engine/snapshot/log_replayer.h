@@ -1,16 +1,13 @@
-// LogReplayer: applies a log to shards that nobody else uses yet, on
-// several threads.
+// LogReplayer applies a log to shards that nobody else uses yet, on several threads.
 //
 //   Add(records) ─▶ every thread reads all, and applies those of its own shards
 //
 // The order of the log is kept only within each shard. That suffices, because nobody sees the
-// shards before the replay is complete. Each thread collects a few effects and prefetches their
-// buckets before it applies the
-// first one, so that their cache misses overlap.
+// shards before the replay is complete. Each thread collects a few key changes and prefetches their
+// hash table buckets before it applies the first change, so that their cache misses overlap.
 //
 // Thread-safety: one caller. Threads: "vigil-load".
-// Lifetime: `shard_set` outlives it, and is not used by anyone else
-// until Finish().
+// Lifetime: `shard_set` outlives the replayer, and is not used by anyone else until Finish().
 #ifndef VIGIL_ENGINE_SNAPSHOT_LOG_REPLAYER_H_
 #define VIGIL_ENGINE_SNAPSHOT_LOG_REPLAYER_H_
 

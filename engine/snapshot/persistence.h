@@ -39,8 +39,8 @@ class Persistence {
   Persistence(const EngineOptions& options, DataSet& data, Log& log, Storage* storage,
               Logger logger);
 
-  // Changes the fsync policy. Has no effect if the object was constructed with Fsync::kAlways,
-  // because the member state on disk then promises that every record is synced.
+  // Changes the fsync policy. Has no effect if the object was constructed with Fsync::kAlways. The
+  // node has then recorded on disk that it syncs every record, and relies on that after a crash.
   void SetFsync(Fsync policy);
 
   void Start();

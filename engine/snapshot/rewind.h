@@ -69,10 +69,12 @@ class Rewind {
   size_t bytes() const { return bytes_ + std::min(log_bytes_, ring_.bytes()); }
 
   // Calls visit(effect, of_tail) once for each key that the tail or the group's log has touched.
-  // `effect` is the key's entry as a kSet, or a kDelete if the key does not exist. If `of_tail` is
-  // false, it may also be a kPatch of the key's entry at `common`. Effects on the engine's own
-  // database come first. They include flushes, which would otherwise have to look at every key
-  // visited earlier.
+  // `of_tail` is true if the tail touched the key. `effect` is the key's entry as a kSet, or a
+  // kDelete if the key does not exist. If `of_tail` is false, it may also be a kPatch (a partial
+  // update) of the key's entry at `common`.
+  //
+  // The engine's internal entries are visited first, because they include the records of FLUSHDB.
+  // Applying a FLUSHDB after newer keys would need a scan to count the keys that survive it.
   void ForEach(absl::FunctionRef<void(const RecordView&, bool)> visit) const;
   // Moves out the log.
   LogRing TakeRing() { return std::move(ring_); }

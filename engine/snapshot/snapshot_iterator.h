@@ -57,9 +57,10 @@ class SnapshotIterator {
     uint8_t database;
     std::string key;
   };
-  // Returns true if the iteration is complete after passing the last shard's end `wraps` times. A
-  // second wrap is needed only by a resumed iterator whose begin_ lies inside the very last
-  // segment, because next_ skips over such a cursor.
+  // Returns true if the iteration is complete after passing the last shard's end `wraps` times.
+  // Normally it is complete once it has wrapped around and next_ has reached begin_ again. But
+  // next_ advances by whole segments. If a resumed iterator's begin_ lies inside the very last
+  // segment, next_ jumps over it and back to the start, so a second wrap also ends the iteration.
   bool IsComplete(int wraps) const { return wraps > 1 || (wraps == 1 && next_ >= begin_); }
   int EncodeSome(size_t bytes_max, std::string& out);
   void EncodeSegment(std::string& out);

@@ -1,5 +1,7 @@
-// StagedRewind: adapts a Rewind (rewind.h) to the Resync interface. It stages the group's log on
-// disk, and replaces the diverged tail in the storage and in the data set.
+// StagedRewind adapts a Rewind (rewind.h) to the Resync interface. A rewind undoes the *tail* of
+// this node's log: the last records, which the current master does not have. The master sends its
+// own entries for the keys that the tail changed, and its log from the point of divergence. This
+// class collects both, and then commits them to the storage and to the data set.
 //
 // Thread-safety: one caller. Lifetime: `storage` outlives it.
 #ifndef VIGIL_ENGINE_SNAPSHOT_STAGED_REWIND_H_
@@ -49,8 +51,10 @@ class StagedRewind final : public Resync {
       data.MustFinish([&] {
         rewind_.ForEach([&](const RecordView& effect, bool of_tail) {
           if (of_tail) return commit.Restore(effect);
-          // Only the group's records changed this key, so apply the change like an ordinary record.
-          // Ignore a patch that fails, because a flush may have deleted its key.
+          // The tail did not change this key, so apply the master's change like an ordinary record.
+          // A patch (a partial update of a value) fails if the master later emptied the database,
+          // because FLUSHDB is applied first here. The key is then rightly gone, so the failure is
+          // ignored.
           commit.Apply(data.EffectsOf(effect), effect.index);
         });
       });

@@ -20,7 +20,8 @@ absl::StatusOr<size_t> Staging::AddEntries(std::string records, uint64_t floor) 
 void Staging::RaiseFloor(uint64_t floor) {
   floor_ = std::max(floor_, floor);
   for (; !held_.empty(); held_.pop_front()) {
-    // Apply the deferred records up to the index floor_, and stop there. held_ ends at
+    // A log record waits in held_ until all snapshot entries still to come include its effect. That
+    // is now true up to the index floor_, so apply the records up to there. held_ ends at
     // last_index(), so its size gives the index of its first record.
     if (last_index() - held_.size() >= floor_) return;
     std::string_view bytes = held_.front();

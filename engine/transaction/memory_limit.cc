@@ -83,8 +83,9 @@ absl::Status MemoryLimit::Refuse(const MemoryNeed& need) {
               : "")));
 }
 
-// The order of the steps matters to concurrent writes. They see only the old or the new limit, and
-// they see a lower limit only after the new policy, which can enforce it.
+// Writes continue during this call, so the order of the steps matters. A higher limit is set before
+// the policy changes, and a lower limit afterwards. Otherwise a write could be refused, or keys
+// evicted, under a mix of the old and the new settings.
 void MemoryLimit::Set(size_t max_memory, Eviction policy) {
   if (max_memory != 0) data_.BeginMetering();
   const size_t bytes = OrNoLimit(max_memory);
@@ -127,8 +128,9 @@ absl::Status MemoryLimit::EvictFor(const MemoryNeed& need, absl::Span<const KeyN
                                    MonoTime deadline) {
   // Never evict for a write that alone exceeds max_memory, even while the limit is raised.
   if (need.after > target() && !Fits(need)) return Refuse(need);
-  // Ignore the deadline for this many steps, which suffice however little each eviction frees. If
-  // more are needed, other writers are taking the memory as fast as it is freed.
+  // steps_max evictions are enough for this write even if all evicted keys are tiny, so the
+  // deadline is ignored until then. If more are needed, other writers are taking the memory as fast
+  // as it is freed.
   const size_t steps_max = kStepsMin + need.growth() / kBytesPerStep;
   const ExemptKeys exempt(keys, data_);
   bool possible = false;
@@ -200,8 +202,9 @@ bool MemoryLimit::EvictOne(size_t shard_id, const ExemptKeys& exempt) {
     const bool few_keys = shard.evictable_cells() < kFewKeys;
     if (few_keys_ != few_keys) few_keys_ = few_keys;
     const Cell* const victim = shard.VictimExcept(exempt.hashes());
-    // If the policy interrupted its search, continue after unlocking, unless only exempt keys are
-    // left.
+    // The eviction policy pauses a long search for a victim, so that the shard is not locked for
+    // too long. The loop below then locks the shard again and resumes the search, unless the shard
+    // has no key that may be evicted for this write.
     searching =
         victim == nullptr && shard.searching_victim() && exempt.EvictableBytes(shard_id, shard) > 0;
     if (victim == nullptr) return false;

@@ -83,8 +83,9 @@ class MemoryLimit {
     return max_memory_ == kNoLimit || need.growth() == 0 ||
            data_.used_bytes() + need.growth() <= limit() || data_.is_external_replica();
   }
-  // Whether this node takes writes, is above its limit, and has no policy that may free memory.
-  // Under any other policy, only EvictFor() finds out whether a write fits.
+  // Returns true if this node accepts writes, uses more memory than its limit, and may not evict.
+  // Always false if eviction is enabled, because only EvictFor() can then tell whether a write
+  // fits.
   bool Exceeded() const {
     return max_memory_ != kNoLimit && (policy_ == Eviction::kNoEviction || !evicts_) &&
            data_.used_bytes() > target() && data_.flushed_cells() == 0 && data_.orphans() == 0 &&

@@ -9,9 +9,9 @@
 namespace vigil::engine {
 namespace {
 
-// Returns true if `change` enlarges an existing collection. Only such a key may be evicted for the
-// write that changes it. A write that replaces or shrinks a collection would otherwise answer as if
-// the collection had been empty.
+// Returns true if `change` enlarges an existing collection. When memory is full, a write evicts
+// keys and then runs again. It normally spares its own keys, because a pop, for example, would then
+// find its list empty. A growing collection is the one exception (see Make()).
 bool GrowsCollection(Draft& draft, const Draft::Change& change) {
   const Cell* const cell = change.stored.cell;
   if (cell == nullptr || cell->type() == ValueType::kString ||

@@ -50,10 +50,10 @@ class Transaction final : public Workspace {
 
   // Commits the changes so far, and begins another transaction under the same locks. Returns the
   // index of the record, or 0 if nothing has changed. Returns nullopt if it cannot commit now, for
-  // example because another thread waits for a lock. The body must then return at once, and its
-  // changes since the last commit are handled as usual.
-  // REQUIRES: the transaction is not a proposal (a run whose changes are sent to the master), and
-  // has no dedup entry.
+  // example because another thread waits for a lock. The application's callback must then return at
+  // once, and its remaining changes are committed or rejected as at the end of any transaction.
+  // REQUIRES: the transaction runs on the master, and carries no entry for detecting a resent write
+  // (dedup_entry.h).
   std::optional<uint64_t> CommitAndContinue() { return committer_->CommitAndContinue(*this); }
 
   // Like WritePath::Execute, but runs the command as a part of this transaction.

@@ -1,5 +1,7 @@
-// RunSteps() implements the picture in write_path.h. The steps are defined after it, in order. The
-// two kinds of writes, commands and transaction bodies, come last.
+// RunSteps() drives a write through its steps: admit, lock, decide, make room, append and apply
+// (see the picture in write_path.h). A write is either one command, or a transaction *body*, which
+// is a callback of the application. Its pending changes are called the *draft*. A write that may be
+// resent also logs a *dedup entry*, by which the master recognises it the second time.
 #include "engine/transaction/write_path.h"
 
 #include <memory>
@@ -67,8 +69,9 @@ struct WritePath::Decision {
   static Decision Refusal(absl::Status why) { return {std::move(why), true}; }
 
   absl::Status write_status;
-  // True if the write was refused, so that it has no outcome and may be sent again. A write that
-  // ran and failed does have an outcome, which its dedup entry may store.
+  // True if the write was rejected in a way that must not be remembered: no dedup entry is logged,
+  // so a resent write is judged anew. If false, an error in `write_status` is the write's final
+  // result, and the dedup entry may store it as the answer to a resent write.
   bool refused = false;
 };
 
@@ -87,8 +90,9 @@ struct WritePath::Write {
   const RecordView* PlainRecord(const Draft& draft) const {
     return dedup == nullptr ? draft.plain_record() : nullptr;
   }
-  // True if the command has large values that are still to be copied outside the locks. False for a
-  // transaction body, which is not run again just for copying.
+  // Copying a large value under the shard locks would stall other writers. So a command unlocks,
+  // copies the value, and runs again. Returns true if that may still be needed. Always false for a
+  // transaction body, which copies under the locks.
   bool MayCopy() const { return value_bytes >= LargeMemory::kBytesMin && copies == nullptr; }
   LargeValues ValuesToCopy(const Draft& draft) const {
     return MayCopy() ? LargeValues::Borrowed(draft, PlainRecord(draft)) : LargeValues{};
@@ -166,8 +170,8 @@ absl::StatusOr<uint64_t> WritePath::RunSteps(KindOfWrite& write) {
 
 // --- Admit
 
-// Waits while there is back-pressure. The wait for disk space, which applies only to writes that
-// add data, is left to Fits() and MakeRoom(), because the changes are not known yet.
+// Waits while there is back-pressure. A nearly full disk blocks only writes that add data, and it
+// is not known yet whether this write does. So Fits() checks for that case later.
 absl::Status WritePath::Admit(Write& write) {
   if (!write.commits() || memory_.Admits(/*adds=*/false)) return absl::OkStatus();
   return AwaitAdmission(write);
@@ -360,8 +364,9 @@ absl::StatusOr<uint64_t> WritePath::Transact(const TransactionScope& scope, Tran
   return Run(write);
 }
 
-// Takes the same steps as RunSteps(), but returns nullopt instead of waiting or evicting.
-// RunSteps() then does that after the body has returned.
+// Commits the changes of a body that is still running, without releasing its locks. Returns nullopt
+// on an error, if another thread waits for a shard, or if the commit would have to wait or evict.
+// The body then returns, and RunSteps() handles the uncommitted changes.
 [[gnu::flatten]] std::optional<uint64_t> WritePath::CommitAndContinue(Write& write,
                                                                       Transaction& transaction) {
   if (data_.contended() || data_.torn() || !transaction.status().ok()) return std::nullopt;

@@ -111,8 +111,9 @@ void Balancer::AddSibling(uint64_t right, uint64_t count, std::string separator)
 // --- Shrinking
 
 [[gnu::noinline]] void Balancer::AfterShrinking(size_t leaf_bytes) {
-  // Return early if the leaf is still a quarter full. The loop below would find the same, but
-  // reading the changed pages would copy them.
+  // Return early if the leaf is still a quarter full. The loop below would also stop then, but it
+  // reads the pages that were just changed. Their changes are still pending patches, so each read
+  // would have to build a patched copy of the page.
   if (!path_.parents.empty() && leaf_bytes >= pages_.page_bytes_max() / 4) return;
   for (; !path_.parents.empty(); path_.parents.pop_back()) {
     const TreePath::Step& parent = path_.parents.back();

@@ -40,8 +40,9 @@ class Pages {
   size_t page_bytes_max() const { return run_.limits().page_bytes_max; }
   // Whether the head must be written anew.
   bool changed() const { return changed_; }
-  // True if an inline leaf was edited directly in the draft, so that `head` is stale. Unpatch()
-  // copies the edit into `head`.
+  // As a shortcut, Edit() may overwrite bytes of an inline leaf by patching the key's value in the
+  // draft, which saves encoding the head again. The member `head` then still has the old bytes.
+  // patched() returns true in that state, and Unpatch() brings `head` up to date.
   bool patched() const { return patched_ != 0; }
   void Unpatch() {
     if (patched()) CopyPatched();

@@ -79,8 +79,9 @@ Tree::LeafRange Tree::LeafOf(std::string_view key) const {
   for (size_t i = 0; paged() && i < at.leaf.size(); i += 2 * kCacheLine)
     __builtin_prefetch(&at.leaf[i]);
   LeafReader leaf(at.leaf);
-  // Skips entries while passes(key) is true. `surely` is a faster test that may give false
-  // negatives.
+  // Searches the leaf for `key`. passes(k) returns true if the search must continue past the stored
+  // key k. surely(k) is a cheaper test that is tried first: if it is true, passes(k) is true as
+  // well.
   const auto find = [&](auto surely, auto passes) {
     for (uint64_t index = 0;; ++index) {
       index += leaf.SkipShortWhile(surely);
@@ -97,7 +98,7 @@ Tree::LeafRange Tree::LeafOf(std::string_view key) const {
   };
   if (order_ == TreeOrder::kHash) {
     // Compare the last byte first, because keys tend to differ at their end. For an empty stored
-    // key, this reads the entry's tag byte.
+    // key, the index is -1. That is safe, because a length byte precedes each key in the leaf.
     const char last = key.empty() ? 0 : key.back();
     find(
         [&](std::string_view each) {

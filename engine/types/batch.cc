@@ -8,9 +8,9 @@
 namespace vigil::engine {
 namespace {
 
-// Limits how much a batch may copy beyond what it logs. A batch blocks the readers of its shards
-// while it runs, and each of its commands may copy a whole value. Copying this much takes about a
-// tenth of a second.
+// Limits the bytes of values that a batch may copy in memory, beyond an allowance for the bytes
+// that it logs. A small command may copy a whole value in order to change it, and the batch blocks
+// the readers of its shards meanwhile. Copying this much takes about a tenth of a second.
 constexpr size_t kCopiedBytesMax = 256 << 20;
 
 absl::Status CheckCopied(size_t bytes, size_t logged) {

@@ -74,8 +74,9 @@ bool Fields::Erase(std::string_view field) {
 }
 
 void Fields::DeleteSomeExpired() {
-  // The most pages that deleting a field changes. The field is in three leaves. Each may be merged
-  // with a neighbour, which also changes its parent.
+  // The most B-tree pages that deleting a field changes. The field has three entries: its value,
+  // its expiry by name, and its expiry by time. Removing each may merge a leaf with a neighbour,
+  // which changes both leaves and their parent.
   constexpr size_t kPagesPerField = 9;
   constexpr size_t kExpirySliceBytesMax = 1 << 20;  // Enough for about 60 fields.
   const WriteLimits& limits = op_.limits();

@@ -88,9 +88,12 @@ class Invocation : public RuleRun {
 
   // Returns false if the rule has failed. First fails the rule if its result is too large.
   bool MayWrite();
-  // Set, Delete and Edit change the draft at once, and only if MayWrite(). They fail the rule if a
-  // value is too long. Before calling them, either do all checks and write any large result, or
-  // call Draft::SetSavepoint. Otherwise a later failure of the rule fails the whole transaction.
+  // Set, Delete and Edit add to the transaction's pending changes at once, unless MayWrite() is
+  // false. They fail the rule if a value is too long.
+  //
+  // Their changes can be undone only back to a savepoint. If the rule fails later and has no
+  // savepoint, the whole transaction must fail. So either call Draft::SetSavepoint first, or call
+  // these methods only after all checks are done and any large result is written.
   void Set(const KeyRef& key, std::string_view value, WallTime expires_at);
   void Delete(const KeyRef& key);
   // Edits the string whose state is `present`, and creates it if it does not exist.

@@ -43,12 +43,14 @@ struct Rule {
     kKeyless = 64,               // Command::key does not name a key.
     kBatch = 128,                // Command::value holds further commands.
     kDatabases = 256 | kAnyKey,  // The rule changes whole databases.
-    // The rule runs only on the master. A replica's dry run of a transaction just records the
-    // command, and reads nothing, so that it conflicts with no other write. The transaction's body
-    // then sees no result, so a failure of the rule fails the whole transaction.
+    // The rule runs only on the master. A replica runs a transaction's body locally, and then sends
+    // the commands to the master, which checks for conflicts. With this flag the replica sends the
+    // command without running it, so it reads nothing that could conflict. The body cannot see the
+    // command's error, so a failure of the rule fails the whole transaction.
     kOnMaster = 512,
-    // A read that has a result for one waiting caller at a time. Called without arguments, it
-    // returns that caller's arguments. So a change need not wake all waiters.
+    // A blocking read that succeeds for one waiter at a time, such as the first waiter for a lock.
+    // After a change of the key, the rule is run once without arguments, and returns the arguments
+    // of the waiter whose turn it is. Only that waiter needs to be woken.
     kTakesTurns = 1024 | kAwaitsFirstKey,
     kOfCaches = 2048,  // The rule's keys may be in kCacheDatabase.
   };

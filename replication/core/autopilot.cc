@@ -47,9 +47,10 @@ std::vector<ConfigurationChange> Autopilot::Propose(const Configuration& members
   if (auto change = NewAddresses(members)) changes.push_back(*std::move(change));
   std::erase_if(probations_, [&](const auto& each) { return !links_.contains(each.first); });
   const bool awaits = options_.await_witness;
-  // Add no voter right after a member has disconnected, because a new node may be that member under
-  // a new name. Counting both would enlarge the quorum, and one more restart could then leave the
-  // group without a majority.
+  // Add no voter right after a member has disconnected, because a new node may be that member,
+  // restarted under a new name. After link_timeout the new node can replace the old entry. Adding
+  // it now would leave a dead voter in the group and enlarge the quorum, so that one more restart
+  // could cost the majority.
   const bool may_be_replaced =
       members.size() >= options_.autopilot->min_members &&
       std::ranges::any_of(members.members, [&](const Member& member) {

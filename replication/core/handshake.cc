@@ -85,9 +85,10 @@ std::variant<Welcome, Refused> DecideHandshake(const Hello& hello, const Handsha
   }
   const uint64_t common =
       CommonIndex(hello.history, hello.position.index, mine.history, facts.last_index);
-  // True if the replica cannot undo conflicting records, as when it reaches no master, and this
-  // node has records beyond the common prefix. A relaying replica then offers a full sync instead
-  // of refusing.
+  // A relaying replica normally refuses a sender that has records which the relay lacks, and leaves
+  // it to the master to undo them. It offers a full sync instead if the sender has ruled out such a
+  // rewind, for example because it cannot reach the master. The two logs must really conflict, that
+  // is, the relay must also have records after the common prefix.
   const bool must_resync = hello.no_rewind && common < facts.last_index;
   if (!facts.is_master && common < hello.position.index && !must_resync) {
     return Refused{.promise = mine.promise,
@@ -114,9 +115,9 @@ std::variant<Welcome, Refused> DecideHandshake(const Hello& hello, const Handsha
                  .from = resumed ? hello.staged->last : common,
                  .target = facts.last_index,
                  .nonce = hello.nonce,
-                 // If this flag is true, a version 0.4 replica without a disk may refuse a full
-                 // sync for lack of memory. Clearing the flag prevents that, but the replica then
-                 // sends no digests.
+                 // Only version 0.4 reads this flag. If it is set, such a replica takes part in
+                 // consistency checks, but without a disk it may also refuse a full sync for lack
+                 // of memory. So clear the flag for that case, at the price of the checks.
                  .takes_digests = !(full && hello.opened.memory_only)};
 }
 

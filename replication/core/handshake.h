@@ -52,10 +52,11 @@ struct HandshakeFacts {
   // The last index that the replica has acknowledged in this epoch.
   uint64_t acknowledged = 0;
   bool may_move = false;  // True if the sender's address may differ from the recorded one.
-  // True if nodes outside the configuration must be refused, because no other member knows of this
-  // master's epoch yet. If the master then lost its data, the group could continue in a lower
-  // epoch. A joining node that had kept the higher epoch would seem to have the newest log,
-  // whatever the group commits later.
+  // True if nodes outside the configuration must be refused. This applies in a group of two, after
+  // witnesses (external monitors) have promoted this master while the other member is down. Only
+  // the master then knows the new epoch. If it lost its data, the other member could continue in a
+  // lower epoch. Logs are compared by epoch first, so a joining node with records of the higher
+  // epoch would then seem to have the newest log, whatever the group commits later.
   bool refuses_joining_nodes = false;
 };
 

@@ -89,9 +89,10 @@ void MasterCore::OnLinked(NodeId id, MonoTime now, bool continues) {
 void MasterCore::CountStream(NodeId id, bool formed, absl::Duration patience, MonoTime now) {
   ReplicaProgress& replica = replicas_.at(id);
   const absl::Duration lasted = now - std::exchange(replica.linked_at, now);
-  // Restart the count of failed streams if the replica may have lost data (is not `formed`),
-  // because it could not help to elect another master. Also restart it if the last stream ended too
-  // soon to have timed out.
+  // A master asks to be replaced if its streams to a majority keep timing out without delivering a
+  // record. Restart this replica's count of such streams if the last one ended too soon to have
+  // timed out. Also restart it if the replica may have lost data (is not `formed`), because it
+  // could not help to elect another master.
   if (!formed || lasted < patience) replica.fruitless_streams = 0;
   ++replica.fruitless_streams;
 }

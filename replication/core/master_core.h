@@ -75,9 +75,10 @@ class MasterCore {
   // replica stays formed. Otherwise the replica counts as unformed until it reports otherwise on
   // this stream.
   void OnLinked(NodeId id, MonoTime now, bool continues = false);
-  // Counts the stream that OnLinked() has just added in `fruitless_streams`. The previous stream
-  // counts as failed only if the replica is `formed` and the stream lasted for `patience`. A
-  // replica that gives up sooner has a fault of its own, such as a full disk.
+  // Updates `fruitless_streams` after OnLinked(), to detect a network that accepts connections but
+  // delivers no records. The count starts over if the replica is not `formed`, or if its previous
+  // stream began less than `patience` ago. Such a short stream did not time out, but ended for
+  // another reason, such as the replica's full disk.
   void CountStream(NodeId id, bool formed, absl::Duration patience, MonoTime now);
   // Records that a replica's stream has closed. `silent` is true if the stream timed out. The
   // replica may then still be up, and counts for GoodReplicas() until `max_lag` has passed.

@@ -37,9 +37,10 @@ void MasterRole::StepDown(std::string_view why, Actions& actions) {
 void MasterRole::Advance(uint64_t last, MonoTime now, Actions& actions) {
   // Suspend membership changes while writes are paused, because they append to the log.
   if (!drain_.paused()) {
-    // In a takeover, this master records itself as the only member. Close the streams first,
-    // because they would send that record before it is synced. If a replica received the record and
-    // this node lost it in a power failure, each node would wait for the other.
+    // In a takeover, this master appends a configuration with itself as the only member. Close the
+    // streams first, because they would send that record before it is synced. If this node then
+    // lost the record in a power failure, it would need the replica's vote again, while the replica
+    // would believe that it no longer has a vote.
     while (membership_.takes_over() && !links_.empty()) {
       actions.push_back(CloseLink{links_.begin()->first, "a takeover"});
       Unlink(links_.begin()->first, /*silent=*/true);

@@ -168,8 +168,10 @@ std::string MembershipChange::WaitsFor(const ConfigurationChange& change, uint64
   return Uninformed(change.target, 0);
 }
 
-// Returns an explanation if a member that must receive `joint` lacks it (see MustBeInformed), and
-// otherwise "". A connected node counts as informed if it has the log up to `index`.
+// Some members must receive the configuration `joint` before the change completes, because nodes
+// that restart without a disk could otherwise elect them under the old member list (see
+// MustBeInformed). Returns a message that names such a member if it is disconnected or lacks the
+// log up to `index`. Otherwise returns "".
 std::string MembershipChange::Uninformed(const Configuration& joint, uint64_t index) const {
   std::vector<Follower> informed = Nodes();
   std::erase_if(informed, [&](const Follower& node) {

@@ -119,8 +119,9 @@ void ReplicaCore::OnLinkClosed(std::string_view why, MonoTime now, Actions& acti
   actions.push_back(Report{
       .about_role = true,
       .line = absl::StrCat("stream from ", upstream_.Describe(), " ended: ", std::string(why))});
-  // Keep the staged data only for a full sync from the master. A rewind is cheap to repeat, and
-  // another replica's snapshot cannot be resumed elsewhere.
+  // Keep the partly received data only for a full sync from the master, which the next stream can
+  // resume. A rewind (refetching the keys of conflicting records) is cheap to repeat, and another
+  // replica's snapshot cannot be resumed elsewhere.
   if (resync_ && (resync_->is_rewind() || upstream_.chained())) DropResync(actions);
   dial_failed_ = phase_ == Phase::kDialled;
   CloseStream(why, actions);
@@ -158,8 +159,9 @@ void ReplicaCore::OnTick(const LogProgressed& progress, MonoTime now, Actions& a
     if (welcomed) upstream_.ExtendTimeout();
     return OnLinkClosed("the master is silent", now, actions);
   }
-  // Commit the new data set at a tick, instead of when its last message arrives. By now all staging
-  // actions are known to have succeeded, so the state in CommitStaging is never ahead of the data.
+  // Switch to the resynced data at a tick, instead of when the last message arrives. CommitResync()
+  // updates `state_` at once, but the actions that store a message run later and may fail. By the
+  // next tick, such a failure would have aborted the resync.
   if (replacing() && resync_->IsExact()) return CommitResync(actions);
   if (linked() && needs_repair() && !stream_.asked_for_repair)
     return OnLinkClosed("this node repairs its data", now, actions);

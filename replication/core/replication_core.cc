@@ -37,8 +37,9 @@ std::optional<Configuration> ToRecord(NodeId id, const Options& options,
     next.version = std::max<uint64_t>(recorded.version, 1);
     next.members = request.configuration.members;
     next.policy = NextPolicy(*next.policy, options.policy, {}, true, options.inherits_spared);
-    // If nothing was written since the node was opened, adopt the limits in its options even if
-    // they are lower. This is safe, because the options cover all databases that had keys then.
+    // NextPolicy() never lowers the number of databases, because the highest ones may have keys.
+    // But when the node was opened, the number in `options` was raised to cover every database with
+    // keys. So if nothing was written since, adopt the limits in `options` even if they are lower.
     if (is_unchanged) next.policy->limits = options.policy.limits;
   }
   if (next == recorded) return std::nullopt;
@@ -168,8 +169,8 @@ void ReplicationCore::On(const LogProgressed& event, MonoTime now) {
 void ReplicationCore::On(const GateClosed& event, MonoTime) { log_.last = event.last; }
 
 void ReplicationCore::On(const StorageFailed&, MonoTime) {
-  // This member can no longer persist records or promises, so it must not be master. It continues
-  // to serve reads.
+  // This member can no longer persist records or accepted epochs, so it must not be master. It
+  // continues to serve reads.
   if (!healthy_ && !master_ && !replica_.following()) return;
   healthy_ = false;
   StepDown("the storage failed");
@@ -273,8 +274,9 @@ void ReplicationCore::On(const ReplicaOfAsked& event, MonoTime now) {
 
 void ReplicationCore::On(const DetachAsked&, MonoTime now) {
   if (!healthy_ || configuration().version == 0) return;
-  // Promote this node now only if its log end and its data are already final. Otherwise its
-  // sentinel promotes it later.
+  // Promote this node in its new group now, unless its log or data may still change. That is the
+  // case on a master, whose writers have not been stopped yet, and during a resync or a load. The
+  // node's sentinel then promotes it later.
   const bool is_promotable = !master_ && !replica_.replacing() && !log_.loading;
   const NodeId id{random_.Next() | 1};
   Configuration alone{.members = {{state_.name, options_.address, id}},
@@ -302,8 +304,9 @@ void ReplicationCore::On(const ReplicationBegun& event, MonoTime now) {
   if (master_) master_->drain().OnReplicationBegun(event.last, now, actions_);
 }
 
-// Immediately stops all activity in epochs below `epoch`. The promise is persisted before the later
-// actions of this step are executed.
+// Raises the promise, which is the highest epoch that this member has accepted (Raft's
+// currentTerm), and immediately stops all activity in lower epochs. The promise is persisted before
+// the later actions of this step are executed.
 void ReplicationCore::RaisePromise(const Epoch& epoch, std::string_view why) {
   if (epoch <= state_.promise) return;
   actions_.push_back(
@@ -347,10 +350,12 @@ std::string ReplicationCore::RefusalToPromote(const PromoteRequest& request) con
   const Configuration& members = request.next_configuration ? *request.next_configuration
                                  : recorded.version > 0     ? recorded
                                                             : request.configuration;
-  // Allow the promotion of a node that is missing from its own configuration, if the failover's
-  // leader knows a joint configuration that names it. The node's log then ends before that record,
-  // or after the one that removes the node. It commits its log, and steps down (Ongaro's
-  // dissertation, 4.2.2).
+  // A node must normally be a voter in its own log's configuration. During a membership change, it
+  // is enough that the failover's leader knows a joint configuration that names the node. There are
+  // two cases:
+  //   - The node is being added, and has not received the joint configuration yet.
+  //   - The node is being removed, and already has the final configuration.
+  // Such a master only commits its log, and then steps down (Ongaro's dissertation, 4.2.2).
   const Configuration& leaders = request.configuration;
   const bool is_changing =
       !request.next_configuration && leaders.joint() && leaders.Find(state_.id) != nullptr &&

@@ -63,9 +63,12 @@ class ReplicationCore {
   bool is_master() const { return master_ != nullptr; }
   // Returns the epoch in which this node is master, or {} on a replica.
   Epoch master_epoch() const { return master_ ? epoch() : Epoch{}; }
-  // True on a master whose epoch record is committed. Only then are records of older epochs safe,
-  // and only then is the role reported to the application. A master promoted by witnesses counts as
-  // settled immediately, because it cannot commit while the other member is down.
+  // True on a master that has committed the first record of its epoch. Records of older epochs are
+  // then safe, and the role is reported to the application.
+  //
+  // In a group of two, witnesses (external monitors) can promote one member while the other is
+  // down. Such a master cannot commit until the other member returns, so it counts as settled
+  // immediately.
   bool is_settled_master() const { return master_ && (commit() > 0 || master_->witnessed()); }
   bool is_isolated() const { return master_ && master_->isolated(); }
   // True on a master whose records have waited too long for a commit (stall_detector.h).

@@ -72,8 +72,9 @@ void ResyncProgress::OnEntriesEnd(const EntriesEnd& end, Actions& actions) {
   assert(AwaitsEntries());
   batch_requested_ = false;
   if (!key_batches_.empty()) return RequestNextKeyBatch(actions);
-  // Signal the end of the snapshot with an empty batch whose `floor` is the maximum. The engine
-  // then no longer holds back any staged log records.
+  // Signal the end of the snapshot with an empty batch. A batch's `floor` assures the engine that
+  // all later snapshot entries reflect the log at least up to that index. No entries follow, so
+  // pass the maximum.
   if (!is_rewind()) actions.push_back(StageEntries{link_, "", UINT64_MAX});
   exact_at_ = std::max(end.last, welcome_.target);
 }

@@ -46,10 +46,11 @@ void KeepPendingFiles(const std::string& dir) {
 }
 
 struct DroppedFiles::Losses {
-  DroppedTail lost;        // Excludes records that came back or are in an earlier item.
+  // The lost records, without those that the group has after all or that an earlier Item covers.
+  DroppedTail lost;
   uint64_t came_back = 0;  // The last index that the group's log contains after all.
-  // The sorted indexes of writes that the new master executed again. There are few of them (see
-  // write_session.h).
+  // The sorted indexes of writes that are not lost, because their senders retried them on the new
+  // master. There are few of them (see write_session.h).
   std::vector<uint64_t> done_again;
   uint64_t writes = 0;
   uint64_t bytes = 0;
@@ -227,8 +228,10 @@ absl::StatusOr<DroppedFiles::Losses> DroppedFiles::FindLosses(size_t nth, const 
   return losses;
 }
 
-// Calls visit(record) for each lost record of an item: one that neither came back nor is in an
-// earlier item. (A record that came back and was dropped again is in both items.)
+// Calls visit(record) for each record of items_[nth] that is really lost. A record that this node
+// dropped can return to the group's log, if another member that has it wins a later election. Such
+// records are skipped, as are writes that were retried on the new master. A record that returned
+// and was dropped again is in two items, and is visited only for the earlier one.
 absl::Status DroppedFiles::ForEachLost(
     size_t nth, const Losses& losses, absl::FunctionRef<void(const engine::EncodedRecord&)> visit) {
   DroppedReader reader(SourceOf(items_[nth]));

@@ -232,7 +232,8 @@ ConnectionTable::Connection* ConnectionTable::ChooseVictim() {
 }
 
 ConnectionTable::Connection* ConnectionTable::ChooseVictimByBytes(uint64_t total_max) {
-  // Choose the largest connection, unless an honest login could have sent as much.
+  // Choose the connection that has sent the most. If even that one has sent no more than a normal
+  // login does, size does not reveal the attacker, so choose by age and host instead.
   constexpr uint64_t kLoginBytes = 2 << 10;
   uint64_t total = 0;
   Connection* largest = nullptr;

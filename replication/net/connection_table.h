@@ -54,11 +54,13 @@ class ConnectionTable {
   // handshake and two small calls, and its own timeout equals this time limit.
   static constexpr uint64_t kUnauthenticatedBytesMax = 32 << 10;
   static constexpr absl::Duration kUnauthenticatedTimeMax = absl::Seconds(10);
-  // Without mutual TLS, anybody's bytes reach gRPC's parser, where they can take many times their
-  // size. Then these tighter bounds apply: to one unauthenticated connection, and to all together.
+  // Tighter byte limits, for one unauthenticated connection and for all of them together. They
+  // apply if peers need a secret but no client certificate. Anybody's bytes then reach gRPC's
+  // parser, where they can take many times their size in memory.
   static constexpr uint64_t kAnonymousBytesMax = 12 << 10;
   static constexpr uint64_t kAnonymousTotalBytesMax = 192 << 10;
-  // Replaces the total for a second after NoteFloodOfCalls(). As calls, these bytes take 20 MB.
+  // Replaces kAnonymousTotalBytesMax for a second after NoteFloodOfCalls(). A dozen bytes can open
+  // a call for which gRPC allocates about 11 KB, so even this much input can take 20 MB.
   static constexpr uint64_t kFloodedTotalBytesMax = 24 << 10;
 
   // `credentials` must outlive the table. If they require no authentication, a peer counts as
@@ -82,8 +84,9 @@ class ConnectionTable {
   // uses a Unix socket.
   std::string OwnEndpoint(const std::string& peer);
 
-  // Reports that unauthenticated connections have opened too many calls. Cancelling the calls is
-  // not enough: any other thread that polls gRPC in this process reads on meanwhile. Thread-safe.
+  // Reports that unauthenticated connections have opened too many calls, so that Sweep() closes
+  // such connections sooner. Cancelling the calls is not enough, because any other thread that
+  // polls gRPC in this process keeps reading new calls from the sockets. Thread-safe.
   void NoteFloodOfCalls() { saw_flood_ = true; }
 
   struct Closed {

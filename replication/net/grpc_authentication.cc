@@ -172,9 +172,11 @@ class GrpcAuthenticator final : public Authenticator {
   LogRateLimiter log_limiter_ ABSL_GUARDED_BY(mu_);
 };
 
-// True if a proxy at the dialled address may be given a proof that is valid for another address.
-// This holds for a configured seed address with a Redis password, because vigil-server sends the
-// password itself to that address anyway, as Redis does.
+// A proof of the secret is normally valid only for the dialled address, so that an impostor there
+// cannot replay it to a real member. Returns true if the proof may instead name the address that
+// the peer reports, as is needed behind a proxy. This is allowed if the operator configured the
+// dialled address and the secret is a Redis password, because vigil-server sends the password
+// itself to that address anyway, as Redis does.
 bool TrustsRelay(const GrpcConnection& connection) {
   return connection.IsSeed() &&
          connection.security().secrets.front().starts_with("redis-password=");

@@ -19,8 +19,9 @@
 
 namespace vigil::replication {
 
-// The access of a call that stays open, such as a stream. It ends when any credential of the
-// caller's kind is revoked. A caller whose own credential is still valid simply calls again.
+// The authorization of a call that stays open, such as a stream. It does not record which
+// credential the caller used. So revoking any member credential ends the grants of all members, and
+// likewise for clients. A caller whose own credential is still valid simply calls again.
 struct AccessGrant {
   bool is_revoked() const { return credentials->HasRevokedSince(version, is_member); }
 

@@ -50,7 +50,8 @@ class ServedUnaryCall {
   }
 
   absl::StatusOr<std::string> Admit() const {
-    // The caller may have lost its access while it held the request back.
+    // Authorize the call again. The first check ran when the headers arrived, and the caller's
+    // access may have been revoked before the request followed.
     if (handler_.admit) {
       if (absl::Status s = handler_.admit(context_); !s.ok()) return s;
     }
@@ -87,8 +88,9 @@ class ServedUnaryCall {
 }  // namespace
 
 void GrpcService::AddUnary(std::string path, UnaryMethod method) {
-  // On the wire, a unary call is a client stream with one message. gRPC reports a stream as soon as
-  // its headers have arrived, but would keep a unary call to itself until the request is complete.
+  // Register the method as a client stream, which with one message is the same on the wire. gRPC
+  // reports a stream as soon as its headers arrive, but a unary call only when its request is
+  // complete. This way, a caller that never sends its request can still be counted and rejected.
   Add(std::move(path), grpc::internal::RpcMethod::CLIENT_STREAMING,
       [handler = std::move(method)](const Method& added) {
         (new ServedUnaryCall(added, handler))->Await();

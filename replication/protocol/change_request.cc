@@ -185,7 +185,10 @@ ConfigurationChange Retain(const ChangeRequest& request, Configuration next) {
   return {.target = std::move(next), .newcomer = {}};
 }
 
-// Like MustBeInformed, but considers only the nodes that were opened with the member list `list`.
+// Nodes without a disk fall back to `list`, the members in their options, when they restart. They
+// could then elect a listed member that has missed the change to `joint`, and lose later writes.
+// Returns such a member, which the change must wait for, or nullptr if there is none. `informed`
+// are the nodes that have `joint`.
 const Member* MustBeInformedOf(const Configuration& list, const Configuration& joint,
                                const std::vector<Follower>& informed) {
   const Member* absent = nullptr;

@@ -58,11 +58,14 @@ absl::StatusOr<ConfigurationChange> Decide(const ChangeRequest& request, const C
 // Returns a member that must still receive the configuration `joint` before the change may
 // complete, or nullptr if it is enough that the nodes in `informed` have received it.
 //
-// Nodes without a directory trust the member list in their options after a restart, and elect any
-// listed member that still has data. If that member missed the change, the group's later writes are
-// lost. So the change is safe in only two cases. Either no listed member misses it, or such an
-// election would need so many restarts that the new members lose their majority. In the second case
-// durability is not promised anyway.
+// A node without a directory forgets all membership changes when it restarts, and falls back to the
+// member list in its options. If all other listed members restart, they elect the one that still
+// has data. If that member missed the change too, it continues the old group, and the writes since
+// the change are lost.
+//
+// So a listed member that stays a voter must receive the change. It need not if that election would
+// take so many restarts that the new members lose their majority, because durability is not
+// guaranteed then anyway.
 const Member* MustBeInformed(const Configuration& joint, const std::vector<Follower>& informed);
 
 // Returns the configuration to append once `joint` is committed.

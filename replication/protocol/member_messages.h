@@ -95,8 +95,10 @@ inline const char* OldCopyAdvice(bool expelled) {
 
 struct FenceRequest {
   Epoch epoch;
-  // True if the member has lost its identity, and the promotion will record its new identity. The
-  // member then stops being formed, because it may have synced from an outdated master.
+  // True if the member has lost its data and identity, and the promotion will record its new
+  // identity. The member then clears MemberView::formed until it has caught up with the new master.
+  // It may have synced from an outdated master, and lack records that it acknowledged under its old
+  // identity.
   bool wiped = false;
 };
 
@@ -123,8 +125,8 @@ struct PromoteRequest {
   // Describes which acknowledged writes may be missing, and why. Empty if no committed write can be
   // missing.
   std::string possible_loss = {};
-  // True for an unclean election whose participants cannot know whether they are still the members.
-  // The actual members may be running elsewhere (protocol.md, "A leap").
+  // True if the electors may have missed a membership change that replaced them. Such an election
+  // can lose writes, and the actual members may be running elsewhere (protocol.md, "A leap").
   bool leap = false;
   // The name of a member with a better priority, which was passed over only because it lacks
   // records. The new master takes writes, and hands over once that member has caught up. Empty if

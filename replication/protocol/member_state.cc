@@ -20,7 +20,7 @@ bool ReadLine(const std::vector<std::string>& words, MemberState& state,
               std::vector<History::Entry>& history) {
   const std::string& word = words[0];
   // Both keywords add an epoch to the history. "takeover" also sets History::Entry::leap, which
-  // marks an epoch whose electors could not know whether they were still the members.
+  // marks an unclean election whose electors may have missed a membership change.
   if ((word == "epoch" || word == "takeover") && words.size() == 3) {
     const auto epoch = ParseEpoch(words[1]);
     const auto first = ParseNumber(words[2]);

@@ -63,9 +63,10 @@ struct Policy {
 // is the policy that the master requests. `others` has each other voter's request, or nullopt for a
 // disconnected voter. `all_hold` is true if every voter has `recorded` in its log.
 //
-// A Retention that keeps more keys is recorded immediately. A Retention that keeps fewer keys needs
-// the agreement of all voters. It must also differ from the value that a run-time change replaced,
-// because otherwise the voters have merely restarted with their old options.
+// If the master requests a Retention that keeps more keys, it is recorded immediately. One that
+// keeps fewer keys needs the agreement of all voters, and must differ from Retention::opened. For
+// example, if max_memory was raised from 1 GB to 2 GB at run time, voters that restart with 1 GB
+// still in their options do not lower it again.
 //
 // Each limit changes when all voters request the same value. However, `databases` never decreases
 // here: writes continue, so the highest databases cannot be known to be empty.

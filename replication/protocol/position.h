@@ -74,8 +74,8 @@ class History {
   struct Entry {
     Epoch epoch;
     uint64_t first_index = 0;
-    // True if the epoch's electors could not know whether they were still the members
-    // (PromoteRequest::leap).
+    // True if the epoch began with an unclean election, whose electors may have missed a membership
+    // change that replaced them (PromoteRequest::leap).
     bool leap = false;
     friend bool operator==(const Entry&, const Entry&) = default;
   };

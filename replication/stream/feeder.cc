@@ -164,8 +164,8 @@ MonoTime Feeder::CatchUp() try {
     FeedSource::Progress progress = FeedSource::kBehind;
     while (progress == FeedSource::kBehind && !closed_) {
       FeedSource::Wanted wanted = TakeWanted();
-      // Always send a new commit index, because an earlier message may have consumed Pace()'s
-      // request for it.
+      // Always send a new commit index. Normally only Pace() asks for that, by setting `paced_`.
+      // But SendIfDue() may have cleared that flag, and then left the sending to this thread.
       wanted.commit = true;
       wanted.heartbeat |= window_.step_is_complete();
       progress = source_.SendNext(wanted, send);

@@ -58,18 +58,22 @@ class LinkTable final : public Links {
   void Acknowledged(LinkId link, const ReplicaAck& ack);
   // True if this node is streaming to any replica.
   bool feeds() { return !Feeders().empty(); }
-  // Calls Feeder::Pace for the replicas. Non-voters are served together, only every kPaceMax. The
-  // exception is a non-voter that has just waited for a reply, because it may wait for the commit
-  // next. Returns when to call again for the skipped replicas, or InfiniteFuture if none was
-  // skipped. A heartbeat may be sent up to `early` ahead of time, which saves a wake-up.
+  // Sends the replicas their batched records and heartbeats (Feeder::Pace). Non-voters are served
+  // only every kPaceMax, because no quorum waits for them. But a non-voter that has just forwarded
+  // a write or asked for a read index is served like a voter, because its caller may be waiting for
+  // the commit index.
+  //
+  // Returns when to call again for the skipped replicas, or InfiniteFuture if none was skipped. A
+  // heartbeat may be sent up to `early` ahead of time, which saves a wake-up.
   MonoTime Pace(absl::Duration heartbeat, absl::Duration early = {});
   // Sends the log immediately to the fastest replicas that complete a quorum. The other replicas
   // get it with the next Pace(), because on a machine with few cores each immediate send delays the
   // others.
   void SendToQuorumNow();
-  // Implements Replicator::SendLogTo. While a replica keeps forwarding writes, the batching
-  // interval grows to two of its round trips. That replica then needs no messages from Pace(), and
-  // the other replicas get fewer messages than it does.
+  // Sends the log at once to the replica with this `nonce`, which has forwarded a write and waits
+  // for it (see Replicator::SendLogTo). `back_in` is the expected time until its next write. The
+  // batching interval of Pace() temporarily grows to twice that, up to kPaceMax. Pace() then sends
+  // that replica nothing between its writes, and sends the others fewer messages.
   bool SendLogTo(uint64_t nonce, std::string attachment, bool acknowledge, absl::Duration back_in);
   // Call this when the transport has reported `link` as closed, and will make no more handler calls
   // for it.

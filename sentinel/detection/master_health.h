@@ -7,7 +7,7 @@
 //   - At once, if the last master is subjectively down. But if its process has died with
 //     records on its disk that no replica has, it gets down_after to return.
 //   - As soon as every member has answered since the absence began or is down, provided that
-//     no member has promised an epoch that has had no master yet. Then no failover can be in
+//     no member was fenced for an epoch that has had no master yet. Then no failover can be in
 //     progress: the master restarted as a replica, its disk failed, or the group is new.
 //   - After down_after otherwise. A leader has fenced the members and may be about to promote
 //     one. If that leader has died, another sentinel has to begin a failover.

@@ -34,8 +34,10 @@ bool IsMember(const Configuration& configuration, std::string_view name, NodeId 
 }
 
 bool Expels(const Configuration& configuration, const MemberView& view) {
-  // A node is not expelled if it already has the recovery, or if its own configuration does not
-  // name it. The latter is a joining node that replays configurations from before it joined.
+  // A forced recovery makes the survivors the only members, and `recovery` is its epoch. It does
+  // not expel a node whose log already has that recovery. Nor does it expel a node that is missing
+  // from its own configuration: that node is joining, and replays configurations from before it
+  // joined.
   if (view.configuration.recovery >= configuration.recovery || !view.configuration.Names(view.id)) {
     return false;
   }
@@ -66,11 +68,13 @@ Instance Topology::MakeInstance(const Member& member, MonoTime now) const {
           .ping = {.due = now}};
 }
 
-// Returns the nodes to ping: those in this node's configuration, and those in the configuration of
-// any reachable node. The latter include a removed member that alone still has the record of its
-// removal. If it were not pinged, the others would go back to needing its vote. If the group has
-// split into two sides with a master each, the other side's master is included too, because after a
-// change of address nobody else may know it.
+// Returns the nodes to ping:
+//   - The nodes in this node's configuration.
+//   - The nodes in the configuration of any reachable node. After a crash, a removed member may be
+//     the only node whose log has its removal. If it were no longer pinged, this node would fall
+//     back to the older configuration, which needs that member's vote.
+//   - If the group has split into two sides with a master each, the other side's master. After a
+//     change of address, nobody else may know where that master is.
 std::vector<Member> Topology::ToMonitor() const {
   std::vector<Member> all = configuration_.everybody();
   const auto add = [&](const Member& member) {
@@ -168,7 +172,8 @@ bool Topology::IsOurs(const MemberView& view) const {
   // Skip the comparison of members while this node's own configuration does not name it. It is then
   // catching up, and replays configurations from before it joined.
   if (!mine.configuration.Names(mine.id)) return true;
-  // Also skip it for a newer takeover. Two nodes that each continued alone share no member.
+  // Also skip the comparison if `view` has a newer takeover, in which a node makes itself the only
+  // member. Two nodes of one group that have each done so share no member.
   if (allows_takeovers() && view.configuration.recovery > mine.configuration.recovery) return true;
   const auto is_known = [&](const Member& member) { return mine.configuration.Names(member.id); };
   const Configuration& theirs = view.configuration;
@@ -183,8 +188,9 @@ bool Topology::IsRival(const Epoch& leap) const {
   // `leap` is the epoch of an election without a regular quorum, and a rival is a node whose leap
   // this node rejects. Accept a leap that this node already has, took part in, or has yielded to.
   if (leap <= mine.leap || leap == mine.promise || leap == accepted_leap_) return false;
-  // With Options::initial_master, any node that has data rejects the leap, because a single member
-  // may have promoted itself. Accepts() makes the exceptions.
+  // Options::initial_master lets one member promote itself at its start, perhaps with stale data.
+  // So any node that has data rejects the leap, even without a quorum. Accepts() lists the cases in
+  // which such a master is followed anyway.
   if (has_initial_master()) return keeps_quorum_ || mine.lineage;
   // Otherwise reject the leap if the members without it are still a quorum. A voter of a group in
   // the strict mode rejects it in any case, unless its options allow unclean elections.
@@ -318,8 +324,9 @@ bool Topology::joins() const {
 }
 
 Epoch Topology::AwaitedEpoch() const {
-  // Only a node that is joining or has lost its identity reports the epoch that it has promised.
-  // The other nodes already take a regular member's promise into account.
+  // A node that was fenced for an epoch (its `promise`) cannot follow a master of a lower epoch, so
+  // it needs a new election. The other nodes see that need by themselves for a regular member. Only
+  // a node that is joining or has lost its identity has to report the epoch.
   const bool counts = !joins() && IsMember(configuration_, options_.name, options_.id);
   const Instance* const master = counts ? nullptr : StandingMaster();
   const bool waits = master != nullptr && master->view->epoch < own().view->promise &&

@@ -11,16 +11,18 @@
 // it was replaced. The promises of unreachable members do not matter.
 //
 // Which joining nodes matter. A member may have promised a higher epoch in a failover that failed,
-// and then have been removed. It wants to follow the master again, but its promise forbids that. So
-// its promise counts like a member's: there is no standing master until a failover has begun a
-// higher epoch. The present master continues until then.
+// and then have been removed. If it wants to join again, its promise forbids it to follow the
+// master. So its promise counts like a member's. The group then has no standing master, which
+// triggers a failover to a higher epoch. The present master continues until then.
 //
-// Which nodes are rivals. A *leap* is an epoch that some nodes began without knowing whether they
-// still are the members, as in an unclean election. A node is a *rival* if its history has a leap
-// that this node's history lacks, while the members without that leap are a quorum. Rivals count as
-// absent, and their promises count like those of joining nodes. So the group moves to a higher
-// epoch, and the rivals follow it. A node that has made itself the only member (a takeover) is a
-// rival while the witnesses name another master. In a strict group it is a rival permanently.
+// Which nodes are rivals. In an *unclean election*, nodes elect a master without a regular quorum.
+// If they may have missed a change of members, they jump to a much higher epoch, called a *leap*. A
+// node is a *rival* if its history has a leap that this node's history lacks, while the members
+// without that leap are still a quorum. Rivals count as absent, but their promises trigger a
+// failover as above. So the group moves to a higher epoch, and the rivals follow it.
+//
+// A node that has made itself the only member (a takeover) is a rival while the witnesses name
+// another master. In the strict failover mode, which forbids takeovers, it stays a rival.
 //
 // Which nodes are monitored. All nodes that the configuration names, including read replicas, and
 // this node, which may still be joining. A joining node asks the addresses in Options::join until
@@ -97,7 +99,8 @@ struct Instance {
   Profile profile = {};
 
   bool rival = false;
-  bool doubts = false;  // The last Pong::doubts: the peer suspects this node of being a copy.
+  // True if the peer suspects this node of running on a copy of a member's data_dir (Pong::doubts).
+  bool doubts = false;
 
   // The seed address at which the peer is dialled instead of `address` (discovery.h), or empty.
   std::string route = {};
@@ -145,8 +148,9 @@ class Topology {
   bool seeking() const {
     return configuration_.version == 0 && configuration_.members.empty() && !options_.join.empty();
   }
-  // True if a peer suspects this node of being a copy of a member that still runs. This node must
-  // then not stand for election, because it would vouch for writes that only the original has.
+  // True if a peer suspects this node of running on a copy of the data_dir of a member that is
+  // still alive. This node must then not stand for election. It would count in the quorum as that
+  // member, but lack the writes that the member has acknowledged since the copy was made.
   bool in_doubt() const {
     return std::ranges::any_of(
         instances_, [](const Instance& peer) { return peer.reachable() && peer.doubts; });
@@ -268,7 +272,7 @@ class Topology {
   std::vector<Instance> instances_;
   size_t own_ = 0;
   replication::Configuration configuration_;
-  // The newest view given to Adopt. None if its configuration has version 0.
+  // The newest view that Adopt() has accepted. Until there is one, its configuration has version 0.
   replication::MemberView adopted_;
   replication::MemberView rival_;               // The last rival master that Adopt() has refused.
   std::vector<replication::Member> founders_;   // The members to use if the options name none.

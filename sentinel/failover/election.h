@@ -12,12 +12,12 @@
 //                                                 won       (Failover begins)
 //
 // An attempt is not allowed
-//   - in TILT (tilt.h), during the back-off, and while a peer suspects this node of being a
-//     copy of another member;
+//   - in TILT (tilt.h), during the back-off, and while a peer suspects this node of running on a
+//     copy of a live member's data_dir;
 //   - just after a vote or pre-vote for another candidate, which must get its
 //     chance;
-//   - for down_after after a promise that no master has used yet, because the
-//     leader of that epoch may be about to promote;
+//   - for down_after after another leader has fenced a member for an epoch that has no master yet,
+//     because that leader may be about to promote one;
 //   - while too few members are reachable to promote anyone.
 //
 // Thread-safety: thread-compatible.
@@ -128,7 +128,7 @@ class Election {
 
   MonoTime not_before_{INT64_MIN};     // when the next attempt may begin
   MonoTime yielded_until_{INT64_MIN};  // The end of the pause after granting a pre-vote.
-  Epoch promise_;                      // The highest epoch that a member has promised.
+  Epoch promise_;                      // The highest epoch that a member was fenced for.
   MonoTime promise_since_;
   bool announced_refused_ = false;
   bool announced_infeasible_ = false;

@@ -169,12 +169,13 @@ std::vector<MemberView> Failover::Promised() const {
   return views;
 }
 
-// Returns the configuration of the log with the greatest position, and not one that this sentinel
-// remembers. The node with that log need not be a member in the remembered configuration. If no
-// configuration is recorded yet, returns the topology's.
+// Returns the member list from which quorums are counted: the configuration in the newest log among
+// `views` and the reachable nodes. It is computed afresh, because the topology's may be outdated,
+// and may not even list the node with that log. If no log has a configuration yet, returns the
+// topology's.
 Configuration Failover::ConfigurationAmong(std::vector<MemberView> views) const {
-  // Consider all reachable nodes. Members that lost the tail of their log may lack the newest
-  // configuration, while a member that this configuration removes may have it.
+  // Include reachable non-members. If the members have lost the tails of their logs in a crash, the
+  // newest configuration may survive only on the node that it removes.
   for (MemberView& view : topology_.ReachableViews()) views.push_back(std::move(view));
   const MemberView* best = nullptr;
   for (const MemberView& view : views) {
@@ -287,8 +288,10 @@ void Failover::Reconfigure(MonoTime now) {
     const std::optional<MemberView>& view = instance.view;
     if (!view.has_value() || (view->configuration.version > 0 && !topology_.IsOurs(*view)))
       continue;
-    // Also skip a node that has missed an unclean election in the new master's history, and was not
-    // fenced now. It may belong to a part of the group that has a quorum of its own.
+    // Also skip a node that was not fenced now, if the new master's history has an election without
+    // a regular quorum (`leap`) which that node has missed. The node may belong to a part of the
+    // group that kept its quorum, and following the new master would discard what that part has
+    // committed.
     if (view->leap < master.view->leap && !promised_.contains(instance.name)) continue;
     waiting_.insert(instance.name);
     outbox_.AskFor(instance, epoch_.number,

@@ -1,15 +1,18 @@
-// Failover: the steps by which an elected leader promotes a new master.
+// Failover: the steps by which the leader elected for epoch e promotes a new master.
+//
+// A *view* is the state that a member reports about itself. A member that accepts Fence(e)
+// *promises* to reject masters of epochs below e, so the old master can no longer extend its log.
 //
 //                                none
 //                                  │ Begin: elected
 //   select_replica                 ▼
-//        fresh views of the members: are enough formed (no data lost), or all present?
+//        fresh views: does a quorum have all it acknowledged, or are all members present?
 //                                  │ Fence(e)
 //   wait_fences                    ▼
 //        their promises and positions: who has the newest log?
-//                                  │ Promote(e), to one member only, ever
+//                                  │ Promote(e) to the chosen member
 //   wait_promotion                 ▼
-//        it is master
+//        the chosen member is master
 //                                  │ ReplicaOf(e) to the others
 //   reconf_replicas                ▼
 //        they follow ───────────▶ none

@@ -1,4 +1,5 @@
 // FailoverCalls: the calls of Admin::Failover that wait on this node, which need not be the master.
+// Each call first pings the members for fresh *views*, the states that they report.
 //
 //   Add ─▶ fresh views ─▶ is there a successor? ─▶ request() ─▶ it is master, and
 //                           │ no                                takes writes

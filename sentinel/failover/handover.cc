@@ -67,8 +67,9 @@ void Handover::Advance(MonoTime now) {
     term_.back_off.Reset();
     term_.yields_until = now + options_.failover_timeout;
   }
-  // No handover is running, so end any pause of writes. That is safe: if the last attempt has sent
-  // a Fence, the local member handles that Fence first.
+  // No handover is running, so resume writes if an aborted attempt has left them paused. That is
+  // safe even if the attempt has already sent the local member a Fence. The member handles requests
+  // in order, so it stops being master before it sees this request.
   if (own().drain != DrainState::kNone) SendDrainRequest(DrainRequest::Kind::kCancel);
   ShedRole(now);
   if (!own().preferred.empty()) YieldToPreferred(now);

@@ -67,8 +67,9 @@ void QuorumLoss::ChoosePlan(MonoTime now) {
   if (WitnessesConsent()) plan_ = PlanUnclean(members, views, Consent::kWitnesses);
   if (plan_) return;
   if (!topology_.prefers_availability()) return;
-  // Plan no unclean election if the witnesses support some node, which will then continue alone.
-  // The witnesses know more than a majority of members that have lost their data.
+  // If the witnesses support some node, let that node continue alone (a takeover), and plan no
+  // election without a quorum. The members that would vote in it may have lost their data, while
+  // the witnesses have chosen the node with the newest data.
   if (topology_.allows_takeovers() &&
       witness_votes_.Agree([](const WitnessVote& each) { return bool{each.supported}; }))
     return;

@@ -49,7 +49,7 @@ struct FencePlan {
 FencePlan PlanFence(const replication::Configuration& configuration,
                     const std::vector<replication::MemberView>& views);
 
-// True if the members that have promised the new epoch satisfy `rule`.
+// True if `promised`, the members that have accepted the fence for the new epoch, satisfy `rule`.
 bool EnoughPromised(PromotionRule rule, const replication::Configuration& configuration,
                     const std::vector<replication::MemberView>& promised);
 

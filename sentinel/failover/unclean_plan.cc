@@ -65,8 +65,9 @@ class Attendance {
       return view != nullptr && (view->id == member.id || Lists(*view));
     });
   }
-  // True if exactly one of two members answers, and it has lost nothing. False during a change of
-  // members, because a third node may then be in an epoch that nobody has voted for.
+  // True if exactly one of two members answers, and it has lost nothing that it acknowledged. A
+  // commit needs both members, so that member has every committed write. False during a change of
+  // members, which involves a third node whose epoch this member cannot know.
   bool IsIntactHalfOfAPair() const {
     return recorded_.size() == 2 && !recorded_.joint() && !IsAll() &&
            recorded_.IsFenceQuorum([this](const Member& member) {
@@ -179,8 +180,8 @@ bool UncleanPlan::Allows(const MemberView& chosen, const std::vector<MemberView>
 
 std::vector<std::string> UncleanPlan::StillCopying(const MemberView& master,
                                                    const std::vector<MemberView>& views) const {
-  // Wait for nobody if a participant has promised a higher epoch, because that participant will
-  // never copy from this master.
+  // Wait for nobody if a participant was fenced for an epoch above the master's. That participant
+  // rejects this master, so it would never finish a sync.
   if (promise > master.epoch) return {};
   std::vector<std::string> copying;
   for (const MemberView& view : views) {

@@ -5,7 +5,9 @@
 // has restarted without a directory. Two processes cannot share an address, so the old identity is
 // gone, and to wait for it saves nothing.
 //
-// With N members and a fence quorum of F, each kind of consent needs these answers:
+// The *consent* says who has authorised the promotion: nobody, the witnesses, the option
+// unclean_election_after, or the operator. Let N be the number of members, and F the size of a
+// fence quorum, which overlaps every commit quorum. Each consent needs answers from these members:
 //
 //   none       All N. In addition, F members must have kept their identities, because only
 //              they can confirm that the membership has not changed. Alternatively, the wiped
@@ -17,8 +19,8 @@
 //   operator   Any member with data. The absent members are removed (a forced recovery).
 //   takeover, provisional: one node alone (witness/takeover.h)
 //
-// All members that answer take part. Each must vote and promise, and the member with the greatest
-// position is promoted. protocol.md says why that is safe.
+// All members that answer take part. Each is fenced, that is, promises to reject masters of older
+// epochs. The member with the newest log is then promoted. protocol.md says why that is safe.
 #ifndef VIGIL_SENTINEL_FAILOVER_UNCLEAN_PLAN_H_
 #define VIGIL_SENTINEL_FAILOVER_UNCLEAN_PLAN_H_
 

@@ -49,12 +49,12 @@ inline constexpr char kTakeover[] = "+takeover";
 // The new master may lack writes that a quorum had acknowledged (not in Redis).
 inline constexpr char kPossibleLoss[] = "+possible-loss";
 
-// Announced by the node, not by its sentinel (not in Redis). A consistency check has found that
-// copies differ; the copies agree again; this node has replaced its damaged data.
+// Announced by the node, not by its sentinel (not in Redis). In this order: a consistency check has
+// found that the nodes' data differ; their data agree again; this node has replaced damaged data.
 inline constexpr char kCopiesDiffer[] = "+copies-differ";
 inline constexpr char kCopiesDifferEnd[] = "-copies-differ";
 inline constexpr char kRepaired[] = "+repaired";
-// The node has applied a flush. The text has the index of its record (not in Redis).
+// The node has applied a FLUSHDB or FLUSHALL. The text has its log index (not in Redis).
 inline constexpr char kFlush[] = "+flush";
 
 // Election. kPreVoteRefused is not in Redis, which has no pre-vote.

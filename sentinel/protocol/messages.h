@@ -48,7 +48,8 @@ struct WitnessVote {
   // The master that the witness reaches, or else the node that should become master, or else zero.
   NodeId supported = {};
   std::optional<replication::MemberView> master = {};
-  Epoch recovery = {};    // The newest Configuration::recovery that the witness has seen.
+  // The epoch of the newest forced recovery or takeover that the witness has seen.
+  Epoch recovery = {};
   NodeId addressee = {};  // Any other node ignores this vote.
   NodeId ousted = {};     // the master that an operator wants replaced
 };
@@ -59,8 +60,9 @@ struct Ping {
   // The caller's view. Sent to a node that does not know the caller, because the caller became a
   // member while that node was away.
   std::optional<replication::MemberView> introduction = {};
-  // The epoch that the caller has promised, if it wants to join but that promise forbids it to
-  // follow the present master. Otherwise zero.
+  // Set if the caller wants to join, but was once fenced for an epoch above the present master's,
+  // and so must reject that master. This is that epoch, and the group reacts by electing a master
+  // in a higher one. Otherwise zero.
   Epoch awaited = {};
   std::optional<HandoverRequest> handover = {};
   uint64_t reported = 0;  // the epoch of the caller's newest FailoverReport
@@ -112,8 +114,9 @@ struct Question {
   // The name of the addressee. If empty, any node at the address may answer.
   std::string to = {};
   uint32_t protocol = replication::OwnProtocol();  // The caller's protocol version.
-  // The epoch of the newest unclean election in the history of any node that the caller may
-  // promote. A node that rejects that election refuses the caller's requests (topology.h).
+  // The epoch of the newest unclean election (one without a regular quorum) in the history of any
+  // node that the caller may promote. Members that kept a quorum without that election refuse the
+  // caller's requests other than pings, so that their own writes are not overwritten (topology.h).
   Epoch leap = {};
 };
 

@@ -82,10 +82,11 @@ void Takeover::Update(bool lost, MonoTime now) {
       .promise = std::max({own().promise, topology_.HighestPromise(), NewestRecovery()}),
       .leap = consent == Consent::kProvisional};
   // Plan a promotion in a new epoch, unless this node is already the current master. A master also
-  // needs a new epoch if some node has promised a higher one, and so cannot follow it.
+  // needs a new epoch if some node was fenced for a higher epoch, and so refuses to follow it.
   if (topology_.StandingMaster() != &topology_.own()) {
     plan_ = std::move(plan);
-    // The promotion records the takeover, so keep the branch below from recording it again.
+    // The promotion itself makes this node the only member. Once this node is master, the branch
+    // below would request that change a second time, so delay that branch.
     request_again_at_ = now + options_.ping_timeout();
   } else if (now >= request_again_at_) {
     request_again_at_ = now + options_.ping_timeout();

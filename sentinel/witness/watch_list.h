@@ -47,9 +47,10 @@ class WatchList {
   // to another group.
   bool OnAnswer(const std::string& address, MonoTime now);
 
-  // If `node` belongs to the watched group but is now in another, returns an address in the watched
-  // group, for Ping::claimed_by. Otherwise returns "". `supported` is the master, or the node that
-  // should become master, or zero.
+  // Handles a node that is expected in the watched group, but answers as part of another group.
+  // Returns the address of a node in the watched group, which the witness sends to `node` as an
+  // invitation to rejoin (Ping::claimed_by). Returns "" for any other node. The address of
+  // `supported`, the present or intended master, is preferred.
   std::string ClaimOn(const Watched& node, NodeId supported) const;
 
   std::map<std::string, Watched>& nodes() { return nodes_; }

@@ -124,8 +124,8 @@ absl::StatusOr<vigil_node*> Open(const char* lines) {
   node->handle = handle.release();
   while (!newest_node.compare_exchange_weak(node->older, node.get())) {
   }
-  // Register after each open, so that CloseAll runs before the exit handlers that the open has
-  // registered.
+  // Exit handlers run in reverse order of registration, and opening a node may register some. So
+  // register CloseAll again after each open, to make it run before those handlers.
   std::atexit(CloseAll);
   return node.release();
 }

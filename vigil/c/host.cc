@@ -56,8 +56,8 @@ void LogLine(LogSeverity severity, std::string_view text) {
   std::ignore = write(STDERR_FILENO, line.data(), line.size());
 }
 
-// Rotates the log if it is too large. The file itself stays in place, because a lock on it
-// serializes the starts of hosts.
+// If the log is too large, copies it to a second file and truncates it. Renaming would not work,
+// because the log is also the file that processes lock to start only one host at a time.
 void RotateLog(const std::string& dir) {
   struct stat log = {};
   if (fstat(STDERR_FILENO, &log) != 0 || log.st_size < kLogBytesMax) return;
@@ -181,8 +181,9 @@ absl::Status RunSpawned() {
   const absl::StatusOr<NodeConfig> config = NodeConfig::Of(lines);
   const auto owner =
       config.ok() ? OpenAsHost(*config, /*foreground=*/false, STDERR_FILENO) : config.status();
-  // Report the result to the process that spawned this host. A host that was terminated during the
-  // load sends nothing, so that it counts as having died.
+  // Report the result to the process that spawned this host, whose socket is our standard input.
+  // Send nothing after SIGTERM or SIGINT. That process then sees a host that has died, and starts
+  // another instead of failing its open.
   const std::string answer =
       static_cast<char>(owner.status().code()) + std::string(owner.status().message());
   if (!is_terminated) send(STDIN_FILENO, answer.data(), answer.size(), MSG_NOSIGNAL);

@@ -25,8 +25,9 @@ inline constexpr char kSpawnedArgument[] = "--spawned-for";
 
 class HostProcess {
  public:
-  // Runs the program `vigil-host` from the directory of this library. The host inherits the lock on
-  // `log`.
+  // Runs the program `vigil-host` from the directory of this library. The caller holds a flock on
+  // the file `log`, which keeps other processes from starting a host too. The host inherits that
+  // lock, and releases it once it listens.
   static absl::StatusOr<HostProcess> Spawn(const NodeConfig& config, const Descriptor& log);
 
   // Returns the result of the start, or nullopt if the host is still starting. Does not wait.

@@ -92,7 +92,9 @@ absl::Status NodeHandle::Repeat(absl::Duration timeout,
   };
   const MonoTime deadline = SystemClock().Mono() + timeout;
   for (bool first = true;; first = false) {
-    // Read owner_ before closed_, because Close sets closed_ before it clears owner_.
+    // A null owner_ means either that another process runs the node, or that Close has cleared the
+    // pointer. Close sets closed_ first, so checking closed_ after this read rules out the second
+    // case.
     Owner* const owner = owner_;
     if (closed_) return ClosedError();
     // For a shared node, make sure that the thread that restarts the host process is running. A

@@ -155,8 +155,8 @@ absl::Status Owner::OpenPort() {
   auto service = std::make_unique<redis::Service>(node_.get(), PortOptions());
   redis::AddAllCommands(service->commands());
   const auto attach = [this](redis::Call& call) {
-    // Refuse new attachments while closing, so that Close sees every connection that may send a
-    // request.
+    // Refuse new attachments while closing. Close waits only until no client is connected, so a
+    // process that attached later could send a write and never learn its outcome.
     if (closing_) return call.reply.Error("TRYAGAIN the owner is closing");
     has_attached_ = true;
     ReplyOf(CheckSameOptions(config_.lines, std::string(call[1])),

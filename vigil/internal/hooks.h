@@ -80,8 +80,10 @@ class HookedNode : public Node {
       std::function<void(std::optional<std::string_view> key, bool by_command, bool of_cache)>;
   [[nodiscard]] virtual Subscription ListenToKeys(KeyListener listener) = 0;
 
-  // Like Update with all_keys, but never forwarded. The body may write to an external replica (see
-  // ExternalReplicaState), may read while the replica is loading, and sees expired keys and fields.
+  // Applies writes that come from an external system which this store replicates, such as a Redis
+  // (see ExternalReplicaState). Works like Update with all_keys, but is never forwarded. Unlike
+  // other transactions, the body may write to such a store, may read while the store is loading,
+  // and sees expired keys and fields.
   virtual absl::StatusOr<Receipt> UpdateFromSource(Transaction::Body body,
                                                    TransactOptions options) = 0;
 
@@ -135,9 +137,10 @@ inline Options OptionsInForce(Node& node) {
   return options;
 }
 
-// Like Async::Call, for an argument that contains key versions which were read at the position
-// `read_at`. Returns kAborted if a failover or SwapDatabases may have reassigned those versions to
-// other values.
+// Like Async::Call, for an argument that contains key versions which were read at the log position
+// `read_at`. A version is a log index, so a failover that loses records, or a SwapDatabases, can
+// give a key the same version with another value. Returns kAborted if that may have happened since
+// `read_at`.
 Deferred<CallResult> CallAt(Async& async, const LogPosition& read_at, std::string_view name,
                             Items<KeyName> keys, std::string_view argument,
                             const CallOptions& options);
@@ -148,7 +151,8 @@ Deferred<CallResult> CallAt(Async& async, const LogPosition& read_at, std::strin
 int OwnThreadSlot();
 
 // Lets a long body of Transact commit its work so far, and continue as a new transaction under the
-// same locks. Invalidates all views. If the result's `changed` is false, the receipt is empty.
+// same locks. Invalidates every ValueView that Get has returned. If the result's `changed` is
+// false, the receipt is empty.
 //
 // Returns nullopt if an intermediate commit is not possible now, for example because another thread
 // waits for a lock. The body must then return at once, and its work since the last commit is
@@ -156,8 +160,9 @@ int OwnThreadSlot();
 // commit.
 std::optional<CommitResult> CommitAndContinue(Transaction& transaction);
 
-// Invalidates all views that Get has returned. The view of a value that the transaction itself has
-// written is a copy, so call this between the steps of a long body to free memory.
+// Invalidates every ValueView that Get has returned. When Get reads a value that the transaction
+// itself has written, it copies the value, and the transaction keeps that copy for the view. Call
+// this between the steps of a long body to free those copies.
 // REQUIRES: `transaction` belongs to a node, not to a client.
 void ReleaseViews(Transaction& transaction);
 
@@ -182,8 +187,9 @@ bool OverMemoryLimit(Transaction& transaction);
 void SetReadsTouch(Transaction& transaction, bool touch);
 
 // If `status` comes from a procedure that popped elements and then missed its Ack, returns the
-// procedure's result. Otherwise returns nullopt. A replica's Redis port forwards LPOP as a
-// procedure, and must still reply with the popped elements.
+// procedure's result. Otherwise returns nullopt. A replica's Redis port forwards LPOP to the master
+// as a procedure. The elements are removed even if the Ack is missed, so they would be lost unless
+// the port replies with them.
 std::optional<std::string> UnconfirmedResultOf(const absl::Status& status);
 
 // A store can be the *external replica* of another system, such as a Redis that it follows. That

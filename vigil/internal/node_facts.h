@@ -65,8 +65,8 @@ struct NodeFacts {
   // True if the group no longer accepts the node's identity (NodeStatus::retired).
   bool retired = false;
   bool watched = false;  // True if a sentinel has pinged the node since it started.
-  // True if the sentinels agree that the master is, or should be, this node or (on a replica)
-  // another node of its group.
+  // On a master, true if the sentinels agree that this node is the master or should be. On a
+  // replica, true if they agree on any node of its group, including this node.
   bool witnessed = false;
   std::vector<std::string> replicas = {};  // The addresses of the linked replicas.
 
@@ -91,8 +91,8 @@ struct NodeRoute {
   // The address in `seeds` that an operator has configured, if any. It may lead through a tunnel or
   // proxy, and so differ from the target node's own address.
   std::string operators_seed = {};
-  // Whether the node keeps following `operators_seed` if that seed is a replica
-  // (sentinel::Options::upstream).
+  // Applies if the node at `operators_seed` is itself a replica. If true, this node may replicate
+  // through that replica instead of from the master (sentinel::Options::upstream).
   bool may_chain = false;
   // The address of the member that is to be master if the group restarts and no majority appears
   // (sentinel/witness/takeover.h).

@@ -81,8 +81,9 @@ class [[nodiscard]] LockGuard {
   // The write waits for the lock's Ack as well as its own, because a master that is cut off would
   // not know about the next holder.
   Batch Fenced() const;
-  // Returns the key whose version equals the token. A transaction with a quorum Ack can compare the
-  // two to get the same check as Fenced().
+  // Returns a key whose version equals token() until the lock is released or acquired again. To get
+  // the same protection as Fenced(), a transaction with a quorum Ack can read this key and compare
+  // its version with token().
   KeyName key() const;
 
   // Releases the lock. The caller no longer holds the lock afterwards, even after an error. Never

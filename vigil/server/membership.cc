@@ -206,8 +206,8 @@ void Membership::Review() {
 
 // Reloads the Redis port's certificate when the node's certificate has changed. The node reloads
 // renewed certificates by itself, and the metrics show only the node's expiry, so the Redis port
-// must not keep an older certificate. The TLS options are compared too, because a CONFIG SET may be
-// in progress.
+// must not keep an older certificate. A change of the TLS options also triggers a reload, because
+// the previous reload may have raced with a CONFIG SET and used the old files.
 void Membership::FollowRenewal(const NodeStatus& status) {
   const Certificate present{service_->options()->tls, status.certificate_expiry};
   if (!service_->load_tls || present == certificate_) return;
@@ -276,10 +276,10 @@ Probes Membership::Probe(const PlacementDriver::Query& query) {
     if (!server || process_.stopping().stop_requested()) continue;
     if (const auto answer = proven.find(address); answer != proven.end()) {
       NodeFacts node = answer->second;
-      // If the answer has no note, the server runs version 0.4, so log in and read its INFO
-      // instead. Unless an operator named the dialled address, send the password to the address
-      // that the server reports for itself. An impostor at the dialled address could have relayed
-      // the authentication.
+      // A server sends its ServerFacts in the `note` of its answer. Version 0.4 sends none, so log
+      // in and read its INFO instead. Logging in reveals the password, and an impostor at the
+      // dialled address could have relayed the probe to a real server. So log in at the address
+      // that the authenticated server reports for itself, unless an operator named the dialled one.
       const auto trusted =
           address == query.operators_master ? server : Endpoint::Parse(node.address);
       if (node.note.empty())

@@ -219,9 +219,10 @@ void NodeAccess::TakeOffer(Node& node) {
 void NodeAccess::MakeOffers(const NodeStatus& status) {
   const auto offer = [&](const std::optional<Endpoint>& server) {
     if (!server) return;
-    // Send masterauth only to the master that the operator named, or to a server that proves that
-    // it has the password's hash. With requirepass send nothing, because a server that rejects this
-    // node then has a different password, not just a hash.
+    // A server that has only the password's hash needs the password itself to derive the group's
+    // secret. Ask() sends it. Send it only to the master that the operator named, or to a server
+    // that proves that it has the hash. With requirepass, servers have their password in plain
+    // text, so one that rejects this node has a different password, and is sent nothing.
     const Config present = Completed(config());
     if (present.Text("requirepass").empty() && !present.Text("masterauth").empty() &&
         (server == operators_master_ || ProvesHash(*server, LoginOf(present))))
@@ -264,7 +265,8 @@ void NodeAccess::ReviewForeignSecret(Node& node, const NodeStatus& status) {
   };
   const std::string unneeded = *is_needed ? "" : foreign;
   const std::string before = exchange(unneeded);
-  // SecretChange keeps the secret for as long as another voter has no other one.
+  // Add or drop the secret that is derived from masterauth. Dropping it cuts off no voter, because
+  // `secret_` keeps a former secret until all other voters accept a current one.
   if (before != unneeded && !secret_.Set(node, SecurityOf(config())).ok()) exchange(before);
 }
 

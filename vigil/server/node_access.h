@@ -98,8 +98,10 @@ class NodeAccess {
   void Refresh(const std::vector<MemberStatus>& members);
   // Returns the new value for has_open_master(), or nullopt if the master does not answer.
   std::optional<bool> AskIfMasterIsOpen() const;
-  // Lets the node accept ForeignSecretOf only while the group uses that password. Otherwise a
-  // replaced requirepass would stay valid for as long as it is left in masterauth.
+  // A replica's masterauth may be a password that its own Redis port refuses. The secret derived
+  // from it is called "foreign" (ForeignSecretOf). This method lets the node accept that secret
+  // only while the group uses it. Otherwise an old password would keep granting access for as long
+  // as it is left in masterauth.
   void ReviewForeignSecret(Node& node, const NodeStatus& status);
   // Returns whether this server needs `secret` to reach its group, or nullopt if that is not known.
   std::optional<bool> AskIfNeeded(const std::string& secret, const NodeStatus& status) const;

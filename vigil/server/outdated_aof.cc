@@ -15,7 +15,9 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Redis prints the name of the unknown command before it exits.
+// The contents of the guard: an append-only file that makes Redis refuse to start, rather than
+// start empty. Its only command is unknown to Redis, which prints the command's name and exits. So
+// the name is a message to the operator.
 constexpr std::string_view kAofGuard =
     "*1\r\n$64\r\nVigil has newer data. See 'The way back' in Vigil's migrating.md\r\n";
 

@@ -1,10 +1,10 @@
-// What becomes of Redis' append-only folder, which a server never writes.
+// Retires the append-only folder that Redis leaves behind after a migration to vigil-server.
 //
-// A backup job that copies the folder would succeed for ever, with the data of the day of the move.
-// So the server renames the folder. But Redis with `appendonly yes` starts empty if it finds no
-// append-only file. So the server first writes a *guard*: a file appendonly.aof with a command that
-// Redis does not know. Redis ignores the guard while the folder is there, and otherwise refuses to
-// start.
+// vigil-server never writes that folder, so a backup job that copies it would keep succeeding with
+// stale data. The server therefore renames the folder. But if the operator then went back to Redis
+// with `appendonly yes`, Redis would find no append-only file and start empty. So the server first
+// writes a *guard*: a file appendonly.aof with a command that Redis does not know. Redis ignores
+// the guard while the folder is there, and otherwise refuses to start.
 //
 //   appendonlydir ─▶ appendonlydir and the guard ─▶ appendonlydir.before-vigil and the guard
 //

@@ -242,7 +242,9 @@ absl::Status AdoptRedisFiles(const Options& node, const PlacementState& placemen
   const std::string folder = fs::path(node.data_dir).parent_path();
   SeenFiles seen(config);
   WriteAofGuard(config, context.process);
-  // Version 0.4 would refuse to start beside a guard that is not in the list.
+  // Also record the guard as seen. It is a dummy append-only file that keeps Redis from starting
+  // empty (outdated_aof.h). After a downgrade, version 0.4 would otherwise take it for new data,
+  // and refuse to start.
   std::vector<std::string> listed = files;
   if (const std::string& aof = config.Text("appendfilename"); IsAofGuard(aof))
     listed.push_back(aof);

@@ -61,8 +61,8 @@ class ForwardCalls final : public ForwardTransport {
       listener.OnBroken(number, fault == Fault::kLost ? ErrorOf(fault) : not_sent);
       if (fault == Fault::kLost) broke_ = true;
     };
-    // If an earlier batch was lost, fail this batch too, because it may have been built before the
-    // listener learnt of the loss.
+    // If an earlier batch of forwarded writes was lost, fail this batch too. It may have been built
+    // before the sender learnt of the loss, and its writes would then overtake the lost writes.
     const bool connected = caller_.IsConnected(address);
     if (broke_.exchange(false) || !connected ||
         caller_.Call(address, absl::InfiniteDuration(), serve, failed) == 0)

@@ -84,8 +84,9 @@ class KeyHandle : public Handle {
 
   // --- Operations on a string. The GetAnd methods return kNotFound if there is no such key.
 
-  // Returns the value and deletes the key (GETDEL). Unlike a pop, the call fails if it misses its
-  // Ack, so that a one-time token is never handed out twice.
+  // Returns the value and deletes the key (GETDEL). If the deletion does not reach its Ack, the
+  // call returns an error and no value, whereas a pop would return its element. A failover could
+  // undo such a deletion, and a one-time token would then be handed out twice.
   WriteOf<Target, std::string> GetAndDelete(const AckOptions& options = {}) const;
   // These return the value, and set its expiry like WriteCommands::Expire and ExpireAt (GETEX).
   WriteOf<Target, std::string> GetAndExpire(Duration ttl, const AckOptions& options = {}) const;

@@ -7,10 +7,13 @@
 //             ..., kLastPart              ─▶  last u64, offset u64, size u64
 //   state     generation u64, number u64  ─▶  a blob of the snapshot
 //
-// All u64 are big-endian, so that keys sort by number. A generation is a key prefix: each snapshot,
-// log or log tail that is staged gets a new one. The records of a rewind follow the records that
-// remain in older generations, so key order is also record order. `offset` is the total size of all
-// earlier blobs of the log. It gives the size of any part of the log without reading that part.
+// All u64 are big-endian, so that keys sort by number. A blob of the log holds the records with the
+// indexes `first` to `last`. `offset` is the total size of all earlier blobs of the log. It gives
+// the size of any part of the log without reading that part.
+//
+// A generation is a key prefix. A new snapshot, log or log tail is written (staged) beside the
+// current one, under a higher generation. When a failover replaces the log's tail, the records
+// before that tail stay in their older generations. So key order is still record order.
 #ifndef VIGIL_ENGINE_ROCKSDB_FILES_SCHEMA_H_
 #define VIGIL_ENGINE_ROCKSDB_FILES_SCHEMA_H_
 

@@ -5,18 +5,19 @@
 //      log and leave a newer one whole (wal_sequence.h). Syncing each
 //      log before the next one begins would help, too, but it held up every
 //      write for tens of milliseconds, once in 32 MB.
-//   2. A failed append or sync of a log is final. failure() reports it. RocksDB
-//      is not told, because its SyncWAL aborts the process when it begins
-//      beside a write that has just failed (7.8, WritableFileWriter). After a
-//      failure nothing more is written to a log and no file is created, so no
-//      table is made of what the log does not hold. After each write or sync,
-//      check failure() before you believe an OK.
+//   2. A failed append or sync of a write-ahead log is permanent, and failure()
+//      reports it. The error is hidden from RocksDB, whose SyncWAL aborts the
+//      process if a concurrent write has just failed (7.8, WritableFileWriter).
+//      So callers must check failure() after each write or sync that returns OK.
+//      After a failure no log is written and no file is created, so RocksDB
+//      cannot flush writes that the log lacks into a table.
 //   3. While a database opens, its logs end where zeros begin (WalReader). So
-//      zeros can be written ahead of the records (WalWriter).
-//   4. A failed append or sync of the manifest is final, too, and no file is
-//      deleted after it. Its last record may be on the disk all the same, while
-//      RocksDB would delete the table that it names (7.8, IngestExternalFile), or
-//      the only manifest that is whole (facebook/rocksdb#12865).
+//      a log can be padded with zeros, which makes syncs faster (WalWriter).
+//   4. A failed append or sync of the manifest is permanent, too, and no file is
+//      deleted after it. The failed record may have reached the disk anyway.
+//      RocksDB assumes that it has not, and would delete the table that the
+//      record names (7.8, IngestExternalFile), or the only complete manifest
+//      (facebook/rocksdb#12865).
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_ENGINE_ROCKSDB_WAL_WAL_FILES_H_

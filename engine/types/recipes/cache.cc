@@ -1,6 +1,9 @@
-// The rules of caches (vigil/cache.h). Their keys are in kCacheDatabase. An invalidation leaves a
-// *mark*, its log index, in a bucket (record/cache_marks.h). With each key, LockPlan also locks the
-// bucket of that key's mark.
+// The rules (commands) of caches (vigil/cache.h). Their keys are in kCacheDatabase.
+//
+// After a miss, the application *loads* the value from its own source, and stores it with the log
+// position at which the load began. An invalidation leaves a *mark*: its own log index. A value
+// from before the mark is stale. Marks are hashed into buckets (record/cache_marks.h), and locking
+// a key also locks the bucket of its mark.
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -98,8 +101,9 @@ void CacheSet(Invocation& op) {
 }
 
 // Stores a loaded value, unless the key was invalidated since the load began, or holds the value of
-// a later load. The caller has checked the load's epoch. The marks of tags and of the cache are not
-// checked here, because readers must check them anyway. An optional second key names a claim (see
+// a later load. Both tests compare log indexes. A failover may reuse indexes, so the caller must
+// have checked the epoch in which the load began. Invalidations of a tag or of the whole cache are
+// not checked here, because each read checks them. An optional second key names a claim (see
 // CacheClaim), which is released.
 // Arguments: expiry time, send time. Result: whether the value was stored.
 void CacheFill(Invocation& op) {

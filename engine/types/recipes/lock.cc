@@ -23,8 +23,8 @@ namespace {
 // The maximum length of the wait queue, because each operation reads all of it. Further waiters
 // join as the queue shortens.
 constexpr size_t kLockWaitersMax = 1024;
-// The format number, which is the first field of a stored lock. It must stay below 24, which is
-// encoded as the digit '0' (see IsBlank).
+// The format number, which is the first field of a stored lock. It must stay below 24. The number
+// 24 is encoded as the byte '0', and IsBlank() takes a leading digit for the format of version 0.2.
 constexpr int kLockFormat = 1;
 
 // Whether the lock has no state. Version 0.2 stored a text that begins with the ttl, such as "10s".

@@ -10,8 +10,9 @@
 namespace vigil {
 namespace {
 
-// Returns a copyable factory of functions that all call the move-only `function`. It is needed
-// because a Deferred can be copied, but the body of a transaction cannot.
+// Lets a Deferred, which must be copyable, hold the move-only body of a transaction. Moves
+// `function` into a shared_ptr, and returns a copyable lambda. Each call of that lambda yields a
+// new Function that forwards to the shared `function`.
 template <typename Function>
 auto Sharing(Function function) {
   return [shared = std::make_shared<Function>(std::move(function))]() -> Function {

@@ -11,8 +11,9 @@
 
 namespace vigil {
 
-// Returns the command that writes `batch`. The command points into `batch`. A batch from
-// LockGuard::Fenced also waits for the Ack of its lock.
+// Returns the command that writes `batch`. The command points into `batch`. If the batch is
+// conditional on holding a lock (LockGuard::Fenced), the command waits for that lock's Ack as well
+// as for options.ack.
 // REQUIRES: options.ack is not Ack::kDefault.
 internal::Command CommandOfBatch(const Batch& batch, WriteOptions options);
 

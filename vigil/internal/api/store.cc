@@ -37,9 +37,10 @@ absl::StatusOr<DeleteManyResult> Store::DeletePrefix(std::string_view prefix,
   if (options.database == kProtectedDatabase) {
     return absl::InvalidArgumentError("keys of the protected database are deleted only by name");
   }
-  // Revoke the cache loads of keys with this prefix that a master of version 0.4 may be running
-  // (its GetOrLoad). The scan below cannot find those keys yet, so their values would otherwise be
-  // stored after the delete.
+  // This step is for a master of version 0.4, whose GetOrLoad loads a missing key from the
+  // application's database and then stores the key. The scan below cannot find a key that is still
+  // being loaded, so its outdated value would appear after the delete. Make the master discard the
+  // running loads of keys with this prefix.
   const auto revoked = internal::Access::Execute<Receipt>(
       *this, internal::Request({.kind = internal::Command::Kind::kRevokePrefix,
                                 .key = {prefix, {options.database}},

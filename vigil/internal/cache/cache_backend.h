@@ -46,8 +46,8 @@ class CacheBackend {
   virtual std::optional<LogEnd> log_end() const = 0;
   // Reports a hit in data(), so that the master does not evict the entry.
   virtual void NoteHit(std::string_view key) = 0;
-  // Notifies clients that keep copies of entries of an invalidation that has not reached the stored
-  // data yet.
+  // Reports that this process has invalidated a key, before the invalidation reaches the stored
+  // data. A node passes this on to clients that cache its entries themselves.
   virtual void NoteLocalInvalidation(std::string_view /*key*/) {}
   // Calls `done` with one observation for each query, on any thread. A node reads data()
   // immediately. A client asks the master, and waits for the answer if `may_block` is true. Never

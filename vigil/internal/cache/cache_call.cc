@@ -229,8 +229,9 @@ void CacheCall::Decide(Key& key, Observation seen, CacheBackend& backend) {
 }
 
 // Handles the master's answer to the request for the exclusive right to load the key. If another
-// process has that right, the call pauses but keeps its load. Other callers in this process then
-// join that load instead of asking the master themselves.
+// process has that right, the call pauses, and then looks the key up again. During the pause its
+// Load stays registered, although the loader does not run. Other callers in this process therefore
+// wait for that Load instead of each asking the master.
 void CacheCall::TakeClaim(Key& key) {
   const bool is_answered = key.claim->is_ready;
   if (!is_answered && time_.now < key.until) return;

@@ -10,7 +10,8 @@ namespace {
 
 using engine::CacheEntry;
 
-// If a key changes during this many consecutive observations, the read treats the key as missing.
+// A read repeats its lookup if the key changed during that lookup. After this many repeats in a
+// row, the read treats the key as missing.
 constexpr int kRepeatsMax = 8;
 // The range of the delay after a failed load, as documented at CacheOptions::stale_if_error.
 constexpr absl::Duration kBackoffMin = absl::Milliseconds(100);
@@ -37,9 +38,10 @@ bool IsUnparsable(const KeyRead& read, const CacheEntry& entry) {
 }  // namespace
 
 CacheLimits CacheLimits::OfNode(const engine::WriteLimits& limits, size_t max_memory) {
-  // Treat caches as shared while the group's protocol is still unknown (0). This is safe because
-  // the node then has no log position either. Its fills are never sent, and become invalid once the
-  // node has a position.
+  // Loaded values are shared with the other nodes only if the group's protocol version supports
+  // caches. Assume that it does while the version is still unknown (0). This is safe because the
+  // node then has no log position either. A value that is loaded without a log position is never
+  // sent to the master, and becomes invalid once the node has a position.
   return {.is_shared = limits.formats.group_protocol == 0 ||
                        limits.formats.Allows(engine::kProtocolWithCaches),
           .pending_bytes_max =
@@ -100,7 +102,8 @@ CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, M
     }
   }
   decision.kind = may_join ? CacheDecision::kWait : CacheDecision::kLoad;
-  // A new load records the end of the log before the loader runs (rule 2 in README.md).
+  // A new load records the end of the log before the loader runs. Any invalidation at a later index
+  // then makes the loaded value invalid (rule 2 in README.md).
   decision.load =
       may_join ? running->second
                : std::make_shared<Load>(
@@ -120,8 +123,8 @@ CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, M
 CacheDecision CacheCore::FindEntry(const KeyRead& read, uint64_t hash, Observation& seen,
                                    WallTime now) {
   CacheDecision found;
-  // A local invalidation hides stored entries until this node's log has its record (rule 6 in
-  // README.md).
+  // Ignore a stored entry that this process has invalidated, as long as the invalidation has not
+  // reached this node's log (rule 6 in README.md).
   const auto is_hidden = [&](uint64_t mark) { return invalidations_.IsMissingAt(mark, seen.end); };
   if (seen.stored && !IsUnparsable(read, *seen.stored) &&
       !Marks{hash, read.cache.hash, seen.stored->tags}.AnyOf(is_hidden))
@@ -151,8 +154,9 @@ bool CacheCore::HasChangedSince(const Marks& marks, uint64_t sequence) const {
       [&](uint64_t hash) { return changed_at_[hash % changed_at_.size()] > sequence; });
 }
 
-// Returns true if neither a stored nor a local invalidation is later than the load with `stamp`
-// (rules 4 and 6 in README.md).
+// Returns true if the value of the load that began at `stamp` has not been invalidated since.
+// Checks both the invalidations in the stored data (`seen`) and those that only this process knows
+// of so far (rules 4 and 6 in README.md).
 // REQUIRES: marks.tags is empty, or equals the tags of the query that produced `seen`.
 bool CacheCore::IsCurrent(const LoadStamp& stamp, const Marks& marks,
                           const Observation& seen) const {
@@ -162,9 +166,10 @@ bool CacheCore::IsCurrent(const LoadStamp& stamp, const Marks& marks,
   });
 }
 
-// Rejects a result with tags if the load began before the read. When the read joined the load, it
-// checked for invalidations of the key and the cache, but could not check the tags, which were not
-// known yet.
+// A read may share a load that began before the read did, provided that the value was not
+// invalidated in between. Decide() has checked that for the key and for the whole cache. It could
+// not check the value's tags, which are known only when the loader returns. Such a read therefore
+// must not use a value that has tags.
 bool CacheCore::MayTake(const KeyRead& read, const Load& load) {
   if (!load.result) return false;
   return !load.result->ok() || (**load.result)->tags.empty() || load.stamp.sequence > read.began;
@@ -284,8 +289,9 @@ void CacheCore::OnFillsAnswered(absl::Span<const FillResult> results, uint64_t r
   }
 }
 
-// A fill counts as arrived when the log reaches its record's index, in whatever epoch. In another
-// epoch that index denotes a different record, but the fill is then unusable anyway.
+// Drops the in-memory fills that the master has answered, once this node's log has reached the
+// index in the master's answer. Epochs are not compared. After a failover the index may denote a
+// different record, but a fill from an earlier epoch must not be served anyway.
 void CacheCore::RemoveArrivedFills(const std::optional<LogEnd>& end) {
   if (end && !end->epoch) return;
   pending_.RemoveUpTo(end ? end->index : UINT64_MAX,

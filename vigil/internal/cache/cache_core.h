@@ -151,8 +151,9 @@ class CacheCore {
     int failures = 0;
     MonoTime until;
   };
-  // The hashes that identify the invalidation marks of an entry's key, cache and tags. A mark holds
-  // the log index of the latest invalidation.
+  // The hashes of an entry's key, of its cache and of its tags. Invalidating any of these
+  // invalidates the entry. For each hash, the stored data may hold a "mark": the log index of the
+  // latest invalidation.
   struct Marks {
     bool AnyOf(absl::FunctionRef<bool(uint64_t hash)> test) const;
 
@@ -174,9 +175,13 @@ class CacheCore {
   // The newest running load of each key.
   std::map<std::string, std::shared_ptr<Load>, std::less<>> loads_;
   std::map<uint64_t, Backoff> backoffs_;  // Indexed by the hash of the key.
-  // For each hash bucket, the sequence number at which a fill was last added or removed, or an
-  // invalidation was last removed. An earlier observation of the stored data must be repeated: it
-  // may miss the effect of the removed item, or the tags of the new fill.
+  // Detects a race between a read and a change to this object. A read looks at the stored data
+  // without the lock, between Prepare() and Decide(). Meanwhile a pending fill or invalidation may
+  // reach the stored data and be removed here, so that the read would see it in neither place. Or a
+  // new fill may be added, whose tags the read has not checked.
+  //
+  // Each element holds the sequence number of the latest such change in its hash bucket. Decide()
+  // makes the read start again if that change came after Prepare().
   std::array<uint64_t, 1024> changed_at_ = {};
   std::vector<uint64_t> fills_in_flight_;  // The sequence numbers of the fills in flight.
   MonoTime fills_paused_until_;

@@ -196,8 +196,8 @@ void CacheService::FinishOne(Load& load, const CacheOptions& options, internal::
   const WallTime now = clock.Wall();
   const MonoTime mono = clock.Mono();
   absl::StatusOr<engine::CacheEntry> entry = MakeEntry(load.cache, options, std::move(loaded), now);
-  // Only a failed load releases its claim here. After a successful load, the fill releases the
-  // claim, so that no other process starts loading before the value is stored.
+  // Only a failed load releases its claim here. After a successful load, the write that stores the
+  // value (the "fill") releases the claim, so that no other process starts loading in between.
   uint64_t unused_claim = 0;
   {
     const MutexLock lock(mu_);

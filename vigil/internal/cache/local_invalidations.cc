@@ -41,9 +41,10 @@ void LocalInvalidations::OnAnswer(const Invalidation& invalidation, std::optiona
       Remove(it);
       return;
     }
-    // If this node has not reached the record's epoch yet, remember its current epoch, so that
-    // OnLogEnd() does not mistake that epoch for a failover. The node may also be past the record's
-    // epoch, because a new master may answer with an earlier master's record.
+    // The master has logged the invalidation, but this node does not have the record yet. If
+    // OnLogEnd() finds this node in another epoch than the record's, it assumes that a failover may
+    // have lost the record, and has the invalidation resent. A node that is still in an earlier
+    // epoch is merely behind, so remember that epoch as an exception.
     item.followed = end->epoch < record->epoch ? end->epoch : Epoch{};
   }
   Keep(it, record ? State::kDelivered : State::kUndelivered);
@@ -117,9 +118,9 @@ LocalInvalidations::Items::iterator LocalInvalidations::Remove(Items::iterator i
   return items_.erase(it);
 }
 
-// Saves memory by replacing the invalidations that have outlived their calls (`is_kept`) with one
-// invalidation of each whole cache. That invalidation is added before those that it covers are
-// removed.
+// Saves memory by replacing the invalidations that are still pending after the application's call
+// has returned (`is_kept`) with one invalidation of each whole cache. The replacement is added
+// first, so that a failed allocation loses no invalidation.
 void LocalInvalidations::Collapse() {
   for (auto it = items_.begin(); it != items_.end();) {
     NamedCache& cache = *it->second.cache;

@@ -7,9 +7,10 @@
 //     error ▼   │ TakeUndelivered        │ this node follows another epoch
 //         undelivered ◀──────────────────┘
 //
-// Once an invalidation is removed, the mark (log index) that it left in the stored data has the
-// same effect. If the invalidations that have outlived their calls take too much memory, they are
-// collapsed into one Clear for each cache.
+// An invalidation can be removed once this node's log has its record, because the stored data then
+// hides the old entries by itself. Until then it is kept, even after the application's call has
+// returned. If such invalidations take too much memory, they are replaced by one invalidation of
+// each whole cache.
 //
 // Pure. Thread-safety: thread-compatible.
 #ifndef VIGIL_INTERNAL_CACHE_LOCAL_INVALIDATIONS_H_
@@ -72,7 +73,8 @@ class LocalInvalidations {
     bool is_kept = false;  // True if the invalidation has outlived its call.
     bool has_failed = false;
     Position record = {};  // In kDelivered, the position of the write.
-    // In kDelivered, this node's epoch at the time of the answer, if earlier than record.epoch.
+    // Set if this node was still in an earlier epoch than `record` when the master answered: that
+    // earlier epoch. While the node stays in it, the node is merely behind, and nothing is resent.
     Epoch followed = {};
   };
   // Indexed by the key's hash, and then by the key.

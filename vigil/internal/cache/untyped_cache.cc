@@ -273,8 +273,9 @@ absl::StatusOr<UntypedCache::Peeked> UntypedCache::Peek(std::string_view key) co
   if (found.kind != CacheDecision::kFresh || found.entry->kind != engine::CacheEntry::Kind::kValue)
     return absl::NotFoundError("");
   backend.NoteHit(read.query.key);
-  // Report a TTL of zero for a value that is not stored yet, because such a value can become
-  // invalid without any change to a stored entry.
+  // Report a TTL of zero for a value that this process has loaded but the group has not stored yet,
+  // so that the caller does not keep the value. Such a value can become invalid without any change
+  // to a stored entry, which the caller would not notice.
   return Peeked{found.entry->value,
                 absl::Milliseconds(found.is_pending ? 0 : found.entry->fresh_until.ms - now.ms)};
 }

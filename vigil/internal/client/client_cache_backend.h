@@ -53,9 +53,10 @@ class ClientCacheBackend final : public CacheBackend {
 
   ClientParts& parts_;
   const SystemClock clock_;
-  // The number of reads and invalidations that the master has answered. Each answer may have
-  // revealed an invalidation. A value loaded without a log position is therefore valid only until
-  // this count changes.
+  // The number of reads and invalidations that the master has answered. A value that is loaded
+  // while the master is unreachable is stamped with this count in place of a log position. The
+  // client cannot tell whether such a value is older than an invalidation, so the value is valid
+  // only until the count changes, at the next contact with the master.
   std::atomic<uint64_t> contacts_{0};
   std::atomic<bool> is_cut_off_{false};
   // While the client is cut off, the monotonic time at which it may contact the master again.

@@ -168,8 +168,9 @@ absl::StatusOr<Receipt> ClientParts::Update(Items<KeyName> keys, Transaction::Bo
   const auto call = [&](const admin::Request& request) {
     return Call({}, request, deadline - clock_.Mono());
   };
-  // True if the transaction is read-only and can skip the commit. The master has then already
-  // verified, at the transaction's last request, that nothing it read has changed.
+  // True if the transaction is read-only and has met no conflict, so that no commit is sent. The
+  // commit would only check that the keys read so far are unchanged, and the master has already
+  // checked that with each read.
   bool confirmed = false;
   return ProposeUntilAccepted(
       [&](int) {

@@ -3,10 +3,10 @@
 //   writes ─▶ Forwarder ──────────────────────▶ the master's forwarding service
 //                 ▲ the route
 //             GroupPoller ◀─ polls ─┬─ AdminTransport ─▶ the nodes' admin service
-//                 ▼ the address   │
-//   the rest ─▶ Call ─────────────┤
-//   waits ────▶ ClientWaits ──────┤
-//   Watch ────▶ ClientWatches ────┘
+//                 ▼ the address     │
+//   the rest ─▶ Call ───────────────┤
+//   waits ────▶ ClientWaits ────────┤
+//   Watch ────▶ ClientWatches ──────┘
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_INTERNAL_CLIENT_CLIENT_PARTS_H_

@@ -61,9 +61,10 @@ void ClientWatches::SetMaster(const std::string& address) {
   BeginPolls();
 }
 
-// Cancels the current poll, so that the next poll includes a new watch. That next poll has a short
-// wait and is never cancelled here. Otherwise a steady flow of new watches would starve the old
-// ones.
+// Called when a watch must be added to the long poll that fetches the changes for all watches.
+// Cancels the current poll, so that the next poll includes the watch. That next poll waits only
+// briefly on the master, and is not cancelled for further watches. Otherwise a steady flow of new
+// watches could cancel every poll before it returns any changes.
 void ClientWatches::OnNewFollower() {
   following_.outdated = following_.call != 0;
   if (!following_.brief) transport_.Cancel(following_.call);

@@ -1,5 +1,7 @@
 // RemoteTransaction: one run of the body of a client's Update. A client has no data and cannot
-// execute commands, so the master makes a dry run of each step (rpc/dry_run.h).
+// execute commands. It sends each command (a "step") to the master, which computes the result
+// without applying anything (rpc/dry_run.h). The reads and writes are collected in a "proposal",
+// which the caller commits afterwards.
 //
 //   Run ─▶ fetches the declared keys
 //     body: Get ─────────────▶   what was fetched

@@ -33,9 +33,10 @@ size_t LogMemoryBytes(const Options& options) {
   if (options.log_memory_bytes != 0) return options.log_memory_bytes;
   const size_t most = std::max<size_t>(64 << 20, 2 * options.max_value_bytes);
   if (options.max_memory == 0) return most;
-  // Give the log only a small fraction of max_memory. The process may exceed max_memory by a
-  // quarter, and fragmentation takes most of that margin. With a disk the fraction is halved,
-  // because RocksDB's buffers need memory too, and a lagging replica can be served from the disk.
+  // The in-memory log does not count towards max_memory. It must fit into the extra 25 % that the
+  // process is documented to use, most of which goes to fragmentation. So the log gets only 1/16 of
+  // max_memory. With a disk it gets 1/32, because RocksDB's buffers need memory too, and a lagging
+  // replica can be served from the disk.
   const size_t share = options.data_dir.empty() ? 16 : 32;
   return std::clamp<size_t>(options.max_memory / share, 4 << 20, most);
 }

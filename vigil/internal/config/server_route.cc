@@ -75,8 +75,9 @@ void ApplyRoute(const NodeRoute& route, sentinel::Options& options) {
 
 uint64_t LineageTagOf(const NodeRoute& route, bool restored) {
   if (route.seeds.empty()) return static_cast<uint64_t>(route.origin);
-  // A node that has seeds (addresses to join) needs no tag, unless it was restored from a backup. A
-  // restored node founds a new group despite its seeds.
+  // The tag records in a new group's replication ID where the first data came from, so only a node
+  // that founds a group needs a tag. A node with seeds (addresses to join) founds a group only if
+  // its data were restored from a backup.
   return restored ? static_cast<uint64_t>(Origin::kBackup) : 0;
 }
 

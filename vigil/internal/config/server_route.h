@@ -23,9 +23,10 @@ NodeFacts ToNodeFacts(const replication::ReplicatorStatus& member,
 
 void ApplyRoute(const NodeRoute& route, replication::Options& options);
 void ApplyRoute(const NodeRoute& route, sentinel::Options& options);
-// Returns the Origin (where the first data came from) to embed in the replication ID if this node
-// founds a group, or 0 if the node only joins one. The result is for Identity::lineage_tag.
-// `restored` is true if the node's data were restored from a backup.
+// Returns the value for Identity::lineage_tag. A node that founds a group stores this tag in the
+// lowest bits of the new lineage (Redis' replication ID). The tag is an Origin, and tells all later
+// nodes where the group's first data came from. Returns 0 if the node will only join an existing
+// group. `restored` is true if the node's data were restored from a backup.
 uint64_t LineageTagOf(const NodeRoute& route, bool restored);
 
 }  // namespace vigil

@@ -85,8 +85,9 @@ void LivePolicy::Update() {
                     {.group_protocol = recorded.version == 0 ? 0 : recorded.protocol});
 }
 
-// Gives the engine its new eviction policy before calling SetOwn(). SetOwn() may enable eviction,
-// which must not run with the old policy.
+// Gives the engine its new eviction policy before calling SetOwn(). Eviction is off while this
+// node's policy would evict keys that the group's policy protects. SetOwn() may turn it on again,
+// and the old policy must no longer be in place by then.
 void LivePolicy::SetOptions(const Options& options) {
   {
     const MutexLock turn(update_mu_);

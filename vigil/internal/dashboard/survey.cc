@@ -109,8 +109,10 @@ std::vector<std::string> Survey::Rivals() const {
   return rivals;
 }
 
-// If the node `name` has answered, only the master's report about it counts. Two nodes that refuse
-// each other both report the other, so a refused node would make healthy nodes look refused.
+// Looks for a node that reports a refused connection with `name`, for example because of a wrong
+// secret. Both sides report such a refusal, so one misconfigured node would make all healthy nodes
+// look refused. Therefore only the master's report counts if `name` has answered this survey. If
+// `name` has not answered, any node's report counts.
 std::string Survey::RefusalOf(const std::string& name) const {
   // A node that replicates from the master is not refused, even if it has lost its vote.
   if (Find(name) != nullptr && Find(name)->linked) return {};
@@ -157,8 +159,10 @@ std::string Survey::Advice() const {
                       " gone for good.");
 }
 
-// Among reports of the same check, prefer the report with the most differing copies. A node that
-// answered the master too late may know of a difference that the master's report lacks.
+// Returns the newest report of a check that compared the data of all nodes. Nodes can hold
+// different reports of the same check: a node that answered the master too late may know that its
+// data differ, while the master's report does not say so. In that case, prefer the report that
+// names the most differing nodes.
 CheckReport Survey::LastCheck() const {
   const auto rank = [](const CheckReport& report) {
     return std::pair(report.index, DifferingCopies(report).size());

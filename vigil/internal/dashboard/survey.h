@@ -51,8 +51,8 @@ struct Survey {
   // Returns true if too few sentinels are in contact with the master, and the group cannot fail
   // over without them.
   bool FailoverLacksSentinels() const;
-  // Returns true if the replicas have lost their votes, and the sentinels that would restore the
-  // votes are missing.
+  // Returns true if the master is the only voter, and too few sentinels are in contact with it. The
+  // replicas of a vigil-server get votes only while sentinels watch the group.
   bool VotesAwaitSentinels() const;
   // Returns a warning, with advice, if too few sentinels are in contact with the master. Empty
   // otherwise.

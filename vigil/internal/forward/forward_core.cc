@@ -167,9 +167,11 @@ void ForwardCore::Lose(uint64_t number, Write& write, const absl::Status& why, M
 }
 
 void ForwardCore::TakeUnknown(Write& write, ForwardReply reply) {
-  // Treat the result as final only if the master has certainly logged it. The master does so for a
-  // write that is in doubt (an earlier copy may have been applied), and for a successful pop. A
-  // first copy that found nothing to pop may have left no record, so the next copy can still pop.
+  // The master has executed the write, but its Ack is not reached yet. Set `decided` if resending
+  // the write to this master is certain to return the same result, because the master has logged
+  // that result. It always does so for a successful pop, and for a write that was sent as
+  // `in_doubt` (an earlier transmission may have been applied). By contrast, a first transmission
+  // that found nothing to pop may have left no record, so resending it can still pop an element.
   write.decided = write.in_doubt || reply.popped;
   write.in_doubt = true;
   write.receipt.reset();
@@ -357,7 +359,8 @@ bool ForwardCore::IsTooLate(const Write& write, MonoTime now) {
 // Returns a copy of the write for the next batch, and marks the write as in flight.
 ForwardCore::Copy ForwardCore::MakeCopy(uint64_t number, Write& write, MonoTime now) {
   assert(route_ && write.state == State::kIdle && write.holds_slot);
-  // If the previous copy was counted but never sent, do not count this copy as well.
+  // Count this transmission in the statistics, unless the previous one was counted but never left
+  // this node for lack of a connection.
   if (!std::exchange(write.not_sent, false))
     ++(write.first_sent ? counters_.retried : counters_.sent);
   if (!write.first_sent) write.first_sent = now;

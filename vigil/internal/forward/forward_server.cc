@@ -41,9 +41,11 @@ void ForwardServer::Serve(const ForwardBatch& batch, Respond respond) {
   Served served{.respond = std::make_shared<const Respond>(std::move(respond)),
                 .answer = {.batch = batch.number},
                 .from_client = batch.from_client};
-  // If the master and the sender form a quorum, reply at once and let the sender wait for the
-  // commit. Do not do so if a max_unreplicated_* option is set, because the master must then learn
-  // of the commit to admit the sender's next write.
+  // If the master and the sending replica together form a quorum, a write is committed as soon as
+  // both have its record. The replica can see that by itself, so the master replies at once and
+  // saves a round trip. The exception is a max_unreplicated_* limit. The master counts a write
+  // against that limit until it learns of the commit, so an early reply could make the sender's
+  // next write run into the limit.
   const bool sender_commits = batch.completes_quorum && !writer_.admission().has_bounds();
   {
     const absl::Cleanup answered = [&] {

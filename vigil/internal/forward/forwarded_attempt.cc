@@ -51,9 +51,9 @@ std::optional<Written> ForwardedAttempt::Apply(const ForwardRequest& request, Wr
   return std::nullopt;
 }
 
-// If this write was refused, but an earlier copy (transmission) of it has popped elements, puts
-// those elements in the reply. The sender must get them even if the master now refuses all writes,
-// or writes with this Ack.
+// Handles a resent pop that the master has just refused, for example under back-pressure. An
+// earlier transmission may already have removed elements, which then exist only in its stored
+// result. Puts those elements in the reply in spite of the refusal, so that they are not lost.
 void ForwardedAttempt::ReplyWithPopped(const ForwardRequest& request, Writer& writer) {
   if (reply.kind != Kind::kRefused && reply.kind != Kind::kBackPressure) return;
   const auto stored = writer.ReadDedupEntry(SessionKey(request.session, request.slot));
@@ -78,8 +78,9 @@ std::optional<Written> ForwardedAttempt::ApplyOnce(const ForwardRequest& request
   if (written.ok()) return *std::move(written);
   if (!found_ && dedup.index == 0) return Refuse(written.status());
   // The write is a duplicate or has failed, and a log record holds its result. Delay the reply
-  // until that record is as durable as the Ack requires. This applies even to an error, because a
-  // failover could promote a node that has applied another copy of the write.
+  // until that record is as durable as the Ack requires. This applies even to an error: a failover
+  // could otherwise lose the record, and promote a node on which another transmission of the same
+  // write has succeeded.
   if (!found_) result_status_ = written.status();
   const uint64_t decided = found_ ? Recall(request.sequence) : dedup.index;
   if (decided == 0) return std::nullopt;
@@ -113,8 +114,8 @@ std::optional<Written> ForwardedAttempt::ApplyWait(const Command& command, const
   return std::nullopt;
 }
 
-// Applies a command that needs no detection of duplicates. A touch changes no data, and storing a
-// loaded cache value twice is harmless.
+// Applies a command that is harmless to repeat, and so needs no detection of duplicates. Examples
+// are marking keys as recently used, and storing values that a cache has loaded.
 std::optional<Written> ForwardedAttempt::ApplyIdempotent(const Command& command, Writer& writer) {
   Outcome outcome;
   absl::StatusOr<Written> written = writer.Apply(command, {}, outcome);
@@ -128,16 +129,20 @@ void ForwardedAttempt::Prepare(const ForwardRequest& request, const Outcome& out
   const uint64_t sequence = request.sequence;
   dedup = {.key = SessionKey(request.session, request.slot),
            .expires_at = {now.ms + absl::ToInt64Milliseconds(kSessionTtl)},
-           // Log the result even of a write that changes nothing, if other copies must get the same
-           // result, or if a quorum Ack needs a record to wait for.
+           // A write that changes nothing normally leaves no record. Log its result anyway in two
+           // cases. If the write was resent (`in_doubt`), a delayed earlier transmission may still
+           // arrive, and must find this result instead of being executed. If the write needs a
+           // quorum, there must be a record for the quorum to acknowledge.
            .always = request.in_doubt || IsQuorum(request.command->ack),
            .check = [this, &dedup, sequence](const engine::KeyState& present) -> absl::Status {
              if (!present.exists) return absl::OkStatus();
              auto entry = DecodeSessionEntry(present.value);
              if (!entry.ok()) return entry.status();
              if (entry->sequence < sequence) {
-               // If the old entry holds the large outcome of a pop, overwrite it even if this write
-               // changes nothing.
+               // This write is new. The sender numbers its writes within reusable slots, and
+               // `entry` holds the result of the slot's previous write, which the sender no longer
+               // needs. If that result is large, free its memory by overwriting it even if this
+               // write changes nothing.
                dedup.always |= entry->outcome.size() > kOutcomeBytesMax;
                done_again_ = std::move(entry->done_again);
                return absl::OkStatus();
@@ -167,9 +172,9 @@ void ForwardedAttempt::Prepare(const ForwardRequest& request, const Outcome& out
            .index = 0};
 }
 
-// Copies the stored result of an earlier copy of the write into the reply. Returns the index of the
-// record that holds the result. Returns 0, with a complete reply, if a later write has reused the
-// slot.
+// Fills in the reply with the result that was stored when this write first arrived. Returns the
+// index of the record that holds the result. Returns 0, with a complete reply, if the sender has
+// given up this write and has reused its slot for a later one.
 uint64_t ForwardedAttempt::Recall(uint64_t sequence) {
   const SessionEntry& entry = *found_;
   if (entry.sequence != sequence) {
@@ -197,11 +202,13 @@ std::nullopt_t ForwardedAttempt::Refuse(absl::Status why) {
   return std::nullopt;
 }
 
-// The master must wait for the Ack itself in these cases, among others:
-// - An earlier copy may have been applied (`in_doubt`). The write may have been resent precisely
-//   because the sender could not observe the Ack.
+// A replica that forms a quorum together with the master can see by itself when its write is
+// committed, so the master can reply early. The master must still wait for the quorum in these
+// cases, among others:
+// - The write was resent (`in_doubt`), perhaps because the replica did not see the commit.
 // - The command is a Wait, which may name a record that does not exist.
-// - The outcome is too large for the dedup entry, so it could not be returned for a resent write.
+// - The result is too large to be stored. A replica that does not see the commit resends the
+//   write, and the master could not return the result a second time.
 bool ForwardedAttempt::LeaveAckToSender(const ForwardRequest& request, const PendingAck& ack) {
   if (ack.to_disk || ack.to_group != Ack::kQuorum || ack.combined != Ack::kMemory ||
       !ack.result_status.ok() || request.in_doubt ||
@@ -217,10 +224,11 @@ bool ForwardedAttempt::LeaveAckToSender(const ForwardRequest& request, const Pen
 
 void ForwardedAttempt::Complete(const absl::StatusOr<Receipt>& receipt) {
   if (receipt.ok() && may_return_ && (!changed_ || reply.popped) && !IsQuorum(receipt->reached)) {
-    // Report the outcome as unknown, so that the sender asks again. This master has committed
-    // nothing yet, so another failover could bring back a log in which an earlier copy was applied.
-    // An Update that is told "nothing was applied" could then be applied twice, and the element of
-    // an earlier pop would be lost.
+    // The write was resent, so a previous master may have applied it too. This master has committed
+    // nothing yet, so another failover could still bring back that master's log. Two results are
+    // unsafe until then. After "nothing changed", the caller may retry its transaction, which would
+    // then be applied twice. After a pop, the caller would never see the element that the previous
+    // master popped. Report the outcome as unknown, so that the sender asks again.
     reply.kind = Kind::kUnknown;
     reply.status = absl::UnavailableError("the new master has committed nothing yet");
   } else if (receipt.ok()) {

@@ -63,7 +63,9 @@ class ForwardedAttempt {
   // The slot's existing dedup entry, if it belongs to this write or to a later write.
   std::optional<SessionEntry> found_;
   uint64_t found_at_ = 0;
-  // SessionEntry::done_again of the slot's previous entry, which is carried over to the new entry.
+  // The sequence numbers of this slot's recent writes that were executed after being resent
+  // (SessionEntry::done_again). They are carried over from the slot's previous entry to its new
+  // one.
   std::vector<uint64_t> done_again_;
   // The status to reply with once the record has reached the Ack.
   absl::Status result_status_;

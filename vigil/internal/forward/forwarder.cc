@@ -287,8 +287,9 @@ void Forwarder::Execute(ForwardCore::AwaitCommit& wait) {
 
 void Forwarder::Execute(ForwardCore::CatchUp& wait) {
   const Position record = ToPosition(wait.receipt);
-  // True if `record` was the end of the master's log at some time since the write began. False for
-  // a Wait command, whose record may be of any age.
+  // True if having `record` proves that this node has caught up with the master. That holds for a
+  // write, whose record was the end of the master's log a moment ago. It does not hold for a Wait
+  // command, which may name a record of any age.
   bool recent = false;
   {
     MutexLock lock(mu_);
@@ -380,8 +381,9 @@ ForwardReply Forwarder::CombinedWait::Conclude(const absl::StatusOr<ForwardReply
       absl::StrCat("the write has reached '", ToString(reply.receipt.reached),
                    "', but the wait for '", ToString(Ack::Replicas(ack.replicas())),
                    "' has ended with ", absl::StatusCodeToString(code)));
-  // Attach the receipt only if elements were popped. A receipt in an error promises that the write
-  // has changed data, and for other writes the master's reply does not show that.
+  // An error may carry a receipt only if the write has certainly changed data. The master's reply
+  // shows that only for a pop that returned elements. For any other write, report the outcome as
+  // unknown.
   reply.status =
       reply.popped ? WithReceipt(missed, reply.receipt) : engine::WithUnknownOutcome(missed);
   return std::move(reply);

@@ -15,8 +15,7 @@
 //
 // Thread-safety: thread-safe. `done` is called under no lock, on any thread.
 // Lifetime: the arguments of the constructor must outlive it. Before it is destroyed, `transport`
-// must be closed, and `own_server` and `replica`
-// must have no callback left.
+// must be closed, and `own_server` and `replica` must have no callback left.
 // Invariant: each write that has begun is answered exactly once, by Stop() at the latest.
 #ifndef VIGIL_INTERNAL_FORWARD_FORWARDER_H_
 #define VIGIL_INTERNAL_FORWARD_FORWARDER_H_
@@ -88,9 +87,10 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
 
   // Sends the command and waits for the result, no longer than its timeout.
   absl::StatusOr<Outcome> Await(const Command& command);
-  // Sends a copy of the command, and returns the write's number for Cancel(). Calls `done` exactly
-  // once, possibly before Begin() returns. If `slot` is given, the write uses that session slot, or
-  // fails if the slot is in use.
+  // Copies the command, begins to forward it, and returns the write's number for Cancel(). Calls
+  // `done` exactly once, possibly before Begin() returns. Each write in flight occupies a numbered
+  // slot, under which the master stores its result (write_session.h). If `slot` is given, the write
+  // uses that slot, or fails if the slot is in use.
   // REQUIRES: the caller bounds the number of writes in flight.
   uint64_t Begin(const Command& command, OnFull on_full, Done done,
                  std::optional<uint32_t> slot = {});

@@ -70,9 +70,9 @@ struct SessionEntry {
   bool changed = true;         // False if the write found nothing to change.
   bool kept = true;            // False if the outcome was too large to store.
   std::string outcome;         // The write's Outcome::tuple.
-  // The sequence numbers of writes in this slot that were executed although an earlier master may
-  // have executed them too. If a failover drops the earlier master's record, such a write is not
-  // lost.
+  // The sequence numbers of recent writes in this slot that were resent and then executed, although
+  // an earlier master may have executed them too. When that master rolls back its log after a
+  // failover, it uses this list to avoid reporting such a write as lost.
   std::vector<uint64_t> done_again;
   bool popped = false;  // True if `outcome` holds popped elements (Outcome::popped).
 

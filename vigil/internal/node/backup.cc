@@ -255,8 +255,10 @@ absl::Status RestoreToIndex(const std::string& dir, uint64_t index, const Option
   }
   replication::MemberState state = RestoredStateOf(*source, node);
   state.history.TrimTo(index);
-  // In the old lineage, any node with the longer log would count as newer, and would bring the
-  // mistake back. A lineage without a tag is odd.
+  // Give the restored data a new lineage (the ID of a data set, like Redis' replication ID). Under
+  // the old ID, any node that still has the records after `index` would count as more up to date,
+  // and would bring back the writes that this restore removes. The lowest bit is set to show that
+  // the ID has no tag embedded in it (see TaggedLineage).
   state.lineage = Lineage{state.id.value | 1};
   return (*history)->CopyUpTo(index, AbsolutePath(node.data_dir), replication::RestoredMeta(state),
                               Limit::In(options.timeout, options.cancel));

@@ -61,9 +61,9 @@ class CommandExecutor {
   AsyncOperation Begin(const Command& command, Async::Done<Outcome> done,
                        AckDelivery delivery = AckDelivery::kPosted);
 
-  // Like Begin(), but does not count towards max_async_operations, and waits for no Ack. Used for
-  // touch commands, and by caches to store loaded values and to ask for the exclusive right to load
-  // a key. `done` may run on any thread, and must not block.
+  // Like Begin(), but does not count towards max_async_operations, and waits for no Ack. Replicas
+  // use it to report recently read keys to the master. Caches use it to store loaded values, and to
+  // ask for the exclusive right to load a key. `done` may run on any thread, and must not block.
   void Send(const Command& command, Forwarder::Done done);
   // Calls `done` when a write that was applied on this node has reached its Ack. This is the last
   // step of Begin().

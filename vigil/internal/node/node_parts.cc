@@ -447,14 +447,16 @@ absl::Status NodeParts::RegisterProcedures() {
 
 replication::Options NodeParts::ReplicationOptionsOf(const Options& from) const {
   replication::Options to = MakeReplicationOptions(from);
-  // Keep the value that all_synced had at Open, even if the fsync option has changed since. Open
-  // used that option to decide whether to save the machine's boot ID, which detects the loss of
-  // unsynced data in a reboot.
+  // Keep the value that all_synced (every write is synced to disk) had at Open, even if the fsync
+  // option has changed since. A node that does not sync every write saves the machine's boot ID, so
+  // that its next start can detect a reboot that lost data. That choice is made only at Open, and
+  // all_synced must agree with it.
   to.all_synced = MakeReplicationOptions(options).all_synced;
   to.rollback_until = rollback_until_;
   to.policy = PolicyOf(from, options);
   to.inherits_spared = InheritsEviction(from, options);
-  // Keep every database that has keys. Otherwise flushes and exports would miss those keys.
+  // Keep every database that has keys, even if the options ask for fewer databases. Otherwise
+  // FLUSHALL and exports would miss those keys.
   to.policy.limits->databases = std::max(from.databases, databases_in_use_);
   to.policy.founded_ms = static_cast<uint64_t>(clock.Wall().ms);
   if (shared_port) ApplyRoute(shared_port->route(), to);

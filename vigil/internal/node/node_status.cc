@@ -194,12 +194,12 @@ void ReportWrites(CommandExecutor& commands, NodeStatus& to) {
 }  // namespace
 
 RoleView ToRoleView(const replication::ReplicatorStatus& status) {
-  // Report the highest epoch that this node has promised to follow, even if that epoch has no
-  // master yet.
+  // Report the epoch below which this node rejects all masters (`promise`, like Raft's current
+  // term), even if that epoch has no master yet.
   RoleView view{.epoch = status.view.promise.number, .reason = status.reason};
-  // Report this node as master only once it has committed a record in its epoch, or was promoted by
-  // witnesses (`settled_master`). Never do so if it is an interim master, which only passes its log
-  // on to a successor.
+  // Report a newly promoted node as master only once it has committed a record in its epoch, or was
+  // promoted by external monitors (witnesses). `settled_master` covers both cases. Never report an
+  // interim master, which was promoted only to pass its log on to a successor.
   const bool master = status.settled_master && !status.view.interim;
   if (master) view.role = NodeRole::kMaster;
   if (master || status.view.role == replication::Role::kReplica) {

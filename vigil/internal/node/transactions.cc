@@ -52,10 +52,11 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
   const bool writes = mode == TransactionMode::kWrite;
   const auto run = [&](engine::Transaction* transaction) -> absl::Status {
     TransactionImpl handle(*transaction, call.options);
-    // Let the body commit several times (CommitAndContinue) only if nothing must be checked between
-    // the commits. For a writer, no max_unreplicated_* limit may be set, because those are checked
-    // for every write. For a reader, the node must have its data now. The data cannot be freed
-    // while the transaction holds its locks.
+    // A body may run several transactions under one acquisition of the locks, by calling
+    // CommitAndContinue() between them. That skips the checks around each transaction, so allow it
+    // only where those checks are not needed. For writes, no max_unreplicated_* limit may be set,
+    // because such a limit must be checked before every write. For reads, it is enough that the
+    // node has its data now, because a full sync cannot free the data while the locks are held.
     Writer& writer = ports_.commands.writer();
     if (call.in_loop && (writes ? !writer.admission().has_bounds() : ports_.presence.HasData())) {
       handle.AllowCommits({.receipt = {ToLogPosition({call.epoch, 0}), Ack::kMemory},
@@ -70,8 +71,8 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
       call.result_status = handle.misuse();
       call.ack = call.options.ack;
     }
-    // If the body has asked for a stronger Ack, check that this master can honour it. For a dry run
-    // on a replica, the master does this check later.
+    // If the body has asked for a stronger Ack, check that this master can honour it. A replica
+    // only collects the body's writes, and the master does this check when it receives them.
     if (mode == TransactionMode::kWrite && call.ack != call.options.ack) {
       const auto admitted = ports_.commands.admission().CheckAck(call.ack);
       if (!admitted.ok()) return admitted.status();
@@ -91,8 +92,9 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
                                                            .from_source = call.from_source,
                                                            .manual_flush = call.manual_flush},
                                                           run, deadline);
-  // If the engine has failed, report the body's error as a failure of the call, not as an answer
-  // about the data. A failed node drops its keys, and may have done so before the body read them.
+  // An error from the body normally counts as a transaction that ran and wrote nothing (index 0).
+  // If the engine has failed, fail the whole call instead. A failed engine drops its keys, so an
+  // error such as "not found" may say nothing about the real data.
   if (mode == TransactionMode::kWrite && given_up && !ports_.engine.health().ok()) return index;
   if (given_up) return 0;
   return index;
@@ -199,8 +201,9 @@ class Transactions::DryRunner {
     proposal_.point = *point;
     proposal_.result_status = call_.result_status;
     proposal_.ack = call_.ack;
-    // Force a retry if databases were swapped since the body began. The master checks only for
-    // swaps after `point`, which may be later than the run of the body.
+    // Force a retry if databases were swapped (SWAPDB) since the body began, because the body may
+    // have read from the wrong database. The master detects only swaps after the log position
+    // `point`, and that position was taken after the body had run.
     proposal_.stale = owner_.ports_.engine.last_swap_index() != swapped_at_;
     return std::move(proposal_);
   }

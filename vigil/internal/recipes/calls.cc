@@ -7,8 +7,10 @@ constexpr absl::Duration kCloseGracePeriod = absl::Seconds(5);
 
 }  // namespace
 
-// A closing store first runs on_closing_ of all its guards, and only then waits for each guard in
-// on_close_. All guarded work therefore stops in parallel.
+// A store closes in two phases. First it runs on_closing_ of every guard, which asks the guarded
+// work to stop and starts its grace period. Then it runs each guard's on_close_, which waits until
+// the guard is destroyed or its grace period is over. So the grace periods overlap instead of
+// adding up.
 CloseGuard::CloseGuard(Store& store, const std::stop_token& cancel)
     : on_cancel_(cancel, [this] { stop_.request_stop(); }),
       on_closing_(HooksOf(store).closing.get_token(),

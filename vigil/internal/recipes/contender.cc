@@ -33,7 +33,9 @@ CallStep Contender::OnOutcome(absl::StatusOr<Outcome> outcome, MonoTime now) {
   const SharedCommand release = Abort(late).undo;
   CallStep next = TryAgain(late, now);
   next.undo = release;
-  // Use a new caller ID, so that a delayed `release` cannot end a later grant.
+  // The lease expired before the master's answer arrived, so `release` frees the lock in the
+  // background. `release` frees whatever the old caller ID holds, and may arrive late. Retry under
+  // a new ID, so that `release` cannot free the lock that the retry acquires.
   caller_ = random_() | 1;
   return next;
 }
@@ -43,9 +45,10 @@ CallStep Contender::OnHeartbeat(internal::TupleReader& answer, MonoTime now) {
   const auto ttl = answer.Read<absl::Duration>(), age = answer.Read<absl::Duration>();
   if (beat != beat_) {
     free_at_ = beat == 0 ? MonoTime::InfiniteFuture() : now + ttl;
-    // If the first heartbeat that this call sees is already older than the holder's ttl, extend the
-    // deadline to free_at_, when the lock may be taken from that holder. Otherwise a call with no
-    // waiting time could never get a dead holder's lock.
+    // A caller may take the lock from a dead holder only after it has itself seen the holder's
+    // heartbeat stay unchanged for a whole ttl, that is, at free_at_. A call with a shorter wait
+    // could therefore never get such a lock. So if the first heartbeat that this call sees is
+    // already older than the ttl, extend the deadline to free_at_.
     deadline_ = since_ + wait_;
     if (beat_ == 0 && beat != 0 && age >= ttl) deadline_ = std::max(deadline_, free_at_);
     beat_ = beat;

@@ -4,9 +4,11 @@
 //      ▲     └─ queued; the holder is at heartbeat 7 ─▶ wait for our turn, or a fifth of the ttl
 //      └──────────────────────────────────────────────────┘
 //
-// Each request refreshes the contender's place in the wait queue. If the holder's heartbeat stays
-// the same for the holder's whole ttl, the next request includes that heartbeat, and the master
-// frees the lock (see lease.h).
+// The *heartbeat* is a number that changes whenever the holder renews the lock. Each request
+// refreshes the contender's place in the wait queue, and returns the heartbeat. If the heartbeat
+// stays the same for the holder's whole ttl, the contender sends that heartbeat with its next
+// request. The master then frees the lock, unless the heartbeat has changed meanwhile (see
+// lease.h).
 //
 // Pure. Thread-safety: thread-compatible.
 #ifndef VIGIL_INTERNAL_RECIPES_CONTENDER_H_

@@ -30,8 +30,9 @@ MonoTime LeaseKeeper::Now() {
 absl::StatusOr<LeaseKeeper::Id> LeaseKeeper::Add(Entry entry) {
   if (absl::Status s = timer_.Hold(); !s.ok()) return s;
   MutexLock lock(mu_);
-  // Wake the timer thread only if this lease needs it before its next run. The thread runs at least
-  // once per Worker::kLinger, and most leases are released sooner than that.
+  // Wake the timer thread only if this lease is due before the thread would run anyway. While there
+  // are leases, the thread runs at least every 250 ms (Worker::kLinger). So most locks and jobs
+  // cost no wake-up.
   if (std::min(entry.lease.renew_at(), entry.limit) < std::min(timer_at_, Now() + Worker::kLinger))
     timer_.Wake();
   entries_.emplace(++last_id_, std::move(entry));
@@ -87,7 +88,8 @@ MonoTime LeaseKeeper::OnTimer() {
       next = std::min(
           {next, entry.limit, entry.lease.ends_at(), waits ? entry.lease.renew_at() : next});
       if (waits || entry.in_flight || sending_.contains(entry.store)) continue;
-      // If TryPost() fails, the timer retries within Worker::kLinger.
+      // If no sending thread can be started, the renewal stays due, and the timer's next run
+      // retries it.
       if (senders_.TryPost(std::bind_front(&LeaseKeeper::Renew, this, entry.store)).ok())
         sending_.insert(entry.store);
     }

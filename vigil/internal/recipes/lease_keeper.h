@@ -66,7 +66,8 @@ class LeaseKeeper {
                  const absl::StatusOr<internal::Outcome>& outcome);
 
   const ForkDetector fork_;
-  // Validity checks read Now() under this mutex, so that a lease that was seen as lost stays lost.
+  // Validity checks and renewals both read Now() under this mutex. Otherwise a renewal could use an
+  // older clock reading, and extend a lease that IsValid() has already reported as expired.
   Mutex mu_;
   CondVar sent_;
   Id last_id_ ABSL_GUARDED_BY(mu_) = 0;

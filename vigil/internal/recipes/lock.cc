@@ -27,13 +27,14 @@ class Holder {
     return LockGuard(std::move(holder));
   }
 
-  // Ends the lease, and returns the call that releases the lock. That call fails if the lease had
-  // already ended.
+  // Stops renewing the lock, and returns the release call for the caller to run. That call yields
+  // kAborted if the lock had already been lost or released.
   OneCall<Receipt> End() {
     const bool held = keeper_.IsValid(id_);
     const absl::Status lost = absl::AbortedError("the lock had been lost, or released before");
     if (!keeper_.Remove(id_)) return {lost, nullptr};
-    // Send the release even if the lease was lost, since it may save the next holder from waiting.
+    // Send the release even if the lease has expired by our clock. The master may still record us
+    // as the holder, and the next caller would then have to wait for the ttl.
     return {ReleaseCommand(), [held, lost](const Outcome& outcome) -> absl::StatusOr<Receipt> {
               if (!held || !outcome.As<bool>()) return lost;
               return outcome.receipt;

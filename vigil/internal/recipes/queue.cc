@@ -117,8 +117,10 @@ absl::Status WorkOn(const recipes::Popper& popper, const Queue::Handler& handler
   const auto id = keeper.Add(
       {recipes::Lease(queue.options.lease, sent), &hooks, *queue.Extend(job).command, stop, limit});
   if (!id.ok()) return id.status();
-  // Record when the store closes, because the handler may outlive the store. The store is used
-  // below only under `using_store`, which keeps it from finishing its close meanwhile.
+  // A closing store waits only a few seconds for the handler, so the store may be gone when the
+  // handler returns. `closed` records that case. The code below holds `using_store` while it calls
+  // the store. The close callback takes the same mutex, so the store cannot be destroyed during
+  // such a call.
   Mutex using_store;
   bool closed = false;
   const Subscription on_close = store.OnClose([&] {
@@ -172,9 +174,10 @@ absl::Status Queue::Push(std::string_view data, const PushOptions& options) cons
 absl::Status Queue::PushMany(Items<std::string_view> jobs, const PushOptions& options) const {
   if (target_.store != nullptr)
     return PushAsBatch(*commands_, jobs, options).Run(*target_.store).status();
-  // In a transaction, push the jobs one by one instead of as a batch. A replica leaves single
-  // pushes for the master to run at commit, so they cause no conflict. The transaction makes them
-  // atomic.
+  // In a transaction, push the jobs one by one, since the transaction already makes them atomic. On
+  // a replica a transaction is optimistic, and is retried if a key that it has read changes. Unlike
+  // a batch, a single push does not read the queue there, but is deferred to the master's commit.
+  // So other users of the queue cause no retry.
   const auto pushes = PushesOf(*commands_, jobs, options);
   if (!pushes.ok()) return pushes.status();
   for (const SharedCommand& push : *pushes) {

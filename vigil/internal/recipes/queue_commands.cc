@@ -40,7 +40,8 @@ QueueCommands::QueueCommands(std::string_view queue, const QueueOptions& given)
 
 OneCall<Receipt> QueueCommands::Push(std::string_view data, const PushOptions& push) const {
   absl::Status s = CheckFinite("delay", push.delay);
-  // The size is limited so that a client can push any job inside a transaction.
+  // Limit the size, so that any job can also be pushed in a Client's transaction, whose writes must
+  // fit into a request of 1 MiB.
   if (data.size() > Queue::kMaxJobBytes)
     s = InvalidOption("the size of the job", std::to_string(data.size()), "up to 256 KiB");
   if (push.id.size() > 256) s = InvalidOption("id", "too long", "up to 256 bytes");

@@ -35,9 +35,10 @@ class TtlRenewals {
   std::map<const void*, std::set<Key>> stores_ ABSL_GUARDED_BY(mu_);
 };
 
-// Returns the key's remaining TTL. A node of a group uses its own clock, which testing::Group can
-// advance. A client or a private store (both have no name) uses the system clock, because
-// TimeToLive() would cost a client a round trip to the master.
+// Returns the key's remaining TTL. For a node of a group (the only kind of store that has a name),
+// ask the node, because tests can move its clock away from the system clock. For a client or a
+// private store, compute the TTL from the system clock, because TimeToLive() would cost a client a
+// round trip to the master.
 absl::Duration TimeLeft(Store& store, std::string_view name, int database, absl::Time expires_at) {
   if (!recipes::HooksOf(store).name().empty())
     return store.TimeToLive(name, {database}).value_or(absl::ZeroDuration());

@@ -215,7 +215,9 @@ struct FoundKey {
 };
 
 struct DryRunReply {
-  std::string proposal = {};  // The transaction's Proposal::commands, including this step.
+  // The encoded reads and writes of the transaction so far, including this step
+  // (Proposal::commands).
+  std::string proposal = {};
   // The result of the step: either its outcome, or its error (`refusal`) and that error's Reason.
   std::string outcome = {};
   bool popped = false;
@@ -227,7 +229,8 @@ struct DryRunReply {
   uint64_t swapped_at = 0;  // The log index of the last swap of databases.
 };
 
-// A step of a client's transaction (dry_run.h).
+// One step of a client's transaction. The master computes the step's result without applying
+// anything (dry_run.h).
 struct DryRunRequest {
   static constexpr Method kMethod{"DryRun", Access::kWrite};
   using Reply = DryRunReply;

@@ -61,7 +61,8 @@ class AdminServer {
   // Does not block. `answer` is called on any thread, under no lock.
   void Serve(Request request, absl::Duration timeout, Answer answer,
              SharedReservation reservation = nullptr);
-  // Returns an empty reservation for Serve(). A transport keeps it until the reply has been sent.
+  // Returns an empty share of the memory budget for unsent replies, to be passed to Serve(). A
+  // transport keeps the share until the reply has been sent.
   SharedReservation NewReservation() const;
   LongPolls& polls() { return polls_; }
 
@@ -93,8 +94,8 @@ class AdminServer {
   Executor reports_{{.thread = "vigil-admin", .threads_max = 8, .queues = false}};
   Executor reads_{{.thread = "vigil-admin", .threads_max = 32, .queues = false}};
   Executor changes_{{.thread = "vigil-admin", .threads_max = 8, .queues = false}};
-  // Runs the reads whose size is known only once they have run. The number of threads therefore
-  // bounds their memory.
+  // Runs the reads whose result size is not known in advance, so that no memory can be reserved for
+  // them. Having few threads limits how many such results are built at once.
   Executor queries_{{.thread = "vigil-admin", .threads_max = 3}};
 };
 

@@ -82,8 +82,10 @@ class GrpcAdminTransport final : public AdminTransport {
       connection.Reached();
     } else if (!result.cancelled) {
       MutexLock lock(mu_);
-      // Record the endpoint as failed, unless the address now resolves to a different endpoint. The
-      // failure stays tentative while the next endpoint to dial has not failed yet.
+      // A host name may resolve to several IP addresses (endpoints), which are tried in turn.
+      // Record this endpoint as failed, unless the name has meanwhile moved on to another. If the
+      // next endpoint has not failed yet, the node may still be reachable, so report the failure as
+      // `tentative`.
       const bool outdated = connection.IsOutdated();
       if (!failure.tentative && !outdated) failed_endpoints_.insert(connection.endpoint());
       connection.Failed();
@@ -151,7 +153,9 @@ class ReflectionStream final
   Authenticator& authenticator_;
 };
 
-// The replies that operators and the discovery of the master depend on are never refused.
+// Encodes `reply`, and charges its size to the node's memory budget for unsent replies. Returns
+// kUnavailable if the budget is used up. Admin, status and poll replies are exempt, so that
+// operators can still act and clients can still find the master.
 absl::StatusOr<std::string> EncodeWithinBudget(const Request& like,
                                                const absl::StatusOr<Reply>& reply,
                                                ReplyBudget::Reservation& reservation) {
@@ -196,7 +200,9 @@ UnaryMethod MakeMethod(const Request& like, AdminServer& server, Authenticator& 
           AdmitCaller(authenticator, context, Access::kAdmin, IsForWitnesses(*request));
       if (!admitted.ok()) return respond({admitted});
     }
-    // A poll for changes waits, and must not return data that were written after a revocation.
+    // The caller's credentials may be revoked while a long poll for changes waits. Keep the grant
+    // and check it again before replying, so that the caller gets no data written after the
+    // revocation.
     std::optional<replication::AccessGrant> grant;
     if (std::holds_alternative<ChangesRequest>(like)) {
       const auto granted = authenticator.Grant(context, Access::kRead);

@@ -110,8 +110,9 @@ NodeCalls::Result NodeCalls::operator()(const DryRunRequest& request) const {
       Freshness::Local(), [&] { reply = DryRun(request, engine); },
       std::min(timeout, kReadWaitMax));
   if (!point.ok()) return absl::UnavailableError(point.status().message());
-  // Have the client retry if databases were swapped during the dry run. The check at commit would
-  // miss such a swap, because it covers only swaps after `point`.
+  // Have the client retry if databases were swapped (SWAPDB) while this step of its transaction
+  // ran, because the step may have read from the wrong database. The commit detects only swaps
+  // after the log position `point`, and that position was taken after the step had run.
   if (engine.last_swap_index() != swapped_at)
     return absl::UnavailableError("databases were swapped; try again");
   if (!reply.ok()) return reply.status();

@@ -49,7 +49,8 @@ struct NodeCalls {
   engine::Engine& engine;  // Used only for DryRunRequest.
   uint64_t run;            // Identifies this start of the node (PollReply::run).
   absl::Duration timeout;
-  // A call acquires it before it copies a large result.
+  // This call's share of the memory budget for unsent replies. A call reserves room here before it
+  // builds a large reply.
   std::shared_ptr<ReplyBudget::Reservation> reservation;
 };
 

@@ -17,10 +17,11 @@ std::optional<ChangeGap> ChangeCursor::Settle(const replication::LogFacts& facts
   generation_ = facts.generation;
   if (IsOn(facts.history, last, position_)) return std::nullopt;
 
-  // The subscriber has followed a log that diverges from this one. Begin the gap after the last
-  // record that both logs are known to share. That is their last common record of the epoch of
-  // `position_`, the only known epoch of the other log. Without such a record, the gap begins at
-  // index 1.
+  // The subscriber has followed a log that diverges from this one, for example that of a former
+  // master. Report everything after the last record that both logs are known to share as missed.
+  // All that is known of the other log is the subscriber's position. If this log has records of
+  // that position's epoch, the logs agree up to the last such record that both have. Otherwise the
+  // missed range begins at index 1.
   const uint64_t common =
       CommonIndex(facts.history, last, History({{position_.epoch, 1}}), position_.index);
   const ChangeGap gap{.first_missing = common + 1, .last_missing = std::max(last, position_.index)};

@@ -2,7 +2,8 @@
 //
 // Two logs with a record of the same epoch and index are equal up to that record
 // (replication/protocol/position.h). So a position is on this log if the log has a record of that
-// epoch at that index. If in doubt, a gap is safe: it only makes the subscriber scan the keys
+// epoch at that index. Otherwise the subscriber gets a "gap": a range of indexes whose changes it
+// may have missed. A needless gap is safe, because it only makes the subscriber scan the keys
 // again.
 //
 // Pure, thread-compatible.
@@ -29,8 +30,8 @@ class ChangeCursor {
 
   // Moves to `index`, after all records up to and including `index` were read.
   void Advance(uint64_t index, const History& history) { position_ = history.PositionAt(index); }
-  // Skips the records before `first`, which cannot be read, and returns the gap. REQUIRES: first >
-  // next().
+  // Skips the records before `first`, which cannot be read, and returns the gap.
+  // REQUIRES: first > next().
   ChangeGap SkipTo(uint64_t first, const History& history);
 
   uint64_t next() const { return position_.index + 1; }

@@ -32,8 +32,10 @@ Change ToChange(const engine::ChangeView& view, bool with_value) {
   return change;
 }
 
-// Returns the mapping from stored to logical database numbers after the record `index`. The mapping
-// is known only at the beginning of the log, and from the last swap of databases on.
+// Returns the mapping from the database numbers in log records to the numbers that the application
+// uses, as of the record `index`. Each swap of databases (SWAPDB) changes the mapping, and the
+// engine keeps only the current one. Returns nullopt for an index before the last swap, except for
+// index 0, where nothing was swapped yet.
 std::optional<engine::DatabaseNumbers> NumbersAt(const engine::Engine& engine, uint64_t index) {
   if (index == 0) return engine::DatabaseNumbers();
   if (index > engine.last_index()) return std::nullopt;
@@ -161,8 +163,9 @@ ChangeReader::Progress ChangeReader::Follow() {
     return Deliver({.gap = gap});
   }
   start_ = nullptr;
-  // Report the records between the cursor and the subscription's start as a gap. The subscriber may
-  // have read this node's data before those records changed it.
+  // If this node lagged behind its master when the subscription began, the records up to `start`
+  // are older than the subscription and are not delivered. Report them as a gap (a range of missed
+  // changes), because the subscriber may have read this node's data before they were applied.
   if (start >= cursor_.next()) {
     return Deliver({.gap = cursor_.SkipTo(start + 1, facts.history)});
   }

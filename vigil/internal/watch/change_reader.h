@@ -86,8 +86,8 @@ class ChangeReader {
   // True if the reader has fallen behind the oldest available record, and has read nothing since.
   bool fell_behind_ = false;
   uint64_t delivered_ = 0;
-  // The mapping from stored to logical database numbers at the cursor, if it is known. Swaps of
-  // databases change the mapping.
+  // Maps the database numbers in log records to the numbers that the application uses, as of the
+  // cursor. The two differ after a swap of databases (SWAPDB). Nullopt if the mapping is unknown.
   std::optional<engine::DatabaseNumbers> numbers_;
   bool loads_;  // True if the next batch must hold the initial keys.
   std::optional<InitialKeys> keys_;

@@ -55,8 +55,9 @@ class ChangeStream {
   // To be called when the facts have changed: more is committed, or a full sync has begun or ended.
   // Does not block, and does nothing without subscribers.
   void Wake();
-  // Returns true if there is a subscriber or a poll, so that Wake() must be called. Adding a
-  // subscriber notifies engine.progress().
+  // Returns true if there is a subscriber or a poll, so that Wake() must be called when the commit
+  // index advances. When the result becomes true, engine.progress() is notified, so that a thread
+  // that sleeps on that signal can check again.
   bool has_subscribers() const;
   // Starts the stream's thread, if an earlier attempt to start it has failed (Worker::Retry).
   void Retry();

@@ -4,9 +4,10 @@
 //
 // - On the master, "now" is the end of its log.
 // - On a replica, "now" is the end of its log once the replica has caught up with a ReadIndex that
-//   was requested after the call. If an election took place after the call and its epoch begins
-//   earlier than that, "now" is the beginning of that epoch. A subscriber therefore misses nothing
-//   in a new group.
+//   was requested when the subscription was made.
+// - If a master is elected after the subscription was made, all of its writes are newer than the
+//   subscription. "Now" is then no later than the beginning of that master's epoch. A subscriber
+//   therefore misses nothing in a group that is just starting.
 //
 // Time: from `clock`. Thread-safety: thread-safe.
 // Lifetime: the arguments of the constructor must outlive it. It must live until the replicator has

@@ -28,21 +28,28 @@ std::string EncodeCommand(const Command& command);
 // command, and kUnimplemented if the command has members or arguments that this version does not
 // know.
 absl::StatusOr<SharedCommand> DecodeCommand(std::string bytes, uint64_t receipt_leader = 0);
-// Returns an upper bound on the size of a copy of `command`, both in memory and on the wire.
+// Returns an upper bound on the size of `command` including the keys, arguments and value that it
+// points to, both in memory and on the wire.
 size_t BytesOf(const Command& command);
 
 // Calls `visit` for each key that the command names, whether the key is read or written.
 void ForEachKey(const Command& command, absl::FunctionRef<void(const KeyName&)> visit);
 // Returns true if the command removes data and returns that data (engine::Rule::kPops).
 bool IsPop(const Command& command);
-// Returns true if a dry run skips the command and leaves it to the master
-// (engine::Rule::kOnMaster).
+// Returns true if the command is executed only when its transaction commits on the master
+// (engine::Rule::kOnMaster). A replica or client first runs a transaction without applying it, to
+// collect its reads and writes. That run merely records such a command, and gives it no result.
 bool RunsOnMaster(const Command& command);
 
-// Completes `outcome` and returns the status for the caller. `receipt` is the result of the wait
-// for the Ack. A pop returns its elements even if the wait failed, because the pop may still be
-// committed. A transaction that contains a pop returns the error like any other transaction,
-// because it may have made other writes. Does not read the bytes that `command` points to.
+// Completes `outcome` and returns the status for the caller. `receipt` is the result of waiting for
+// the write to become as durable as the caller asked for (its Ack).
+//
+// If that wait failed, its error is normally returned. A pop that has removed elements returns OK
+// instead, because the removal may still be committed, and the elements would then be lost. A
+// transaction that contains a pop does return the error, because the caller must learn that its
+// other writes are unconfirmed.
+//
+// The keys and values that `command` points to are not read, and may already have been freed.
 absl::Status Conclude(const Command& command, const absl::StatusOr<Receipt>& receipt,
                       Outcome& outcome);
 

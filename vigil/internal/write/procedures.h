@@ -23,8 +23,8 @@ namespace vigil {
 // encoded here, as the result of a successful write that changed nothing. This keeps the forwarding
 // code from mistaking the error for a refusal by the master.
 struct ProcedureAnswer {
-  // The Ack of the call, raised to the Acks that the procedure's writes asked for. A resent copy of
-  // the call must wait for this Ack too.
+  // The strongest Ack that the caller or any of the procedure's writes asked for. It is stored with
+  // the result, because a resent call does not run the procedure again but must wait for this Ack.
   Ack ack = Ack::kMemory;
   absl::StatusOr<std::string> result;
   bool changed = false;

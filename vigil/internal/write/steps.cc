@@ -12,8 +12,9 @@
 namespace vigil {
 namespace {
 
-// Sends the step's undo command, if it has one, and returns the step. If `cancelled` is true,
-// aborts the state machine and returns its final step instead.
+// Prepares the next step of a call that takes several steps, such as acquiring a lock. If the step
+// has an `undo` command, which reverts an earlier step, sends that command without waiting for it.
+// Returns `step`. If `cancelled` is true, aborts the call and returns its final step instead.
 CallStep Prepared(HookedAsync& async, StepMachine& machine, CallStep step, bool cancelled) {
   if (step.undo) async.Execute(*step.undo, nullptr, AckDelivery::kInline).status().IgnoreError();
   if (!cancelled || step.kind == CallStep::kEnd) return step;
@@ -121,8 +122,9 @@ void AsyncOperation::Cancel() const {
   if (waits != nullptr && !waits->forked()) waits->Cancel(number_);
 }
 
-// Replaces Ack::kDefault with the actual default before beginning the wait. A wait writes nothing,
-// but a client sends the command to the master for a dry run, and the master rejects Ack::kDefault.
+// Waits until another attempt of a blocking command may succeed. To find that out, a client sends
+// the command to the master, which tries it without applying it. The master rejects any command
+// with Ack::kDefault, so the actual default is filled in here although nothing is written.
 AsyncOperation HookedAsync::Await(CallStep step, Done<bool> done, AckDelivery delivery) {
   if (step.command != nullptr && step.command->ack == Ack::kDefault) {
     Command resolved = *step.command;

@@ -13,7 +13,8 @@ namespace {
 // waiters if that caller has died or is busy.
 constexpr absl::Duration kPlaceKeptMax = absl::Milliseconds(100);
 
-// Returns the name in `turns_` of a call that has the key of `command` and the given arguments.
+// Returns the key of `turns_` for one waiter at a lock. It combines the lock's key, taken from
+// `command`, with the `arguments` that identify the waiter.
 std::string NameOfTurn(const Command& command, std::string_view arguments) {
   std::string name;
   internal::TupleWriter(name).Add(command.key.database, command.key.name, arguments);
@@ -139,8 +140,10 @@ absl::Status TurnWaiter::Join(uint64_t number, Wait& wait) {
     turns_.emplace(wait.turn, number);
     Wake(number);  // Check again at once, because it may already be this waiter's turn.
   }
-  // Give a read no place in the queue that pops share, unless it waits for its turn at a lock.
-  // Otherwise a read-only client could block that queue by sending a pop command as a read.
+  // Blocking pops on a key share a queue, in which only the first waiter is woken. A read consumes
+  // nothing, so it waits outside that queue, unless it waits for its turn at a lock. This holds
+  // even for a pop command that was sent as a read. Otherwise a read-only client could occupy the
+  // head of the queue, and delay the real pops.
   const bool alone = wait.command->kind == Command::Kind::kRead && !takes_turns;
   wait.ticket = engine_.waiters()->Join(call.AwaitedKeys(), alone ? "" : call.Queue(),
                                         wait.step.since, [this, number] {

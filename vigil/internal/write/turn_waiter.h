@@ -67,7 +67,8 @@ class TurnWaiter final : public Cancellable {
     // Empty once the caller was notified. The wait then only keeps its place in the queue.
     Done done;
     std::optional<engine::KeyWaiters::Ticket> ticket = {};
-    // The name of this wait in `turns_`. Empty unless the command has the flag Rule::kTakesTurns.
+    // Set only for a waiter that is served in turns, as at a lock (Rule::kTakesTurns). Holds the
+    // command's key and arguments, under which `turns_` finds this wait when its turn has come.
     std::string turn = {};
     // The following fields are guarded by mu_.
     MonoTime due = MonoTime::InfiniteFuture();

@@ -17,10 +17,10 @@ namespace {
 // plus a number of replicas). Version 0.4 would read only the level.
 constexpr uint32_t kProtocolWithCombinedAcks = 8;
 
-// Returns true if `error` may be reported only after a quorum has committed the data that caused
-// it. That applies to quorum writes with an error that depends on the data, such as kNotFound.
-// Returns false for a forwarded write (`mode.dedup`), whose error is logged in a record that the
-// caller waits for.
+// Returns true if `error` must be withheld until a quorum has confirmed the data that caused it.
+// For example, a quorum write may get kNotFound because of a delete that a failover could still
+// undo. Returns false for a forwarded write (`mode.dedup`), because the forwarding code logs the
+// error and waits for that record itself.
 bool NeedsConfirmation(const absl::Status& error, Ack ack, const WriteMode& mode) {
   return IsQuorum(ack) && mode.dedup == nullptr &&
          (absl::IsAborted(error) || absl::IsNotFound(error) || absl::IsOutOfRange(error));
@@ -123,10 +123,11 @@ absl::Status Writer::AdmitAndWrite(const Command& command, const WriteMode& mode
     return Refusal(result_status, command);
   const absl::StatusOr<uint64_t> upto = IndexIfUnchanged(command, mode, admitted.deadline);
   if (!upto.ok()) return Refusal(upto.status(), command);
-  // Report an unknown outcome if this node lost and regained the master role during the write.
-  // `upto` may then belong to a later epoch, and a receipt with the old epoch would look like that
-  // of a lost write. A changed gate() alone does not prove this, because a cancelled handover also
-  // changes it. For a write that appends its own record, the engine does this check.
+  // This write changed nothing, so its receipt combines the epoch in which it was admitted with the
+  // index `upto`, which was obtained later. If this node lost and regained the master role in
+  // between, no record has that epoch and index, and the write would appear to be lost. Report an
+  // unknown outcome instead. The epoch is compared as well as gate(), because a cancelled handover
+  // interrupts writes without beginning a new epoch.
   if (mode.dedup == nullptr && engine_.gate() != admitted.gate &&
       master_epoch() != admitted.epoch) {
     ack = {.result_status =
@@ -140,9 +141,10 @@ absl::Status Writer::AdmitAndWrite(const Command& command, const WriteMode& mode
   return absl::OkStatus();
 }
 
-// With a quorum Ack, appends an empty record to wait for, unless the write's result already has a
+// Returns the index that a write which changed nothing must wait for. If the write's result was
+// logged to detect duplicates, that record is used. Otherwise a quorum write appends an empty
 // record. Its commit proves that the data which the write saw survives any failover, and that no
-// other master has acknowledged newer data. Other Acks wait for the current end of the log.
+// other master has acknowledged newer data. Other writes wait for the current end of the log.
 absl::StatusOr<uint64_t> Writer::IndexIfUnchanged(const Command& command, const WriteMode& mode,
                                                   const Deadline& engine_deadline) {
   if (mode.dedup != nullptr && mode.dedup->index != 0) return mode.dedup->index;
@@ -216,8 +218,10 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack, absl::Duration t
   internal::TupleReader in(command.arguments);
   const LogEnd began{{in.Unsigned()}, {in.Unsigned(), {in.Unsigned()}}};
   return AdmitAndWrite(command, mode, [&](const Admitted& admitted) {
-    // Refuse loads that began in another epoch. Indexes of different epochs cannot be compared: a
-    // later invalidation may have a lower index than the position at which the load began.
+    // The command stores values that a cache has loaded. Each value carries the log index at which
+    // its load began, and is valid only if no invalidation has a higher index. Refuse loads that
+    // began in another epoch: a failover may have shortened the log, so that a later invalidation
+    // has a lower index.
     const bool is_of_this_epoch = began.SameEpochAs({port_.lineage(), admitted.epoch});
     internal::TupleWriter<> results(outcome.tuple);
     uint64_t last = 0;
@@ -235,8 +239,8 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack, absl::Duration t
 
 absl::StatusOr<FillResult> Writer::FillOne(const EncodedFill& fill, const Admitted& admitted,
                                            uint64_t& last) {
-  // Refuse an entry whose position is beyond the end of the log, because later invalidations would
-  // appear to be older than the entry.
+  // Refuse a value whose load claims to have begun beyond the end of the log. Later invalidations
+  // would have lower indexes, and so would not invalidate the value.
   engine::CacheEntry header;
   if (!header.DecodeHeader({.value = fill.entry, .version = engine::kOwnIndex}) ||
       header.position > engine_.last_index())

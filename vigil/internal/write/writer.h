@@ -130,8 +130,9 @@ class Writer {
                              Written& written);
   absl::StatusOr<Written> ApplyOther(const Command& command, const WriteMode& mode,
                                      Outcome& outcome);
-  // Returns true if every write must wait for the disk. After the disk has failed, only writes with
-  // Ack::kDisk depend on it.
+  // Returns true if every write must wait for the disk (WriterOptions::sync_all). Returns false
+  // once the disk has failed, so that a node that continues in memory can still complete the writes
+  // whose own Ack does not need the disk.
   bool SyncsAll() const {
     return sync_all_ && !engine_.memory_only() && engine_.storage_health().ok();
   }

@@ -37,8 +37,8 @@ struct ServerHost {
   // ports of the process refuse the same clients as this port. The callback also applies
   // process-wide directives such as loglevel. If the callback returns an error, the command fails.
   std::function<absl::Status(const Config&)> set_access = {};
-  // Called when another server reports the credentials with which it has logged in (REPLCONF
-  // MASTERAUTH). Does not block.
+  // Called when another server of the deployment, having logged in to this port, reports the user
+  // and password that it has used (REPLCONF MASTERAUTH). Does not block.
   std::function<void(std::string_view user, std::string_view password)> offer_password = {};
   // Called when a sentinel asks this server to send its replication credentials (masterauth) to the
   // server at the given address (REPLCONF OFFER). Does not block.

@@ -166,7 +166,8 @@ void ConfigRewrite(State& state, Call& call) {
     const MutexLock lock(state.config_mutex);
     Config config = PresentConfig(state, service);
     // If the server has no data directory and cannot write to its working directory, leave the
-    // file's `save` line unchanged. Such a server can only restart with `save ""`.
+    // file's `save` line unchanged. Any value other than `save ""` would make the next startup
+    // require a writable directory, and fail.
     if (!service.limits().has_disk && !IsDirWritable()) config.set_by_command.erase("save");
     return std::bind_front(ReplyWith, state.host.rewrite(std::bind_front(RewriteConfig, config)));
   });

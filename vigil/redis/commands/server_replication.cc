@@ -18,8 +18,9 @@ bool IsMaster(const Call& call) {
          call.service().refusal() != Reason::kNotMaster && !call.service().Following();
 }
 
-// Returns the number of replicas that have `write`. Non-voting read replicas count too.
-// Node::CountReplicas() omits them, so it is used only for a write from an earlier epoch.
+// Returns the number of replicas that have `write`, including non-voting read replicas, by
+// comparing log indexes. That does not work for a write from an earlier epoch, because a failover
+// may have reused its index. Node::CountReplicas() handles that case, but omits read replicas.
 int64_t CountHolders(const Node& node, const Receipt& write) {
   const NodeStatus status = node.status();
   if (write.index != 0 && write.epoch != status.role.epoch) return node.CountReplicas(write);
@@ -319,8 +320,8 @@ void WaitAof(Call& call) {
 
 // Implements the subcommands of REPLCONF that Vigil's servers and sentinels use.
 //
-// Sentinels discover each other with REPLCONF SENTINEL id host port. The reply has one line "id
-// host port milliseconds-ago" for each other sentinel that has called recently. Redis uses the
+// Sentinels discover each other with REPLCONF SENTINEL id host port. For each other sentinel that
+// has called recently, the reply has one line "id host port milliseconds-ago". Redis uses the
 // channel __sentinel__:hello instead, but in Vigil every such message would go into the log.
 void ReplConf(State& state, Call& call) {
   if (call.size() > 1 && Is(call[1], "info")) return Info(state, call);

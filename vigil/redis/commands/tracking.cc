@@ -84,8 +84,9 @@ void ClientTracking(Call& call) {
       *call.service().node(),
       {self, mode.redirect != 0 ? clients.Find(mode.redirect) : self, mode.redirect, mode.prefixes,
        session.options().max_subscriber_output_bytes});
-  // Within EXEC this command runs after the transaction, so the reads queued behind it were not
-  // tracked. The client must therefore drop all cached keys.
+  // EXEC runs all data commands first, and commands such as this one afterwards. So reads that were
+  // queued behind CLIENT TRACKING have already run without being tracked, although the client may
+  // cache their results. Make the client drop all cached keys.
   if (!session.may_wait()) call.service().tracking().InvalidateAll(session.mailbox().id());
   present = std::move(mode);
   call.reply.Ok();

@@ -17,8 +17,9 @@ bool Votes(MemberKind kind) {
 
 bool WaitsForItsVote(const std::vector<MemberStatus>& members, const std::string& name,
                      MemberKind kind) {
-  // Look for a member with the same name that stands for the node before it lost its disk. That
-  // entry stays in `members` until the membership change that replaces it commits.
+  // A voter that loses its disk rejoins as a new member with the same name. Its old entry stays in
+  // `members` until the membership change that replaces it commits. So the node is still waiting
+  // for its vote if that old entry exists.
   return std::ranges::any_of(members, [&](const MemberStatus& each) {
     return each.name == name && each.kind != MemberKind::kReadReplica &&
            (kind == MemberKind::kNewcomer ||

@@ -23,9 +23,9 @@ Endpoint RedisAddressOf(const MemberStatus& member);
 
 bool Votes(MemberKind kind);
 
-// Returns true if the node `name` replaces a voter that has lost its disk, and does not count
-// towards quorums yet. `kind` is the kind that the node itself has now. The replication link of
-// such a node must not be reported as up.
+// Returns true if the node `name` was a voter, has come back with an empty disk, and does not count
+// towards quorums again yet. `kind` is the node's current membership kind. Its replication link
+// must not be reported as up, or a rolling update would restart the next server too early.
 bool WaitsForItsVote(const std::vector<MemberStatus>& members, const std::string& name,
                      MemberKind kind);
 

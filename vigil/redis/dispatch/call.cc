@@ -71,8 +71,9 @@ void Call::RunAdmitted() {
     });
   }
   command.run(*this);
-  // Free the value copies that the transaction made for this command's reads. Otherwise an EXEC or
-  // a script would keep a copy of each value that it wrote and then read.
+  // When a command reads a value that the same transaction has written, the transaction makes a
+  // temporary copy of the value. Free these copies now, or they would pile up during an EXEC or a
+  // script.
   if (context_.data != nullptr) ReleaseViews(data());
 }
 

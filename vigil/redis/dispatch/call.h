@@ -137,8 +137,9 @@ class Call {
   bool in_transaction() const { return context_.data != nullptr; }
   // Returns true if the client has subscriptions. Always false within a transaction.
   bool from_subscriber() const;
-  // Returns the node's status for a kShowsNode command that a script has called, and otherwise
-  // null.
+  // Returns a snapshot of the node's status, taken just before the transaction, or null. A script's
+  // INFO needs the snapshot, because a transaction cannot query the node. The snapshot is
+  // expensive, so it is taken only after AbortToShowNode().
   const ShownNode* shown() const { return context_.shown; }
 
   // If shown() is null and the transaction can be repeated, aborts the transaction so that it

@@ -24,8 +24,10 @@ constexpr std::string_view kForwardingProcedure = "__vigil__:redis-2";
 // message is the error reply for the client.
 constexpr absl::StatusCode kUndoneCode = absl::StatusCode::kOutOfRange;
 
-// The version that is sent for a watched key that has already changed. The master then aborts the
-// transaction, and its answer makes the replica catch up before the client's next attempt.
+// A version that no key has. The replica sends it for a watched key that it already knows to have
+// changed, so that the master is certain to abort the EXEC. The replica could abort the EXEC
+// itself. But waiting for the master's answer makes the replica catch up, so that the client's
+// retry reads current data.
 constexpr uint64_t kNoSuchVersion = UINT64_MAX;
 
 struct ForwardedJob {
@@ -69,8 +71,8 @@ std::optional<ReadPoint> AddWatched(OwnedRun& job, ForwardedJob& request) {
   const std::vector<WatchedKey>& watched = job.queue.watched();
   if (watched.empty()) return ReadPoint{};
   Node& node = *job.context.service.node();
-  // Take the log position first, so that it lies between WATCH and the check that no key has
-  // changed.
+  // Read the log position before checking the watched keys. The position then lies between WATCH
+  // and the check. So a key that the check finds unchanged had the same version at that position.
   const auto point = node.Read(
       Freshness::Local(), [] {}, absl::ZeroDuration());
   const auto add = [&](Transaction& data) {
@@ -144,8 +146,9 @@ std::optional<AsyncOperation> Forward(OwnedRun& job, Ack ack, absl::Duration tim
 std::optional<RunResult> TakeAnswer(OwnedRun& job, const absl::StatusOr<CallResult>& called) {
   const absl::Status& status = called.status();
   const Reason reason = ReasonOf(status);
-  // Let the caller fall back to running the job on this replica (Node::Update) if the master cannot
-  // run it, or if it is too large. The fallback does not send replies over the network.
+  // Return nullopt if the master cannot run the job, or if the job is too large. The caller then
+  // runs the commands on this replica, and the master only validates and commits their writes
+  // (Node::Update). That also works for large replies, which then do not cross the network.
   if (absl::IsUnimplemented(status) || reason == Reason::kTooLarge) return std::nullopt;
   if (status.code() == kUndoneCode) return RunResult{std::string(status.message())};
   job.context.effects = {};

@@ -20,10 +20,10 @@ void ReadyClients::Exclusively(absl::FunctionRef<void()> work) {
 
 void ReadyClients::ServeAll() {
   const MutexLock turn(turn_mutex_);
-  // Unblocking a client can make more clients ready: the next client in the same wait queue, and
-  // the clients that wait for an element that was moved. So the queue is recounted after each
-  // success. Other arrivals do not extend the loop, or a busy application could keep this thread
-  // here forever.
+  // Serve only as many clients as are queued now, or continuous writes by other threads could keep
+  // this thread here forever. But count the queue again whenever a client is unblocked, because
+  // that can make more clients ready: the next waiter for the same key, or a waiter for the
+  // destination of a BLMOVE.
   for (size_t left = size(); left > 0;) left = Pop().Serve() ? size() : left - 1;
   const MutexLock lock(mutex_);
   any_ = !ready_.empty();

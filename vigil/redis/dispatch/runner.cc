@@ -110,8 +110,10 @@ RunResult RunResult::Failed(const absl::Status& status) {
 RunResult RunResult::PoppedBefore(const absl::Status& status, const Plan& plan) {
   const std::optional<Receipt> receipt = ReceiptOf(status);
   const bool alone = plan.has_one_write();
-  // Deliver the elements only if the master has reported the pop. Otherwise the pop may have
-  // happened only in a replica's tentative run.
+  // Elements that the master has popped are gone from the store, so the client should get them
+  // despite the error. That needs proof of the pop: `status` must carry the write's log position
+  // or, for a single write, the master's result. Without proof, the elements may only come from a
+  // replica's optimistic run of the commands, which the master may never have committed.
   const bool delivers = receipt || (alone && UnconfirmedResultOf(status));
   if (RunResult failed = Failed(status); !failed.outcome_unknown || !delivers) return failed;
   return {.applied = {.receipt = receipt.value_or(Receipt{}),

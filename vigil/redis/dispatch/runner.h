@@ -68,7 +68,8 @@ TransactOptions OptionsFor(const Plan& plan, const Service& service);
 struct RunMode {
   Ack ack = Ack::kMemory;
   bool forward = false;  // The value of RedisServerOptions::forward_writes.
-  // True if the caller will persist the log itself. See HookedNode::TransactInLoop.
+  // True if the caller will write the log to its file (Node::PersistLog) before it replies, so that
+  // many commands share one write. See HookedNode::TransactInLoop.
   bool manual_flush = false;
 };
 

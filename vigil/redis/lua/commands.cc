@@ -162,8 +162,9 @@ void AddScriptCommands(CommandTable& table) {
     return [scripting, method](Call& call) { (*scripting.*method)(call); };
   };
   constexpr KeySpec kKeys = KeySpec::Counted(2);
-  // Flags for the commands that use the script cache. kPure makes EXEC run them in order with
-  // EVALSHA. They are safe to repeat if the transaction is retried.
+  // Flags for the SCRIPT subcommands that use the script cache. With kPure, EXEC runs them inside
+  // its transaction, so that a SCRIPT LOAD takes effect before an EVALSHA that follows it. A
+  // transaction may be retried, which is safe because these subcommands are idempotent.
   constexpr uint32_t kCache = kNoScript | kPure;
   table.Add(
       "scripting",

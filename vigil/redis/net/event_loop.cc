@@ -130,11 +130,14 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
     });
   }
 
-  // Also releases the connection's share once the client needs no authentication any more.
+  // Charges an unauthenticated client's buffers to the memory budget for such clients
+  // (LoginBudget). Returns false if the budget is exceeded. Once the client needs no
+  // authentication, releases its share of the budget instead.
   bool FitsLoginBudget() {
     ClientConnection& client = session_->client();
     if (client.needs_auth()) return login_->SetBufferBytes(session_->buffer_bytes());
-    // A finished handshake must not be evicted to make room for other handshakes.
+    // A client normally counts as unauthenticated, and can be evicted, until its first command.
+    // Exempt a TLS client now, so that new connections cannot waste its completed handshake.
     if (tls_) client.NoteLogin();
     login_.reset();
     return true;

@@ -1,9 +1,10 @@
 // LoginBudget: bounds the memory of all connections of a port that have yet to authenticate, or to
 // finish their TLS handshake.
 //
-// Each such connection has a fixed cost. While these costs exhaust the budget, the port accepts no
-// further connection. Buffers that are larger than a login needs come from a second budget, and a
-// connection that exceeds the second budget is closed.
+// There are two budgets. Each such connection charges a fixed amount to the first. While that
+// budget is exhausted, a new connection must wait, or displace an unauthenticated client. If a
+// connection's buffers grow beyond what a normal login needs, the excess is charged to the second
+// budget. A connection whose growth overdraws the second budget is closed.
 //
 // Thread-safety: a LoginBudget is thread-safe; a Share is thread-compatible.
 // Lifetime: the budget must outlive its shares.
@@ -31,7 +32,8 @@ class LoginBudget {
     Share(const Share&) = delete;
     Share& operator=(const Share&) = delete;
 
-    // Notes that the connection's buffers now take `bytes`. Returns false if it must be closed.
+    // Records that the connection's buffers now take `bytes`. Returns false if their growth
+    // overdraws the budget. The caller must then close the connection.
     bool SetBufferBytes(size_t bytes) {
       if (bytes <= buffer_bytes_) return true;
       const size_t total = budget_.buffer_bytes_ += bytes - buffer_bytes_;

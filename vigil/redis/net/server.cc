@@ -236,9 +236,12 @@ class AsioServer {
     listener.socket.async_wait(Socket::wait_read, again);
   }
 
-  // Makes room in the login budget. Returns false if new connections must wait instead. When many
-  // honest clients connect at once, each logs in promptly, and evicting them would let none finish.
-  // A connection that lingers is the sign of a flood, behind which nobody should have to wait.
+  // Called when unauthenticated connections have exhausted their memory budget (LoginBudget).
+  // Evicts one of them and returns true, or returns false if new connections must wait instead.
+  //
+  // Evicts only during a suspected attack, which means that some connection has recently stayed
+  // unauthenticated for over a second. In a burst of legitimate clients, waiting is better: each
+  // logs in quickly and frees its share, whereas evictions could keep all of them from finishing.
   bool EvictPendingLogin() {
     constexpr absl::Duration kPromptLogin = absl::Seconds(1);
     const absl::Time now = SteadyNow();

@@ -19,9 +19,9 @@ constexpr uint32_t kWatchedForEvents = ChangeKind::kPublished | ChangeKind::kSet
 // the prefix of a keyspace notification.
 constexpr size_t kChannelBytesMax = 65 << 10;
 
-// The time limit for starting a watch. It is short because all clients on the subscriber's thread,
-// including sentinels, wait meanwhile. If the master takes longer to answer and messages were
-// missed, the subscriber is disconnected.
+// The time limit for starting to watch the log (Node::Watch), which may have to ask the master. The
+// limit is short because the call blocks the subscriber's event loop, and so all other clients of
+// that loop. If the master answers later and messages were missed, the subscriber is disconnected.
 constexpr absl::Duration kWatchTimeout = absl::Milliseconds(100);
 
 Receipt ReceiptIn(const ChangeBatch& batch, uint64_t index) {

@@ -99,10 +99,10 @@ class Channels {
   Receipt delivered_ ABSL_GUARDED_BY(mutex_);
   // The callbacks of AfterDelivery(), each with the log position of the message that it waits for.
   std::vector<std::pair<Receipt, std::function<void()>>> waiting_ ABSL_GUARDED_BY(mutex_);
-  // The log has up to two watches: `messages_` sees only published messages, and `changes_` also
-  // sees key changes. Both run if keyspace notifications were enabled while there were subscribers.
-  // This is the log index from which `changes_` takes over the delivery of messages, which keeps
-  // messages and notifications in order.
+  // Up to two Node::Watch subscriptions read the log: `messages_` receives only published messages,
+  // and `changes_` also receives key changes. Both run if keyspace notifications were enabled while
+  // there were subscribers, and both then receive each message. From this log index on, `messages_`
+  // leaves the delivery to `changes_`, which keeps messages and notifications in log order.
   uint64_t changes_from_ ABSL_GUARDED_BY(mutex_) = UINT64_MAX;
   // The last log index that the watch `messages_` has delivered.
   uint64_t messages_upto_ ABSL_GUARDED_BY(mutex_) = 0;

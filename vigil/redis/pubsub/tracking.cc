@@ -89,8 +89,9 @@ void Tracking::Remember(uint64_t client, std::string_view key) {
     id = trackers_.contains(*id) ? std::next(id) : readers.erase(id);
 }
 
-// Invalidates `key` for its readers, and stops tracking the key for them. The client `except` stays
-// a reader, because it may have read the key after writing it in the same transaction.
+// Invalidates `key` for its readers, and stops tracking the key for them. `except` is the id of the
+// client that wrote the key if that client uses NOLOOP, and otherwise 0. That client gets no
+// invalidation. It also stays a reader, because its transaction may have read the new value.
 void Tracking::Forget(Keys::iterator key, uint64_t except) {
   for (const uint64_t reader : key->second) {
     const auto found = trackers_.find(reader);

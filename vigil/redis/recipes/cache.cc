@@ -114,8 +114,8 @@ CacheRead* FindLoad(Call& call) {
   return read;
 }
 
-// Parses the entries of CACHE.FILL. Each has the form: (VALUE value | NOTFOUND) [TTL ms] [TAG
-// tag]...
+// Parses the entries of CACHE.FILL. Each has the form:
+//   (VALUE value | NOTFOUND) [TTL ms] [TAG tag]...
 std::optional<std::vector<CacheRead::Entry>> ParseEntries(Call& call) {
   std::vector<CacheRead::Entry> entries;
   for (size_t i = 3; i < call.size(); ++i) {
@@ -147,8 +147,9 @@ void CacheFill(Call& call) {
     return call.reply.Error(absl::StrCat("ERR give one VALUE or NOTFOUND for each of the load's ",
                                          read->keys_to_load(), " keys"));
   // While the server refuses writes because it is waiting to join its group (Service::Standby), set
-  // a TTL of zero so that the values are not stored. Such a server would miss the group's
-  // invalidations, and would no longer count as empty.
+  // a TTL of zero so that the values are not stored. Stored values would miss the group's
+  // invalidations. They would also count as data of the server's own, which can keep it from
+  // joining.
   if (call.service().refusal() != Reason::kNone) {
     for (CacheRead::Entry& entry : *entries) entry.options.ttl = absl::ZeroDuration();
   }

@@ -35,8 +35,8 @@ namespace vigil::redis {
 using ByteCache = Cache<std::string>;
 
 // Returns the error reply for `status`, like RecipeErrorOf() with two exceptions. A failure of a
-// client's loader becomes LOADFAILED. An invalidation that the node has kept for later delivery
-// becomes TRYAGAIN, with the cache's own message.
+// client's loader becomes LOADFAILED. kUnavailable always becomes TRYAGAIN with the status message,
+// which may say that the node has queued an invalidation until it can reach the master.
 std::string CacheErrorOf(const absl::Status& status);
 
 class CacheRead : public std::enable_shared_from_this<CacheRead> {

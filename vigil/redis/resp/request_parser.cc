@@ -86,7 +86,8 @@ RequestParser::Result RequestParser::ParseInline(std::string_view input,
   }
   auto words = SplitWords(input.substr(0, end));
   if (!words) return Fail("unbalanced quotes in request");
-  // Refuse a long list before the login, because a word of one letter takes 48 bytes here.
+  // Limit the number of words from an unauthenticated client. Even a one-letter word takes 48 bytes
+  // once parsed, so a short line could otherwise occupy a lot of memory.
   if (!limits.authenticated && words->size() > kArgumentsKept)
     return Fail("too big inline request");
   inline_words_ = *std::move(words);

@@ -11,8 +11,9 @@ namespace vigil::redis {
 
 struct AckBatch::SharedWait {
   // Returns true if `write` can share this wait, which requires the same durability level and
-  // epoch. A shared wait watches only its latest write, so a failure says nothing about the earlier
-  // writes. A write whose reply needs the exact outcome (kKeepWaiting) therefore never shares.
+  // epoch. Only the latest write is awaited. If that wait fails, all sharing writes get the error,
+  // although an earlier one may be durable. A transaction that has popped and also written
+  // (kKeepWaiting) never shares, because a needless error would lose the popped element.
   bool Covers(const OutputBuffer::Write& write) const {
     using enum OutputBuffer::IfMissed;
     return write.ack == last.ack && write.receipt.epoch == last.receipt.epoch &&

@@ -3,8 +3,9 @@
 namespace vigil::redis {
 namespace {
 
-// A reply marked IfMissed::kKeepWaiting waits until the outcome of its write is known. If the
-// client has stopped sending, and so may be gone, that wait is abandoned after this time.
+// If a transaction has both popped and written, a timeout error would lose the popped element. So
+// its reply is held until the outcome of the write is known (IfMissed::kKeepWaiting). If the client
+// has stopped sending, and so may be gone, that wait is abandoned after this time.
 constexpr absl::Duration kAckWaitAfterEofMax = absl::Minutes(10);
 constexpr absl::Duration kAckRetryPause = absl::Milliseconds(100);
 

@@ -168,8 +168,9 @@ Ack ClientConnection::AckFor(uint32_t flags) const {
   // commands (kRecipe) do so too if write-ack is a number of replicas, because a vigil-server with
   // that setting refuses quorum writes.
   if ((flags & kRecipe) == 0 || options_->ack.level() == Ack::kReplicas) return ack();
-  // Cache commands also use the connection's level if the group may fail over without a majority
-  // (takeover_after). In all remaining cases the default is a quorum.
+  // Cache commands (which lack kNeedsQuorum) also use the connection's level if the group may fail
+  // over without a majority (takeover_after), because such a group refuses quorum writes. In the
+  // remaining cases, use the level from CLIENT ACK if there is one, and otherwise a quorum.
   if ((flags & kNeedsQuorum) == 0 && service_.node()->admin().GetOptions().sentinel.takeover_after)
     return ack();
   return internal::Resolve(state_.ack.value_or(Ack::kDefault), options_->ack, internal::kRecipeAck);

@@ -33,8 +33,9 @@ void JobRunner::Exec(Reply& reply) {
     if (!entry.refusal.empty() && (job->queue.flags() & kRecipe) != 0)
       return reply.Error(ExecAbortError(entry.refusal));
   }
-  // In OPTIN mode, track all reads of a transaction that contains CLIENT CACHING. That command runs
-  // only after the transaction's reads, too late to enable tracking itself.
+  // In the OPTIN mode of CLIENT TRACKING, track all reads of a transaction that contains CLIENT
+  // CACHING. EXEC runs the data commands first and CLIENT commands afterwards, so CLIENT CACHING
+  // itself would enable tracking too late.
   if (state.tracking && state.tracking->opt_in &&
       std::ranges::any_of(job->queue.entries(), [](const auto& entry) {
         return entry.command->name == "client|caching";

@@ -69,9 +69,10 @@ void Pipeline::ExecuteRun() {
   const int database = client_.state().database;
   const bool failed = !result || !result->error.empty();
   if (failed) reply.Truncate(completion_.begin());
-  // Serve the blocked clients, and then execute the current command alone, if it has yielded to
-  // them or has failed as part of a longer run. It may have failed only because the keys of the
-  // other commands were locked too, and so could not be evicted to make room.
+  // Serve the blocked clients, and then execute the current command alone, in two cases:
+  //   - The batch stopped before this command, because an earlier one made blocked clients ready.
+  //   - The command failed within a batch. The batch locks the keys of all its commands, and locked
+  //     keys cannot be evicted. So a command that ran out of memory may succeed alone.
   if (yields || (result && failed && !result->outcome_unknown && !run_.is_single())) {
     service.ready_clients().Serve();
     run_.Begin(command, arguments, database, service);
@@ -101,9 +102,9 @@ bool Pipeline::TryContinueRun(const Context& context, const RunMode& mode, Reply
   const std::optional<CommitResult> applied = CommitAndContinue(*context.data);
   if (!applied) return false;
   if (command.has(kWrite)) {
-    // End the run at a write that changed nothing but whose reply must still wait for replication
-    // or the disk. Only the final commit in RunNow() sets up that wait; CommitAndContinue() does
-    // not.
+    // Even a write that changed nothing may have to wait before it replies, because its result can
+    // depend on earlier writes that are not durable yet. End the batch at such a write: the final
+    // commit in RunNow() sets up that wait, but CommitAndContinue() does not.
     if (applied->pending && !applied->changed) return false;
     completion.NoteWrite(*applied, /*one_write=*/true, mode);
   }

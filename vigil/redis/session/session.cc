@@ -106,8 +106,9 @@ void Session::Dispatch(Arguments arguments) {
   } else {
     if (command->has(kBlocking) && command->is_data()) blocked_.Begin(*command, arguments);
     pipeline_.Execute(*command, arguments);
-    // After a subscribe or unsubscribe command, move the start of the reply past its confirmations.
-    // They are pushed messages, which CLIENT REPLY must not suppress.
+    // CLIENT REPLY OFF or SKIP discards the output written since Completion::Begin(). The
+    // confirmations of SUBSCRIBE and UNSUBSCRIBE must be sent regardless, so call Begin() again to
+    // exclude them.
     if (command->has(kPubSub) && command->has(kSubscribed)) completion_.Begin();
   }
   if (state().tracking && !state().in_multi && !command->name.starts_with("client|"))

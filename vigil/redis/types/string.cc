@@ -24,8 +24,10 @@ void ReplyValue(Reply& reply, const std::optional<ValueView>& value) {
 }
 
 // Returns the length of the string whose key is argument 1, or 0 if the key is missing. For another
-// type, replies with an error and returns nullopt. Unlike Call::Get, StringSize() and StringPart()
-// do not copy a whole value that the transaction has written.
+// type, replies with an error and returns nullopt.
+//
+// StringSize() and StringPart() avoid Call::Get(), which copies the whole value if an earlier
+// command of the same transaction has written it.
 std::optional<size_t> StringSize(Call& call) {
   const auto key = call.Inspect(call[1]);
   if (!CheckString(call, key)) return std::nullopt;

@@ -30,7 +30,8 @@ std::string RecordedAddress(const ServerFacts& own) {
 }
 
 // Returns true if an operator has moved either server, or this server's master, out of the other's
-// group. The master counts because it forwards the claims on it to its replicas.
+// group. The master's former group may still claim the master as a member, and the master passes
+// such claims on to its replicas. So a replica must consider its master's move too.
 bool HasMovedBetween(const ServerFacts& own, const ServerFacts& other, const Probes& probes) {
   const ServerFacts* const master = ProvenAnswerOf(probes, own.master_address);
   return absl::c_linear_search(other.left, own.lineage) ||
@@ -177,8 +178,9 @@ NodeRoute Placement::route() const {
     route.may_chain = false;
     return route;
   }
-  // A server with a dump gets only its own address as seed until it has decided to join, which
-  // makes its node wait. Otherwise an empty master could replace the data in the dump.
+  // The node looks for its group at the `seeds`. A server with an RDB file lists only itself until
+  // it has decided to join, so that its node finds no master and waits. Otherwise the node could
+  // sync from an empty master, and the file would never be loaded.
   const bool joins = settings_.dump == Origin::kEmpty || bootstrap_.kind == BootstrapPlan::kJoin;
   route.may_chain &= joins;
   route.seeds = {joins && !state_.master.empty() ? state_.master : state_.address};
@@ -398,8 +400,9 @@ Step Placement::FollowRedis(const Turn& turn) {
 
 // --- Other groups
 
-// Returns true if the server at `address` has already won against this group, or has claimed this
-// server and has not changed its group since.
+// Returns true if this server is already yielding to the server at `address` after a split brain.
+// Also returns true if that server has claimed this one as a member, and is still in the same
+// group.
 bool Placement::IsClaimedBy(const std::string& address, const ServerFacts& server) {
   if (address == state_.superseded_by) return true;
   const auto claim = node_.claims.find(address);
@@ -433,8 +436,9 @@ std::optional<Step> Placement::ResolveSplitBrain(const Turn& turn) {
     const bool known = state_.peers.contains(server->name) || (claimed && has_members_address);
     Resolution next =
         Resolve(own, *server, {known, claimed, HasMovedBetween(own, *server, turn.probes)});
-    // If only the saved `superseded_by` address links this master to the other server, at most
-    // refuse writes. That is too little evidence for abandoning data.
+    // Do not abandon a master's writes for a server that is neither a known peer nor currently
+    // claims this one. Only its address was saved, as the winner of a split brain, and an unrelated
+    // server may have that address by now. At most refuse writes.
     if (own.is_master() && own.has_writes && !known && !node_.claims.contains(address))
       next = std::min(next, Resolution::kRefuseWrites);
     // On a tie, prefer the rival that is a master, because it is accepting writes that would be
@@ -446,8 +450,10 @@ std::optional<Step> Placement::ResolveSplitBrain(const Turn& turn) {
   }
   if (resolution >= Resolution::kRefuseWrites)
     return Yield(turn, *rival, resolution == Resolution::kFollow);
-  // An unreachable winner is probably still running. Keep refusing writes if this group has quorum
-  // writes. Other groups promise no more than Redis does, and resume.
+  // No server outranks this group now. But the winner of an earlier split brain may just be
+  // unreachable or failing over. In that case a group with quorum-acknowledged writes keeps
+  // refusing writes, because they could be lost later. Other groups guarantee no more than Redis
+  // does, and resume.
   const ServerFacts* const winner = ProvenAnswerOf(turn.probes, state_.superseded_by);
   const bool is_unsettled = !winner || (!winner->is_master() && winner->lineage != own.lineage);
   if (own.has_quorum_writes() && !state_.superseded_by.empty() && is_unsettled) return Step{};
@@ -465,8 +471,10 @@ Step Placement::Prevail(const Turn& turn, const ServerFacts& loser) const {
            (peer->has_master() || (peer->promotable && std::tie(peer->position, peer->name) >
                                                            std::tie(own.position, own.name)));
   };
-  // Promote this server without a majority if the losing group is waiting for this group to get a
-  // master. The sentinels do not know this group, so they will not promote a server in it.
+  // This group has won the split brain, but may have no master. The losing group then refuses
+  // writes until there is one to follow. The sentinels do not know this group, and will promote
+  // nobody in it. So after a grace period, its most up-to-date server promotes itself without a
+  // majority.
   const bool takes_over = !own.strict && own.promotable &&
                           turn.now - node_.waiting_since > kGracePeriod &&
                           Resolve(loser, own, {.claimed = true}) == Resolution::kRefuseWrites &&
@@ -482,8 +490,9 @@ Step Placement::Yield(const Turn& turn, const ServerFacts& winner, bool follows)
   // an operator may still resolve the split brain.
   const bool is_related = own.lineage == winner.lineage || AreForks(own, winner);
   if (is_related && !own.pending && waited < kReclaimDelay) return {};
-  // If the groups were split by REPLICAOF NO ONE, a master yields only to a claim from the last two
-  // seconds. SENTINEL RESET may have released this server since an older claim.
+  // After REPLICAOF NO ONE, the old group's sentinels keep claiming the new master, to make it a
+  // replica again. An operator stops that with SENTINEL RESET. So yield only to a claim from the
+  // last two seconds, because an older one may predate the reset.
   const auto is_recent = [&](const auto& claim) {
     return claim.second.until - turn.now > kClaimValidity - absl::Seconds(2);
   };
@@ -547,8 +556,9 @@ Step Placement::FollowReplicaOf(const Turn& turn) {
                          StartedEmptyBeside(own, *target) ||
                          (target->witnessed && !StartedEmptyBeside(*target, own));
   if (!own.has_writes || (target->has_writes && is_chosen)) return Join(state_.master);
-  // If this server's group cannot fail over, send the target a claim after a grace period. That
-  // only raises an alarm there, about a replica with data that its master lacks.
+  // This replica has data that its configured master lacks, so it does not follow that master. If
+  // no failover can resolve this, notify the master with a claim after a grace period. The master
+  // then raises an alarm for the operator.
   if (fails_over || waited < kGracePeriod) return {};
   return {Step::kStay, {}, {state_.master}, own.address};
 }

@@ -84,9 +84,10 @@ Resolution Resolve(const ServerFacts& own, const ServerFacts& other, Relation re
   if (other.pending) return kNone;
   if (!other.is_master()) return AwaitMaster(own, other);
   if (own.has_quorum_writes()) return kRefuseWrites;
-  // Follow the winner, unless it won only by the tie-breaker and this group has unrelated writes.
-  // Even then, a group founded from a server's own dump follows the older group, because the dump
-  // is an earlier state of that group's data.
+  // This group has lost. It normally gives up its data and follows the winner. But if it lost only
+  // by the tie-breaker, and has writes under another replication ID, it keeps them and at most
+  // refuses new writes. That protection does not apply to a younger group that was founded from a
+  // server's own RDB file, because the file is just an earlier state of the winner's data.
   const bool is_decided = ours != theirs || !own.has_writes || own.lineage == other.lineage ||
                           (own.origin == Origin::kOwnDump && own.founded_ms > other.founded_ms);
   return is_decided ? kFollow : own.has_master() ? kRefuseWrites : kNone;

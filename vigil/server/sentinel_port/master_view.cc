@@ -82,9 +82,9 @@ void MasterView::OnFound(const std::string& node, const Endpoint& address, bool 
 void MasterView::OnTopology(const Topology& topology) {
   for (const TopologyNode& node : topology.nodes) {
     if (!node.reachable.ok()) continue;
-    // Use the Redis address from the node's labels if it has a different port than the node, or if
-    // the node published it at its current address. The label of a node that has moved may be
-    // outdated.
+    // Clients are normally given the node's own address, but a node can publish another Redis
+    // address in a label. Use the label if it names a different port, or if the node set it while
+    // at its current address. Otherwise the label may date from before the node moved.
     const Endpoint published = RedisAddressOf(node);
     const auto by = node.labels.find(kAnnouncedByLabel);
     if ((by != node.labels.end() && by->second == node.address) ||

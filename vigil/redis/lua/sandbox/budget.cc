@@ -104,9 +104,10 @@ bool Budget::Grant(size_t size, size_t new_size) {
   if (!large) return true;
   had_large_ = true;
   Update(new_size - size);
-  // After a limit was exceeded, still grant a block that at most roughly doubles, and let Hook()
-  // raise the error afterwards. Lua doubles a coroutine's stack, and creates short strings, in
-  // places where it cannot raise an error.
+  // After a limit was exceeded, refusing an allocation makes Lua raise an error. But Lua cannot
+  // handle an error everywhere that it doubles a coroutine's stack or creates a short string. So
+  // small blocks are always granted (above), and so is a block that grows to about twice its size.
+  // Hook() then ends the script at its next check.
   return overrun_ == Overrun::kNone || uninterrupted_ || new_size <= 2 * size + kLargeBytes;
 }
 

@@ -77,9 +77,10 @@ class JsonSize {
     }
     bytes_ += 3 + 5 * std::max(last - items, 0.0);
     if (last <= items || bytes_ > kMaxJsonBytes) return;
-    // Rehearse cjson's lookups of all indexes here, where the time limit can interrupt them.
-    // Looking up a missing index may visit every key of the table. If these lookups finish in time,
-    // cjson's will take no longer.
+    // cjson looks up every index of an array with gaps, and looking up a missing index may visit
+    // every key of the table. That can take very long, and cjson cannot be interrupted. So do the
+    // same lookups here first, under the time limit. If they finish in time, cjson's lookups will
+    // take no longer.
     for (int i = 1; i <= last; ++i) {
       if (i % 16 == 0) Budget::Of(L_).Check(L_, static_cast<size_t>(bytes_));
       lua_rawgeti(L_, table, i);

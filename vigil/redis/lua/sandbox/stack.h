@@ -64,7 +64,9 @@ inline void Define(lua_State* L, const char* name, lua_CFunction function) {
 inline void Wrap(lua_State* L, const char* name, lua_CFunction wrapper) {
   lua_getfield(L, -1, name);
   if (lua_getupvalue(L, -1, 1) == nullptr) lua_pushnil(L);
-  lua_insert(L, -2);  // The wrapped function expects its own upvalue to be the first.
+  // The wrapped function will run with the wrapper's upvalues. So its own upvalue must stay number
+  // 1, and the function itself becomes number 2.
+  lua_insert(L, -2);
   lua_pushcclosure(L, wrapper, 2);
   lua_setfield(L, -2, name);
 }

@@ -94,10 +94,11 @@ InternedString* FindString(GlobalState& global, std::string_view text, unsigned 
 InternedString* Intern(lua_State* L, const char* bytes, size_t size) {
   GlobalState& global = *reinterpret_cast<ThreadState*>(L)->global;
   const std::string_view text(bytes, size);
-  // Skip the lookup and use distinct fake hashes if the caller is uninterruptible code, such as
-  // cjson, whose script has already exceeded a limit. Its result will be discarded, so it only has
-  // to finish quickly. The real hash has no seed, so an attacker could slow it down with colliding
-  // strings.
+  // The real hash has no seed, so an attacker can make interning very slow with colliding strings.
+  // The time limit normally ends such a script, but it cannot interrupt cjson. So once a limit is
+  // exceeded inside cjson, skip the lookup, and derive a non-colliding hash from the string count.
+  // That may create duplicate strings, which is harmless, because the whole Lua state is about to
+  // be discarded.
   unsigned hash = global.strings * 2654435761u;
   if (!Budget::IsResultDiscarded(L)) {
     hash = HashAllBytes(text);
