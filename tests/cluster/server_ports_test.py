@@ -137,12 +137,24 @@ class BeforeLogin(Test):
         small.sendall(b" p\r\n")
         self.assertEqual(small.recv(9), b"+OK\r\n", "the others were closed only by the timeout")
 
-    def test_idle_connections_are_bounded_and_keep_nobody_out(self):
+    def crowd(self, server):
+        """Opens more connections than the budget has room for. Each has sent half of an AUTH."""
         resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
+        return [self.connect(server, b"AUTH") for _ in range(1700)]
+
+    def test_idle_connections_are_bounded_and_keep_nobody_out(self):
         server = self.server(password="p").start().ready()
-        for _ in range(1700):
-            self.connect(server, b"*")
+        self.crowd(server)
         self.assertLess(redis.Redis(port=server.port, password="p").info()["connected_clients"], 1600)
+
+    def test_a_burst_of_honest_clients_waits_and_nobody_is_evicted(self):
+        server = self.server(password="p").start().ready()
+        self.connect(server, b"*")
+        until(lambda: int(server.redis.client_list()[-1]["age"]) >= 1)
+        links = self.crowd(server)
+        for link in links:
+            link.sendall(b" p\r\n")
+        self.assertEqual({link.recv(9) for link in links}, {b"+OK\r\n"})
 
     def test_headers_neither_fill_the_log_nor_forge_a_line(self):
         server = self.server(password="p").start().ready()

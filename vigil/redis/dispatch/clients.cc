@@ -85,14 +85,6 @@ bool Clients::EvictUnauthenticated(size_t spared) {
   return true;
 }
 
-absl::Time Clients::OldestPendingLogin() const {
-  const MutexLock lock(mutex_);
-  if (unauthenticated_.empty()) return absl::InfiniteFuture();
-  uint64_t oldest = UINT64_MAX;
-  for (const auto& [host, ids] : unauthenticated_) oldest = std::min(oldest, *ids.begin());
-  return by_id_.at(oldest)->info().connected_at;
-}
-
 size_t Clients::evicting() const {
   const MutexLock lock(mutex_);
   return evicted_.size();

@@ -49,8 +49,6 @@ class Clients {
   // flood from one host only displaces that host's connections. Does nothing and returns false if
   // there are at most `spared` unauthenticated clients.
   bool EvictUnauthenticated(size_t spared = 0);
-  // Returns when the oldest unauthenticated client connected, or InfiniteFuture if there is none.
-  absl::Time OldestPendingLogin() const;
   // Returns the number of evicted clients whose connection is still open.
   size_t evicting() const;
 

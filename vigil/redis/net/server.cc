@@ -236,18 +236,24 @@ class AsioServer {
     listener.socket.async_wait(Socket::wait_read, again);
   }
 
-  // Called when unauthenticated connections have exhausted their memory budget (LoginBudget).
-  // Evicts one of them and returns true, or returns false if new connections must wait instead.
-  //
-  // Evicts only during a suspected attack, which means that some connection has recently stayed
-  // unauthenticated for over a second. In a burst of legitimate clients, waiting is better: each
-  // logs in quickly and frees its share, whereas evictions could keep all of them from finishing.
+  // Makes room in the exhausted login budget by closing an unauthenticated connection. Returns false
+  // if new connections must wait instead. They wait as long as logins finish, because in a burst of
+  // honest clients, evictions would let none finish. If hardly any finishes in half of auth_timeout,
+  // the port is being flooded, and it evicts until the budget has had room for that long.
   bool EvictPendingLogin() {
-    constexpr absl::Duration kPromptLogin = absl::Seconds(1);
+    constexpr size_t kProgressMin = 32;  // A third of the TLS connections that fit.
+    const absl::Duration period = std::min(service_->options()->auth_timeout / 2, absl::Seconds(5));
     const absl::Time now = SteadyNow();
-    if (now - service_->clients().OldestPendingLogin() > kPromptLogin)
-      flooded_until_ = now + 5 * kPromptLogin;
-    return now < flooded_until_ && service_->clients().EvictUnauthenticated();
+    if (accepted_ >= pressure_.accepted + kProgressMin) {
+      pressure_.accepted = accepted_;
+      pressure_.progress_at = now;
+    }
+    if (now - pressure_.progress_at < period && now - pressure_.evicted_at > period) return false;
+    if (!service_->clients().EvictUnauthenticated()) return false;
+    pressure_.evicted_at = now;
+    service_->statistics().Add(Counter::kRejectedConnections);
+    Warn("Too many Redis clients connect without logging in. The oldest of them are disconnected");
+    return true;
   }
 
   // Refuses a client without creating a session, which would keep the descriptor open. There is no
@@ -274,7 +280,12 @@ class AsioServer {
   std::shared_ptr<const PortSockets> sockets_;
   std::vector<MovedClient>* const moved_;
   LoginBudget logins_;
-  absl::Time flooded_until_ = absl::InfinitePast();
+  // The state of EvictPendingLogin().
+  struct {
+    size_t accepted = 0;  // The value of accepted_ at progress_at.
+    absl::Time progress_at;
+    absl::Time evicted_at = absl::InfinitePast();
+  } pressure_;
   std::vector<std::unique_ptr<EventLoop>> loops_;
   std::list<Listener> listeners_;
   std::atomic<size_t> accepted_ = 0;
