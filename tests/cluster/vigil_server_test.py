@@ -1069,6 +1069,11 @@ class Passwords(Test):
             self.log_in(each, "new")
         self.await_withdrawal(servers, "old")
         self.write(servers, "key")
+        servers[1].stop()
+        servers[0].stop(signal.SIGTERM)
+        servers[0].command += ["--requirepass", "new", "--masterauth", "old"]
+        until(servers[0].start().redis.dbsize)
+        self.await_withdrawal(servers[:1], "old")
 
     def test_a_master_that_misses_the_change_returns_as_a_replica(self):
         *others, old = self.voters("old")

@@ -37,6 +37,11 @@ ServerCredentials NodeAccess::LoginOf(const Config& from) const {
   return login;
 }
 
+std::string NodeAccess::SetUnneededSecret(std::string secret) {
+  const MutexLock lock(mutex_);
+  return std::exchange(unneeded_secret_, std::move(secret));
+}
+
 std::optional<TlsOptions> NodeAccess::optional_tls() const {
   const MutexLock lock(mutex_);
   return optional_tls_;
@@ -111,10 +116,6 @@ SecurityOptions NodeAccess::Prepare(const PlacementState& placement_state,
   const Config present = config();
   is_replica_ = !placement_state.master.empty();
   open_master_ = shut_out_ = false;
-  {
-    const MutexLock lock(mutex_);
-    unneeded_secret_.clear();
-  }
   // Recheck optional certificates, so that expired ones do not stop a server that can run without
   // TLS.
   if (optional_tls()) {
@@ -135,6 +136,8 @@ SecurityOptions NodeAccess::Prepare(const PlacementState& placement_state,
   operators_master_ =
       Endpoint::Parse(placement_state.follows_operator() && !is_open ? placement_state.master : "");
   open_master_ = AskIfMasterIsOpen().value_or(false);
+  const std::string foreign = ForeignSecretOf(present);
+  SetUnneededSecret(secret_.HadDropped(foreign) ? foreign : "");
   const SecurityOptions security = secret_.Load(secret_file, SecurityOf(present));
   Refresh({});
   // If the server has just got its first password but the node still accepts peers without one,
@@ -178,10 +181,7 @@ absl::Status NodeAccess::Set(Node& node, const Config& changed) {
 absl::Status NodeAccess::OnDetached(Node& node) {
   const MutexLock turn(turn_);
   const SecurityOptions before = SecurityOf(config());
-  {
-    const MutexLock lock(mutex_);
-    unneeded_secret_.clear();
-  }
+  SetUnneededSecret("");
   const SecurityOptions after = [&] {
     SecurityOptions security = GroupSecurityOf(Completed(config()), /*as_replica=*/false);
     security.tls = before.tls;
@@ -242,8 +242,12 @@ void NodeAccess::MakeOffers(const NodeStatus& status) {
 
 std::optional<bool> NodeAccess::AskIfNeeded(const std::string& secret,
                                             const NodeStatus& status) const {
-  if (status.role.role == NodeRole::kMaster) return CountRefusingVoters(status) > 0;
-  if (status.role.master_address.empty() || CountRefusingVoters(status) > 0) return true;
+  if (CountRefusingVoters(status) > 0) return true;
+  if (status.role.role == NodeRole::kMaster) return false;
+  if (status.role.master_address.empty()) {
+    // A voter waits for the election. Any other server may need the secret to find its group.
+    return Votes(status.kind) ? std::nullopt : std::optional(true);
+  }
   ClientOptions client = ClientCredentials();
   client.addresses = {status.role.master_address};
   client.secret = secret;
@@ -259,15 +263,12 @@ void NodeAccess::ReviewForeignSecret(Node& node, const NodeStatus& status) {
   next_review_ = SystemClock().Mono() + absl::Seconds(2);
   if (!is_needed) return;
   const MutexLock turn(turn_);
-  const auto exchange = [this](std::string secret) {
-    const MutexLock lock(mutex_);
-    return std::exchange(unneeded_secret_, std::move(secret));
-  };
   const std::string unneeded = *is_needed ? "" : foreign;
-  const std::string before = exchange(unneeded);
+  const std::string before = SetUnneededSecret(unneeded);
   // Add or drop the secret that is derived from masterauth. Dropping it cuts off no voter, because
   // `secret_` keeps a former secret until all other voters accept a current one.
-  if (before != unneeded && !secret_.Set(node, SecurityOf(config())).ok()) exchange(before);
+  if (before != unneeded && !secret_.Set(node, SecurityOf(config())).ok())
+    SetUnneededSecret(before);
 }
 
 bool NodeAccess::Tick(Node& node, const NodeStatus& status) {

@@ -105,6 +105,7 @@ class NodeAccess {
   void ReviewForeignSecret(Node& node, const NodeStatus& status);
   // Returns whether this server needs `secret` to reach its group, or nullopt if that is not known.
   std::optional<bool> AskIfNeeded(const std::string& secret, const NodeStatus& status) const;
+  std::string SetUnneededSecret(std::string secret);  // Returns the former value.
 
   PortSwitch& port_;
   const Process& process_;

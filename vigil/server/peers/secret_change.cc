@@ -47,7 +47,8 @@ std::vector<std::string> WithoutPublic(std::vector<std::string> secrets) {
 absl::Status SplitBySecretError() {
   return absl::FailedPreconditionError(
       "the other servers could no longer log in to this one. First give all servers masteruser and "
-      "masterauth of a user with +psync, or a group-secret");
+      "masterauth of a user with +psync, or a group-secret. To replace the password of the default "
+      "user, set requirepass");
 }
 
 }  // namespace
@@ -154,6 +155,11 @@ absl::Status SecretChange::Finish(Node& node, const NodeStatus& status) {
   if (down.empty()) return Keep(node, {});
   if (gets_first && 2 * down.size() <= voters.size()) return Keep(node, WithoutPublic(shared_));
   return awaits(down.front(), gets_first);
+}
+
+bool SecretChange::HadDropped(const std::string& secret) {
+  const MutexLock lock(mutex_);
+  return !shared_.empty() && std::ranges::count(shared_, StorableSecret(secret)) == 0;
 }
 
 std::string SecretChange::CommonSecret() {

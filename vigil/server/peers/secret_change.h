@@ -55,6 +55,9 @@ class SecretChange {
   // Returns the secret that most voters can be expected to have. During a change, that is the
   // oldest secret.
   std::string CommonSecret();
+  // Returns true if the file that Load has read lists secrets, but not `secret`. The node then did
+  // not accept `secret` when it last ran.
+  bool HadDropped(const std::string& secret);
 
  private:
   SecurityOptions InForce(SecurityOptions wanted) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
