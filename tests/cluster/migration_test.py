@@ -143,11 +143,18 @@ class AnyVersion:
         self.assertEqual(cli(server, "export", self.deployment.root / "dump.rdb").returncode, 0)
         server.stop(signal.SIGTERM)
 
-        shutil.rmtree(server.folder / f"vigil-{server.port}")
-        shutil.copy(self.deployment.root / "dump.rdb", server.folder)
         server.command[0] = shutil.which(self.REDIS)
         self.assertEqual(server.start().wait(), 1, "Redis must not start empty")
         self.assertIn("Vigil has newer data", self.deployment.logs())
+        server.command[0] = self.deployment.program
+        self.assertEqual(server.start().ready().redis.get("key"), "new")
+        self.assertFalse(folder.exists())
+        server.stop(signal.SIGTERM)
+        shutil.rmtree(server.folder / f"vigil-{server.port}")
+        self.assertEqual(server.start().wait(), 1, "Vigil must not start empty either")
+
+        shutil.copy(self.deployment.root / "dump.rdb", server.folder)
+        server.command[0] = shutil.which(self.REDIS)
         server.command += ["--appendonly", "no"]
         server.start().ready().redis.config_set("appendonly", "yes")
         until(lambda: not server.redis.info()["aof_rewrite_in_progress"])

@@ -55,6 +55,38 @@ void WriteAofGuard(const Config& config, const Process& process) {
     process.Warn(std::string(written.message()));
 }
 
+absl::Status RestoreAofGuard(const Config& config) {
+  const std::string& guard = config.Text("appendfilename");
+  const fs::path folder = config.Text("appenddirname");
+  if (!IsAofGuard(folder / guard)) return absl::OkStatus();
+  std::error_code none;
+  if (fs::exists(guard, none)) return absl::OkStatus();
+  for (const auto& each : fs::directory_iterator(folder, none)) {
+    const std::string name = each.path().filename();
+    if (name != guard && name != guard + ".manifest") return absl::OkStatus();
+  }
+  fs::remove(folder / (guard + ".manifest"), none);
+  const absl::Status renamed = RenameDurably(folder / guard, guard);
+  fs::remove(folder, none);
+  return renamed;
+}
+
+absl::Status CheckAofIsNotMissing(const Config& config) {
+  const std::string& guard = config.Text("appendfilename");
+  const std::string& dump = config.Text("dbfilename");
+  if (!config.Flag("appendonly") || !IsAofGuard(guard) || RedisWouldLoadFolder(config))
+    return absl::OkStatus();
+  if (std::error_code none;
+      fs::exists(dump, none) && (IsByVigil(dump) || SeenFiles(config).IsNew(dump)))
+    return absl::OkStatus();
+  const std::string& folder = config.Text("appenddirname");
+  return absl::FailedPreconditionError(
+      absl::StrCat(guard,
+                   " says that Vigil has had data here, but they are gone. Put the server's folder "
+                   "back, or restore a backup. For the data from before the move to Vigil, rename ",
+                   folder, ".before-vigil to ", folder, ". To start without them, remove ", guard));
+}
+
 bool RenameOutdatedAof(Node& node, const Config& config, const Process& process) {
   if (!RedisWouldLoadFolder(config)) return true;
   if (!MayHaveWrites(node) || node.status().loading) return false;

@@ -30,6 +30,14 @@ void WriteAofGuard(const Config& config, const Process& process);
 // folder. Returns false if the call is to be repeated later. Errors are logged.
 bool RenameOutdatedAof(Node& node, const Config& config, const Process& process);
 
+// Redis 7 moves the guard into a new folder before it refuses to start. This moves the guard back,
+// and removes that folder.
+absl::Status RestoreAofGuard(const Config& config);
+
+// For a master without data of its own. Returns kFailedPrecondition if the folder has been renamed,
+// and the server would therefore start empty, or with an RDB file from before the move.
+absl::Status CheckAofIsNotMissing(const Config& config);
+
 }  // namespace vigil::redis
 
 #endif  // VIGIL_SERVER_OUTDATED_AOF_H_

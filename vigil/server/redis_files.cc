@@ -251,6 +251,7 @@ absl::Status AdoptRedisFiles(const Options& node, const PlacementState& placemen
   std::error_code none;
   const bool has_files = fs::exists(node.data_dir, none) && !fs::is_empty(node.data_dir, none);
   if (!has_files && node.join.empty() && placement_state.master.empty()) {
+    if (absl::Status s = CheckAofIsNotMissing(config); !s.ok()) return s;
     if (absl::Status s = seen.Save(listed); !s.ok() || files.empty()) return s;
     return MakeDataDir(node, /*replaces=*/false, context);
   }

@@ -236,6 +236,7 @@ absl::Status CloseAndSave(std::unique_ptr<Node> node, const Served& served, Memb
 
 absl::Status RunServer(ServerHost host, const SentinelConfig& beside, const Process& process,
                        const OpenNode& open) {
+  if (absl::Status s = RestoreAofGuard(host.config); !s.ok()) return s;
   KeepExistingDumpFresh(host.config);
   const Config as_read = host.config;
   if (auto s = as_read.PortOptions().Validate(); !s.ok()) return s;
