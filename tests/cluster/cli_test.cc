@@ -210,12 +210,13 @@ TEST_F(Cli, KeepsTheLastBackupsAndRemovesNoneAfterAFailure) {
   const std::filesystem::path folder = folder_.path() + "/backups";
   const auto oldest = folder / "backup-2001-01-01T000000.000Z",
              older = folder / "backup-2002-01-01T000000.000Z", foreign = folder / "backup-by-hand";
-  for (const auto& each : {oldest, older, foreign}) create_directories(each);
+  const auto leftover = folder / "backup-2003-01-01T000000.000Z.unverified";
+  for (const auto& each : {oldest, older, foreign, leftover}) create_directories(each);
   EXPECT_THAT(Run({"backup", relative(folder), "--keep", "1", "--node", "a"}), Ends(2, "absolute"));
   EXPECT_TRUE(exists(oldest));
   EXPECT_THAT(Run({"backup", folder, "--keep", "2", "--node", "a"}),
               AllOf(Ends(0, "intact"), Ends(0, "kept as")));
-  EXPECT_TRUE(!exists(oldest) && exists(older) && exists(foreign));
+  EXPECT_TRUE(!exists(oldest) && exists(older) && exists(foreign) && !exists(leftover));
 }
 
 TEST_F(Cli, BacksUpVerifiesAndRestores) {

@@ -124,26 +124,30 @@ auto WithRemoteProgress(Client& client, const std::string& node, std::string_vie
 
 constexpr char kDatedBackup[] = "backup-%Y-%m-%dT%H%M%E3SZ";
 
+constexpr char kUnverified[] = ".unverified";
+
 absl::Status FileError(const fs::path& path, const std::error_code& error) {
   return absl::InternalError(path.string() + ": " + error.message());
 }
 
 // Removes the oldest dated backups beside `newest`, leaving `keep` in all. `newest` is kept even if
-// the clock was set back.
+// the clock was set back. Also removes the unverified backups that earlier runs have left.
 absl::Status RemoveOlderBackups(const fs::path& newest, size_t keep) {
   std::set<fs::path, std::greater<>> others;
   std::error_code error;
   for (const auto& each : fs::directory_iterator(newest.parent_path(), error)) {
-    const std::string name = each.path().filename();
+    const fs::path& path = each.path();
+    const bool is_leftover = path.extension() == kUnverified && path < newest;
+    const std::string name = is_leftover ? path.stem() : path.filename();
     if (absl::Time made; name != newest.filename() &&
                          absl::ParseTime(kDatedBackup, name, &made, nullptr) &&
                          name.starts_with("backup-"))
-      others.insert(each.path());
+      others.insert(path);
   }
   if (error) return FileError(newest.parent_path(), error);
   size_t count = 1;
   for (const fs::path& other : others) {
-    if (++count <= keep) continue;
+    if (other.extension() != kUnverified && ++count <= keep) continue;
     fs::remove_all(other, error);
     if (error) return FileError(other, error);
     std::cout << "removed " << other.string() << "\n";
@@ -162,7 +166,7 @@ Answer MakeDatedBackup(Client& client, const Arguments& arguments) {
       fs::path(arguments.path) / absl::FormatTime(kDatedBackup, absl::Now(), absl::UTCTimeZone());
   Arguments single = arguments;
   single.keep = 0;
-  single.path = dated.string() + ".unverified";
+  single.path = dated.string() + kUnverified;
   Answer done = MakeBackup(client, single);
   if (done.ok()) done = Verify(single);
   if (done.ok()) done = Yes(RenameDurably(single.path, dated));
