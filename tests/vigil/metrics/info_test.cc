@@ -174,6 +174,7 @@ task1:what=flush,keys=3,bytes=0,keys_per_sec=0,bytes_per_sec=0
 total_commands_processed:1001
 keyspace_hits:90
 keyspace_misses:10
+failed_logins:0
 dropped_log_lines:0
 callback_exceptions:0
 expired_keys:4
