@@ -27,9 +27,10 @@ constexpr int kWindowBytes = 4 << 20;
 class ClientLink final : public Link,
                          private GrpcClientStream<v1::FromReplica, v1::FromMaster>::Handler {
  public:
-  ClientLink(GrpcLoop& loop, GrpcConnection connection, LinkId id, LinkHandler& handler,
-             size_t message_bytes_max)
-      : id_(id),
+  ClientLink(GrpcLoop& loop, GrpcConnection connection, AccessGrant master, LinkId id,
+             LinkHandler& handler, size_t message_bytes_max)
+      : master_(master),
+        id_(id),
         handler_(handler),
         parts_(message_bytes_max),
         stream_(loop, std::move(connection), kSyncPath, *this) {}
@@ -44,6 +45,7 @@ class ClientLink final : public Link,
 
  private:
   absl::Status OnMessage(v1::FromMaster in) override {
+    if (master_.is_revoked()) return RevokedError();
     auto whole = parts_.Add(std::move(in));
     if (!whole.ok()) return whole.status();
     absl::StatusOr<Message> message = Arriving{};
@@ -60,6 +62,7 @@ class ClientLink final : public Link,
     handler_.OnClosed(id_, std::move(why));
   }
 
+  const AccessGrant master_;
   const LinkId id_;
   LinkHandler& handler_;
   PartCollector parts_;
@@ -84,7 +87,8 @@ class GrpcTransport final : public Transport {
     GrpcConnection connection(loop_.resolver(), address, credentials_.now(), kWholeBytesMax,
                               std::move(arguments),
                               /*decompress=*/true);
-    return std::make_unique<ClientLink>(loop_, std::move(connection), link, handler,
+    const AccessGrant master{&credentials_, connection.credentials()->number, /*is_member=*/true};
+    return std::make_unique<ClientLink>(loop_, std::move(connection), master, link, handler,
                                         message_bytes_max_);
   }
 

@@ -278,7 +278,19 @@ TEST(NodeSecurity, AMemberWhoseSecretIsRemovedLosesItsOpenStreams) {
   ASSERT_TRUE(group.SetOnTheMaster("later").ok());
   EXPECT_TRUE(Eventually([&] { return !group.at(2)->status().linked; }));
   EXPECT_FALSE(group.at(2)->Exists("later").value());
+  ASSERT_TRUE(Eventually([&] { return group.at(0)->Exists("later").value_or(false); }));
   EXPECT_EQ(group.at(0)->Get("forwarded").value().data, "before");
+}
+
+TEST(NodeSecurity, ReplicasStopFollowingAMasterWhoseSecretTheyHaveRemoved) {
+  LiveGroup group(3, [](Options& o) { o.security.secrets = {kSecret}; });
+  Node& master = group.master();
+  ASSERT_TRUE(master.Set("k", "before", {.ack = Ack::Replicas(2)}).ok());
+  for (Node* replica : group.replicas())
+    ASSERT_TRUE(
+        replica->admin().UpdateSecurity({.secrets = {"what the master does not know"}}).ok());
+  EXPECT_FALSE(
+      master.Set("k", "after", {.ack = Ack::kQuorum, .timeout = absl::Milliseconds(300)}).ok());
 }
 
 // Changes from one authority to another. Both are trusted in between.
