@@ -9,9 +9,9 @@
 namespace vigil::engine {
 namespace {
 
-// Returns true if `change` enlarges an existing collection. When memory is full, a write evicts
-// keys and then runs again. It normally spares its own keys, because a pop, for example, would then
-// find its list empty. A growing collection is the one exception (see Make()).
+// Returns true if `change` enlarges an existing collection. A write normally never evicts its own
+// keys, or a pop could evict the list that it is about to read. As a last resort, a write may evict
+// a collection that it enlarges.
 bool GrowsCollection(Draft& draft, const Draft::Change& change) {
   const Cell* const cell = change.stored.cell;
   if (cell == nullptr || cell->type() == ValueType::kString ||

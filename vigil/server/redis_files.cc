@@ -222,8 +222,8 @@ void DescribeRedisFiles(const Config& config, const std::string& data_dir,
   const bool is_dump = file == config.Text("dbfilename");
   if (!file.empty() && (!is_dump || MayHaveKeys(file)))
     settings.dump = SeenFiles(config).IsNew(file) ? Origin::kBackup : Origin::kOwnDump;
-  // Leave backup_ms unset for a server that stores nothing, because the same file looks new at each
-  // of its starts.
+  // backup_ms is the time at which a backup was put in place. Leave it unset without a data_dir:
+  // such a server cannot remember the files that it has seen, so they look new at every start.
   if (data_dir.empty()) return;
   if (settings.dump == Origin::kBackup) {
     settings.backup_ms = ArrivalMsOf(file);

@@ -398,7 +398,7 @@ void CacheService::Tick(uint64_t timer) {
     if (timer != timer_.number) return;
     timer_.at = MonoTime::InfiniteFuture();
   }
-  // If memory runs out, the next tick retries this work.
+  // If memory runs out, the next tick does the rest of this work, but one wake-up can be lost.
   CatchBadAlloc([&] {
     while (const uint64_t call = TakeDueCall(now)) Wake(call);
     Sweep(now);

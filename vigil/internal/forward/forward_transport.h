@@ -2,7 +2,8 @@
 // write may be sent several times, and each transmission is called a *copy*.
 //
 //   sender ── ForwardBatch 7: a, b, c ──────────────────────▶ master
-//          ◀─ ForwardAnswer 7: the replies to a and c ─────── at once; with the log, if it can
+//          ◀─ ForwardAnswer 7: the replies to a and c ─────── at once, if possible on the sender's
+//                                                             replication stream
 //          ◀─ ForwardAnswer: the reply to b ───────────────── when b has reached its Ack
 #ifndef VIGIL_INTERNAL_FORWARD_FORWARD_TRANSPORT_H_
 #define VIGIL_INTERNAL_FORWARD_FORWARD_TRANSPORT_H_
@@ -23,7 +24,7 @@
 namespace vigil {
 
 // A sender has at most this many batches in flight, counted from its oldest unanswered batch. A
-// master can repeat as many answers to each replica.
+// master keeps this many of its last answers to each replica, and resends one on request.
 inline constexpr uint32_t kWindowBatches = 16;
 // The first protocol version in which a replica may have several batches in flight. Older masters
 // (version 0.4) can resend only their last answer. The restriction does not apply to clients, which

@@ -12,8 +12,8 @@
 // The switch holds only a few connections, for a short time. A connection whose protocol stays
 // unclear is passed to the Redis port, whose limits and timeouts then apply.
 //
-// Thread-safety: Admit(), RefuseClients() and the methods that take mutex_ are thread-safe. Calls
-// of the other methods must not overlap.
+// Thread-safety: Admit(), RefuseClients(), route(), note(), Set(), OnHandedOver() and
+// TakeSuccessor() are thread-safe. Calls of the other methods must not overlap.
 #ifndef VIGIL_SERVER_PORT_PORT_SWITCH_H_
 #define VIGIL_SERVER_PORT_PORT_SWITCH_H_
 
