@@ -165,9 +165,10 @@ class AnyVersion:
 
     def test_a_replica_keeps_its_append_only_folder_until_it_has_its_masters_data(self):
         master = self.real(self.server())
-        replica = self.real(self.replica(master, "--appendonly", "yes"))
         master.redis.set("key", "value")
+        master.redis.save()
         master.stop(signal.SIGTERM)
+        replica = self.real(self.replica(master, "--appendonly", "yes"))
         replica.stop()
         replica.command[0] = self.deployment.program
         replica.start()
