@@ -12,6 +12,15 @@ constexpr uint64_t kElementsMax = UINT32_MAX;
 // A descent fails at this depth, which it reaches only if damaged pages form a cycle.
 constexpr size_t kTreeDepthMax = 100;
 
+// Frees the overflow page of an entry in the leaf at `path`. A damaged entry can name a page of that
+// path instead, which the caller is about to edit.
+[[gnu::noinline]] void FreeOverflow(Pages& pages, const TreePath& path, uint64_t number) {
+  bool is_on_path = number == path.page.number;
+  for (const TreePath::Step& step : path.parents) is_on_path |= number == step.page.number;
+  if (is_on_path) return pages.FailAsDamaged();
+  pages.Free(number);
+}
+
 }  // namespace
 
 // --- Finding
@@ -210,7 +219,7 @@ void Tree::Assign(uint64_t rank, std::string_view value) {
 bool Tree::Erase(std::string_view key) {
   LeafRange at = Seek(key);
   if (!at.found()) return false;
-  if (at.entry.overflow != 0) pages_.Free(at.entry.overflow);
+  if (at.entry.overflow != 0) FreeOverflow(pages_, at.path, at.entry.overflow);
   Splice(at, {}, -1);
   return true;
 }
@@ -228,7 +237,7 @@ void Tree::EraseRange(uint64_t begin, uint64_t end) {
       if (const uint64_t page = leaf.Next().overflow) overflows.push_back(page);
     }
     at.end = leaf.offset();
-    for (const uint64_t page : overflows) pages_.Free(page);
+    for (const uint64_t page : overflows) FreeOverflow(pages_, at.path, page);
     Splice(at, {}, -erased);
   }
 }
@@ -250,7 +259,7 @@ bool Tree::Overwrite(const LeafRange& at, std::string_view value) {
     entry = {key, {}, pages_.Add(std::string(1, kOverflowPage).append(value))};
   SmallBuffer<512> encoded;
   entry.AppendTo(encoded);
-  if (at.entry.overflow != 0) pages_.Free(at.entry.overflow);
+  if (at.entry.overflow != 0) FreeOverflow(pages_, at.path, at.entry.overflow);
   Splice(at, encoded.view(), at.found() ? 0 : 1);
 }
 
