@@ -415,7 +415,8 @@ std::set<std::string> Engine::RecipeNames(std::string_view prefix, size_t count)
 EngineStatus Engine::status() const {
   EngineStatus status;
   SumShards(parts_->data, limits().databases, status);
-  // Read the lowest index first, so that the indexes stay ordered despite concurrent writes.
+  // Read the indexes from the lowest to the highest (checkpoint, durable, persisted, last).
+  // Concurrent writes then cannot make a lower index appear to be ahead of a higher index.
   const StoredSnapshot snapshot = memory_only() ? StoredSnapshot{} : parts_->storage->snapshot();
   status.checkpoint_index = snapshot.begin_index;
   status.durable_index = durable_index();

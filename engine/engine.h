@@ -208,7 +208,8 @@ class Engine {
   // being reloaded after an abandoned sync. Reads then find nothing, and this node must not write
   // or apply records.
   bool loading() const;
-  // These two methods return references, so that each read can check them without a function call.
+  // The next two methods return references to atomics, so that each read of a key can check the
+  // values without a function call.
   const std::atomic<int>& absent() const;  // Nonzero while loading() is true.
   const std::atomic<ExternalReplicaPhase>& external_replica_phase() const;
 
@@ -247,7 +248,7 @@ class Engine {
   // Each of these signals is notified when one of the values named beside it changes.
   Signal& appended() const;   // last_index
   Signal& persisted() const;  // persisted_index, durable_index, health
-  Signal& progress() const;   // For one waiting thread; see Log::progress().
+  Signal& progress() const;   // last_index and the watermarks, on request (Log::progress)
   Signal& durable() const;    // durable_index, health
   // Lets many threads each wait for their own index to become durable.
   SyncWaiters& sync_waiters() const;

@@ -17,9 +17,9 @@ struct LogSlice;  // engine/storage/storage.h
 
 struct EngineOptions {
   Fsync fsync = Fsync::kEverySecond;
-  // A power of two. With 64 shards, two writers need different locks in
-  // 98 of 100 cases. A flush locks them all, and ThreadSanitizer ends a process in which a thread
-  // holds more than 64 locks.
+  // The number of shards, which must be a power of two. With 64 shards, two writers need different
+  // locks in 98 of 100 cases. ThreadSanitizer builds use fewer shards, because FLUSHDB locks all
+  // shards, and ThreadSanitizer ends a process in which a thread holds more than 64 locks.
   int shards = kThreadSanitizer ? 16 : 64;
   int databases = 16;
   size_t max_key_bytes = 64 << 10;

@@ -87,10 +87,13 @@ void CoreDriver::Tick() {
   publisher_.PublishStatus(core_, dropped_.counters());
 }
 
-// Decides whether the master should be replaced because of its disk. A disk counts as hanging only
-// while the group commits without it, because otherwise no other member could be promoted. A full
-// disk also counts, unless it has been full since the promotion. In that case all disks are
-// probably full, and the group needs a master to accept deletions.
+// Decides whether the master should be replaced because its disk hangs or is full.
+//
+// A disk counts as hanging only while the other members commit records that this disk has not
+// written. If they cannot commit without this master, none of them could be promoted either.
+//
+// A full disk does not count if it has been full ever since the promotion. All members' disks are
+// then probably full, and the group needs a master that accepts deletions.
 void CoreDriver::WatchDisk(MonoTime now, bool stalled) {
   const uint64_t held = core_.options().all_synced ? log_.durable : log_.held;
   const bool lacks = !engine_.shortage().ok();

@@ -13,8 +13,8 @@
 namespace vigil::replication {
 namespace {
 
-// A network thread must soon read from its link again, so after this many events it leaves the rest
-// to the loop's own thread.
+// The maximum number of events that a network thread processes in one turn. It leaves the rest to
+// the loop's own thread, because it must soon read from its link again.
 constexpr int kEventsPerTurnMax = 16;
 
 constexpr std::chrono::milliseconds kRetryWithoutMemory{10};

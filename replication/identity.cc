@@ -96,8 +96,8 @@ absl::Status TakeFirstMembers(const Identity& identity, bool restored, MemberSta
   const Member* const self = state.configurations.newest().Find(state.name);
   if (Configuration first = state.configurations.newest();
       first.size() == 1 && first.Find(state.id) != nullptr && !IsPrivate(identity)) {
-    // Keep the node as the only member, at its current address. It has detached from its old group,
-    // and stopped before its new group wrote a record.
+    // The node has detached from its old group, and stopped before its new group wrote a record.
+    // Keep the node as the only member, at its current address.
     first.members = {{state.name, identity.address, state.id}};
     state.configurations = first;
   } else if (identity.lineage_tag != 0) {

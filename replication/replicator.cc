@@ -13,8 +13,8 @@
 namespace vigil::replication {
 namespace {
 
-// The most data that may wait in the inbox: a few messages, so that a Fence never waits for more
-// than some milliseconds of work.
+// The maximum size of the messages that wait in the inbox. It is only a few messages, so that a
+// failover's Fence request never waits behind more than a few milliseconds of work.
 constexpr size_t kInboxBytes = 1 << 20;
 
 size_t DataBytes(const Message& message) {
@@ -171,9 +171,10 @@ LogEnd Replicator::log_end() const {
   return {.index = (before + 1) << 40 ^ end.index};
 }
 
-// A hanging replicator thread publishes nothing, so a long hang also counts as isolation. A busy
-// machine can delay the thread too, so the timeout is at least link_timeout. Waiting is safe,
-// because no quorum write is acknowledged while the thread hangs.
+// Returns true if this master cannot reach a quorum. A hanging replicator thread cannot publish
+// that fact, so a long hang also counts as isolation. The timeout for a hang is at least
+// link_timeout, because a busy machine can delay the thread too. The long timeout is safe, because
+// no quorum write is acknowledged while the thread hangs.
 bool Replicator::isolated() const {
   if (snapshot().isolated()) return true;
   return loop_.watchdog().HeartbeatAge(clock_.Mono()) >

@@ -13,7 +13,8 @@
 // and threads. Later calls of OnMessage and OnClosed are allowed and do nothing.
 // Errors: when the engine's storage fails, the member steps down, makes no more promises, and
 // clears MemberView::healthy. While a transaction hangs (LockWatchdog), the member is also
-// unhealthy. It then obeys a Fence, but replies that it has not promised.
+// unhealthy. It then still accepts a failover's new epoch (Fence), but replies as if it had
+// refused, so that the failover does not promote it.
 #ifndef VIGIL_REPLICATION_REPLICATOR_H_
 #define VIGIL_REPLICATION_REPLICATOR_H_
 
@@ -165,8 +166,9 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   // A sequence counter that is odd while a full sync or a rewind switches to the new data. If it is
   // even and unchanged across a read of the data and of log_facts(), the two are consistent.
   uint64_t switches() const { return snapshot().switches(); }
-  // Returns the last record that this node has applied. During a switch the result has no epoch,
-  // and its index is an opaque number that changes with the log and with each switch. Never blocks.
+  // Returns the position of the last record that this node has applied. While a full sync or a
+  // rewind switches to the new data, the result has no epoch. Its index is then an opaque number
+  // that changes with the log and with each switch. Never blocks.
   LogEnd log_end() const;
   // The callback of the requests below. It is called once, during a turn or from Stop(), at most
   // one tick after the deadline. After GiveUpRead() it is not called, unless the call is already in

@@ -71,7 +71,8 @@ class StatusPublisher {
   const std::function<void()> on_log_;
   StatusSnapshot snapshot_;
   CommitWaiters waiters_;
-  std::vector<LinkId> quick_;  // streams to the quickest replicas
+  // The streams to the replicas that acknowledge first (MasterCore::QuickReplicas).
+  std::vector<LinkId> quick_;
   std::vector<LinkId> non_voters_;
   std::string role_reason_ = "started";
   bool disk_hangs_ = false;

@@ -50,9 +50,10 @@ History StatusSnapshot::history() const {
 
 LogFacts StatusSnapshot::log_facts() const {
   MutexLock lock(mu_);
+  // A reader uses `generation` and `replacing` to detect that the log was replaced during its read.
   // `replacing` is set before a sync can replace the log, and is cleared only when the new log's
-  // history is published. Resuming a full sync also changes the generation, because the old log was
-  // readable during the interruption.
+  // history is published. Resuming an interrupted full sync also changes the generation, because a
+  // read of the old log may have begun during the interruption.
   const ReplicaCounters& syncs = status_.counters;
   return {.generation = syncs.full_syncs + syncs.resumed_full_syncs + syncs.rewinds,
           .replacing = status_.syncing,

@@ -68,7 +68,7 @@ class DiskWatchdog {
 // LockWatchdog: detects a transaction that does not end. Its node keeps answering pings and sending
 // heartbeats, but no longer serves the locked keys.
 //
-//   first seen ── its busy_after ──▶ busy ── patience ──▶ hangs
+//   first seen ── LockHolder::busy_after passes ──▶ busy ── `patience` passes ──▶ hangs
 //
 // This follows Redis: a server answers BUSY after busy-reply-threshold, and is down when it has
 // done so for down-after-milliseconds. Each run of a transaction is timed separately, so a

@@ -44,8 +44,9 @@ std::optional<replication::ReplicaOfRequest> Discovery::ThroughUpstream() const 
 
 std::set<std::string> Discovery::Seeds() const {
   if (IsChained()) return {options_.upstream};
-  // Keep probing the seed addresses after a member has continued alone, until the group has three
-  // members again. The nodes left behind may run as a group that knows none of these members.
+  // After a takeover, in which one member continued alone, keep probing the seed addresses until
+  // the group has three members again. The nodes that were left behind may be running as a separate
+  // group, which knows none of this group's members and so would never contact them.
   const replication::Configuration& members = topology_.configuration();
   const bool is_remnant = topology_.allows_takeovers() && members.recovery && members.size() < 3;
   const bool searches =
@@ -75,8 +76,9 @@ Instance* Discovery::FindMissing(const std::string& name, NodeId id) const {
   return instance->sdown || is_another ? instance : nullptr;
 }
 
-// Routes a peer through the seed at which it answered, if the next ping to its announced address
-// fails. A loopback seed is used at once, because it is a tunnel that may provide encryption.
+// Handles peers that have answered at a seed address which is not the address that they announce.
+// Such a peer is dialled at the seed if the next ping to its announced address fails. A loopback
+// seed is used without that test, because it is a tunnel that may provide encryption.
 void Discovery::ChooseRoutes(MonoTime now) {
   std::erase_if(found_, [&](const auto& each) {
     const auto& [name, found] = each;
@@ -106,8 +108,9 @@ void Discovery::SendProbes(const Ping& ping, MonoTime now) {
   };
   for (const std::string& seed : Seeds()) probe(seed, options_.members_move);
   for (const Instance& peer : topology_.instances()) {
-    // Probe the announced address of a peer that is down, if its pings go to a seed address instead
-    // or are rejected. The node that rejects them may be another member, which has moved there.
+    // A peer that is down is probed at its announced address in two cases. First, its regular pings
+    // go to a seed address, so they do not test the announced one. Second, its pings are rejected.
+    // The node that rejects them may be another member that has moved to this address.
     const bool is_taken = options_.members_move && !peer.refusal.empty();
     if (peer.sdown && (!peer.route.empty() || is_taken)) probe(peer.address, false);
   }

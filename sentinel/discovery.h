@@ -70,10 +70,12 @@ class Discovery {
   const Options& options_;
   Topology& topology_;
   Outbox& outbox_;
-  // The addresses that missing members gave in pings, by name.
+  // By member name: the new address that a member has given in its own ping, while it does not
+  // answer at its known address.
   std::map<std::string, std::string> claimed_;
   std::map<std::string, std::string> refusals_;  // The last failure announced for each probe.
-  // A node has answered at `seed`, when `round` was the newest ping.
+  // Records that a node has answered a probe at the address `seed`, although it announces the
+  // address `announced`. `round` is the number of the newest ping that had been sent by then.
   struct Found {
     std::string seed;
     std::string announced;

@@ -50,8 +50,9 @@ void Gossip::SendPings(const Opinion& opinion, const std::optional<HandoverReque
                         now);
 }
 
-// A member sends its new opinion to the others at once. Nobody counts the opinion of a node without
-// a vote, so such a node only probes the master.
+// Called when this sentinel's opinion of the master has changed. A member sends the new opinion to
+// the other members at once. A node without a vote only pings the master, because nobody counts its
+// opinion.
 void Gossip::OnNewOpinion(MonoTime now) {
   if (!topology_.only_follows()) return topology_.PingNow(now);
   if (Instance* master = topology_.Find(last_sent_.master)) Refresh(*master);
@@ -87,8 +88,9 @@ void Gossip::Refresh(Instance& peer) const {
 void Gossip::OnPing(const Question& question, MonoTime now) {
   discovery_.OnPing(question);
   const auto& ping = std::get<Ping>(question.body);
-  // Ignore a node that comes from an unclean election which this node rejects (a rival), unless it
-  // has yielded and waits to rejoin. Its ping may then be the only way to learn of it.
+  // Ignore the ping of a rival, a node that comes from an unclean election which this node rejects.
+  // The exception is a rival that has yielded and waits to rejoin. Its ping may be the only way for
+  // this group to learn that it is waiting.
   if (topology_.IsRival(question.leap) && !ping.awaited) return;
   // Adopt the caller's member list only if it concerns this node. Otherwise a group that was
   // restored from a backup might follow the original group, if that is still running.
@@ -121,7 +123,8 @@ void Gossip::PingBack(Instance& peer, MonoTime now) {
   } else if ((peer.sdown || !peer.detector.heard()) && now >= log.ping_back_at &&
              (streaming_ || !topology_.IsReader(peer))) {
     // The peer is back, or new, so ping it now instead of at the next period. Do so at most once a
-    // period: if answers come too late, each ping would cause the next.
+    // period. Without that limit, two nodes whose answers arrive late would keep triggering each
+    // other's pings.
     log.due = now;
     log.ping_back_at = now + options_.ping_period();
   }
@@ -134,9 +137,9 @@ void Gossip::LearnOpinion(Instance& instance, uint64_t epoch, const Opinion& opi
   instance.opinion_at = now;
   topology_.Learn(opinion);
   election_.Saw(std::max(epoch, opinion.epoch.number));
-  // The peer has just begun to see the master down, so ping the master at once. Do so only once,
-  // and not if the peer is the former master itself. Otherwise each answer would cause the next
-  // ping, until there is a new master.
+  // If the peer has just begun to see the master down, ping the master at once. Do so only when the
+  // peer's opinion changes, and not if the peer is the former master itself. Without these
+  // conditions each answer would trigger another ping, until there is a new master.
   Instance* master = topology_.Find(topology_.newest_master());
   if (news && opinion.master_down && master != nullptr && !master->sdown && master != &instance) {
     master->ping.due = std::min(master->ping.due, now);

@@ -193,7 +193,8 @@ void Sentinel::Evaluate(MonoTime now) {
 }
 
 // A node without a vote treats its replication stream as the master's heartbeat, and pings less
-// often. It does so only while the group seems healthy, or it would be slow to notice a recovery.
+// often. It does so only while the group seems healthy. In a group that has a problem it pings at
+// the full rate, so that it soon notices when the problem is over.
 void Sentinel::EvaluateStream(MonoTime now) {
   const MemberView& own = *topology_.own().view;
   const Instance* const master = topology_.StandingMaster();
@@ -350,8 +351,9 @@ std::optional<ReplicaOfRequest> Sentinel::DueMaster(MonoTime now) {
   return std::nullopt;
 }
 
-// Every sentinel looks after its own member. This is how a master that returns, and a member that
-// missed the leader's ReplicaOf, find the current master.
+// Makes the local member follow the current master, if it does not already. Every sentinel does
+// this for its own member. This is how a master that returns, and a member that missed the leader's
+// ReplicaOf, find the current master.
 void Sentinel::RepointOwnMember(MonoTime now) {
   if (const Instance* expelling = topology_.ExpellingMaster())
     return RetireOwnMember(*expelling, now);

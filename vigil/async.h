@@ -27,7 +27,7 @@
 //   kCancelled  the write was applied here, or forwarded, before Cancel() was
 //               called or the node was destroyed: the outcome is unknown,
 //               unless the message says that nothing was applied.
-//               ReceiptOf(status), if it was applied here
+//               If it was applied here, ReceiptOf(status) returns its receipt.
 //
 // When the node is destroyed, or at exit(), the writes that it has accepted are still sent to the
 // master, for up to half of Options::close_timeout. Then the calls that still wait end with

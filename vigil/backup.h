@@ -45,7 +45,8 @@ using OnProgress = std::function<void(const TaskStatus&)>;
 //                        another format
 //   kDataLoss            the backup is damaged; the message names the file
 //   kInternal            the disk failed
-//   kDeadlineExceeded    options.timeout has passed; kCancelled: options.cancel
+//   kDeadlineExceeded    options.timeout has passed
+//   kCancelled           options.cancel was requested
 absl::StatusOr<BackupInfo> VerifyBackup(const std::string& dir,
                                         const OnProgress& on_progress = nullptr,
                                         const TaskOptions& options = {});
@@ -68,9 +69,10 @@ absl::StatusOr<BackupInfo> VerifyBackup(const std::string& dir,
 //   kDataLoss            the backup is damaged
 //   kPermissionDenied    the data_dir cannot be written
 //   kInternal            the disk failed
-//   kDeadlineExceeded    options.timeout has passed; kCancelled:
-//                        options.cancel. The data_dir is missing or empty, or
-//                        is removed as soon as the disk answers
+//   kDeadlineExceeded    options.timeout has passed
+//   kCancelled           options.cancel was requested
+// After kDeadlineExceeded or kCancelled the data_dir is missing or empty, or is removed as soon as
+// the disk answers.
 absl::StatusOr<BackupInfo> RestoreBackup(const std::string& dir, const Options& node,
                                          const OnProgress& on_progress = nullptr,
                                          const TaskOptions& options = {});

@@ -1,5 +1,5 @@
-// The options of a Cache (cache.h) and of its entries, and the names of what it invalidates.
-// Plain values.
+// The options of a Cache (cache.h) and of its entries, and CacheKey, which names what a transaction
+// invalidates. All are plain values.
 //
 //   the load ends          ttl               ttl + stale_while_revalidate   ttl + stale_if_error
 //        │────── fresh ─────│── served while one caller reloads ──│                  │

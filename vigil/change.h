@@ -92,8 +92,8 @@ struct ElementChange {
 struct Change {
   uint64_t index = 0;  // The index of the log record, which is also the key's new version.
   ChangeKind kind = ChangeKind::kSet;
-  // The number that the database had at the time of the change. A swap of two databases is one
-  // kSwapped for each.
+  // The number that the database had at the time of the change. A swap of two databases is reported
+  // as two kSwapped changes, one for each database.
   int database = 0;
   std::string key;
   std::string value;  // The new value, if the kind has one and WatchOptions::values is true.

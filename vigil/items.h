@@ -42,7 +42,7 @@ class Items : public absl::Span<const T> {
   Items(const T* items, size_t count) : View(items, count) {}
   Items(std::initializer_list<T> items) : View(items.begin(), items.size()) {}
   template <internal::ContainerOf<T> Container>
-  Items(const Container& items) {  // The conversion is its purpose.
+  Items(const Container& items) {  // Intentionally implicit.
     if constexpr (std::is_convertible_v<const Container&, View>) {
       View::operator=(View(items));
     } else {

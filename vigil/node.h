@@ -69,12 +69,12 @@ namespace vigil {
 
 class Node : public Store {
  public:
-  // Open({}) makes a private store (options.h). It is master when Open returns, and so is any node
-  // that is alone in its group.
+  // Loads the data and joins the group. Blocks while the data are loaded, and returns as soon as
+  // the node serves reads and the other nodes can reach it. A master may not be known yet. If the
+  // node has no data, its reads are kUnavailable until it has caught up with a master.
   //
-  // Loads the data and joins the group. Returns as soon as the node serves reads and the other
-  // nodes can reach it. A master may not be known yet, and the reads of a node without data are
-  // kUnavailable until it has caught up with one. Blocks while the data are loaded.
+  // Open({}) makes a private store (options.h). A private store is master when Open returns, and so
+  // is any node that is alone in its group.
   //   kInvalidArgument     an option is out of range, or the certificates and
   //                        keys cannot be read or do not fit together
   //   kUnavailable         the address cannot be listened on
@@ -89,8 +89,8 @@ class Node : public Store {
   //   kDataLoss            the directory is damaged; no data were discarded
   //   kInternal            the disk failed
   //   kDeadlineExceeded    task.timeout has passed
-  //   kCancelled           task.cancel was requested. After both, the directory
-  //                        may stay in use until the disk answers
+  //   kCancelled           task.cancel was requested
+  // After kDeadlineExceeded or kCancelled the directory may stay in use until the disk answers.
   static absl::StatusOr<std::unique_ptr<Node>> Open(const Options& options,
                                                     const TaskOptions& task = {});
 
@@ -103,8 +103,8 @@ class Node : public Store {
   // gives details.
   //   kFailedPrecondition  this node is not the master, and not read_only; or
   //                        the body has called a node
-  //   kUnavailable         also: the body ran for too long (busy_after); or, if
-  //                        read_only, this node lacks its data
+  //   kUnavailable         as for any write; or the body ran for too long
+  //                        (busy_after); or, if read_only, this node lacks its data
   //   kInvalidArgument     a key was not declared, a database does not exist,
   //                        the transaction is too large, or its Acks or
   //                        time-outs do not go together
@@ -137,14 +137,14 @@ class Node : public Store {
   // Returns one page of a scan, and a cursor for the next call. A cursor is valid only on this
   // node, until the node is destroyed. On another node it points to an arbitrary place.
   absl::StatusOr<ScanPage> Scan(const ScanOptions& options = {}) const;
-  // Returns any key, each with about the same probability. kNotFound: the database is empty. For a
-  // small database in a store with millions of keys it takes up to milliseconds, and returns some
-  // keys far more often than others.
+  // Returns a random key, or kNotFound if the database is empty. Normally each key has about the
+  // same probability. For a small database in a store with millions of keys, the call may take
+  // milliseconds, and returns some keys far more often than others.
   absl::StatusOr<std::string> RandomKey(const ReadOptions& options = {}) const;
 
-  // Calls `visit`, under no lock, for every key that exists during the whole call, in no order.
-  // Keys written meanwhile may or may not be visited, also those of one batch: like Scan, this is
-  // no snapshot.
+  // Calls `visit`, under no lock and in no particular order, for every key that exists during the
+  // whole call. Like Scan, this is not a snapshot. A key that is written meanwhile may or may not
+  // be visited, so the call may see only some of the keys of a batch.
   absl::Status ForEach(const std::function<void(std::string_view key, const Value&)>& visit,
                        const ReadOptions& options = {}) const;
 

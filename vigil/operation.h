@@ -50,9 +50,10 @@ inline constexpr int kProtectedDatabase = 126;
 // A node *holds* a write once it has handed it to the operating system: the write then survives if
 // the process is killed. A node without a data_dir holds writes in memory only.
 //
-// A write can be asked for two Acks: by a transaction and a write in it, or by default_ack and a
-// recipe. The write then waits for both. kDisk and kQuorum together are kQuorumDurable. Replicas(n)
-// and another level together are a combined Ack, which has that level() and n replicas().
+// One write can be subject to two Acks, for example that of a transaction and that of a write in
+// it, or Options::default_ack and the kQuorum that a lock needs. The write then waits for both.
+// kDisk and kQuorum together are kQuorumDurable. Replicas(n) together with another level is a
+// *combined Ack*: its level() is the other level, and its replicas() is n.
 class Ack {
  public:
   enum class Level : int {
@@ -115,9 +116,9 @@ inline bool IsQuorum(const Ack& ack) {
 // {} is the place before the first record. A write, a read and a Watch each return one, and Wait,
 // Freshness::AtLeast and WatchOptions::after take any of them.
 //
-// It is valid on every node of the group, and after restarts. But it means something only while
-// NodeStatus::lineage is the same, and the group was not restored from a backup: a group that
-// begins again gives the same places to other writes.
+// A position is valid on every node of the group, and after restarts. It loses its meaning if
+// NodeStatus::lineage changes or the group is restored from a backup, because the group then uses
+// the same positions for other writes.
 struct LogPosition {
   LogPosition() = default;
   LogPosition(uint64_t in_epoch, uint64_t of_leader, uint64_t at_index)
@@ -152,7 +153,7 @@ struct Receipt : LogPosition {
   friend bool operator==(const Receipt&, const Receipt&) = default;
 };
 
-// A database is named in one way everywhere: by the option `database`.
+// Every call selects its database in the same way, with the option `database`:
 //
 //   store.Get("stock", {.database = 3});
 //   store.Hash("cart", {.database = 3}).Set("tea", "1");

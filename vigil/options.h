@@ -38,10 +38,10 @@ struct MemberAddress {
 
 // Options for failure detection and failover. The names follow Redis Sentinel.
 struct SentinelOptions {
-  // How many sentinels must see the master down before a failover may start. A failover also needs
-  // the votes of a majority, so less than a majority only makes suspicion quicker. If the group has
-  // fewer members than this, all of them must agree. Range: 1 to the number of members; with
-  // `join`, to 7.
+  // How many sentinels must see the master down before a failover may start. A failover always
+  // needs the votes of a majority as well, so a value below a majority only lets the master be
+  // declared down sooner. If the group has fewer members than this, all of them must agree. Range:
+  // 1 to the number of members, or to 7 with `join`.
   // Default: a majority of the present members.
   std::optional<int> quorum = {};
 
@@ -61,8 +61,9 @@ struct SentinelOptions {
 
   // Set this to prefer having a master over keeping every write. After power cuts, or restarts
   // without a data_dir, a member that is down may be the only member with the last writes.
-  // Likewise, if a majority has lost its directories, the volumes may only be unmounted. By default
-  // the group then waits indefinitely (NodeStatus::unavailable_reason).
+  // Likewise, if a majority starts with empty directories, their data may still exist on volumes
+  // that were not mounted. By default the group waits indefinitely for such data to return
+  // (NodeStatus::unavailable_reason).
   //
   // With this option the group waits only this long. Then a majority continues with the newest data
   // that it has (NodeStatus::possible_loss). kQuorumDurable writes survive as long as a majority
@@ -238,12 +239,12 @@ struct Options {
   // Range: 0 (off), or 10 ms to 1 h.
   Duration max_unreplicated_time = absl::ZeroDuration();
 
-  // Whether this node forwards its writes to the master while it is not the master itself. Broken
-  // connections and failovers are retried until the time-out of the write, which is applied only
-  // once; any other error is the one that the master returned. Forwarding costs a round trip to the
-  // master, and up to a second until this node has the write, too. Off: such a write fails at once,
-  // and the error names the master and its address. A master accepts forwarded writes whatever its
-  // own setting is. Default: on.
+  // Whether this node forwards its writes to the master while it is not the master itself. After a
+  // broken connection or a failover, the write is retried until its time-out, and is still applied
+  // only once. Other errors of the master are passed on to the caller. A forwarded write takes a
+  // round trip to the master, and then waits up to a second for the write to be replicated to this
+  // node. If false, a write on a replica fails at once, and the error names the master and its
+  // address. A master accepts forwarded writes whatever its own setting is. Default: true.
   bool forward_writes = true;
 
   // The Ack for writes on this node that do not specify one. It does not apply to values that a
@@ -394,11 +395,12 @@ struct Options {
   // May call the node; must not destroy it.
   std::function<void(const Event&)> on_event = {};
 
-  // Called with the writes of this node that its group does not have. They are found when the node
-  // follows a new master (dropped_writes.h). Runs on the node's callback thread. If the process
-  // ends before the call returns, if it throws, or if the disk has failed, it is repeated after the
-  // next start, if there is a data_dir. May call the node; must not destroy it. Empty: such writes
-  // are only in the file, if there is a data_dir.
+  // Called with the writes that this node holds but that its group has lost in a failover. The node
+  // finds them when it follows a new master, and with a data_dir also saves them in a file
+  // (dropped_writes.h). Runs on the node's callback thread. With a data_dir, the call is repeated
+  // after the next start if the process ends before the callback returns, if the callback throws,
+  // or if the disk has failed. The callback may call the node, but must not destroy it. If no
+  // callback is set, the file is the only record of the lost writes.
   std::function<void(const DroppedWrites&)> on_dropped_writes = {};
 
   bool is_private() const { return group.empty() && node_id.empty() && members.empty(); }

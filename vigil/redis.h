@@ -8,9 +8,9 @@
 //
 // Thread-safety: thread-safe. Clients are served by the server's own threads.
 // Lifetime: if the node is closed or destroyed first, the connections end, and on new ones every
-// command gets an error. Do not destroy it in a callback of the node. The destructor closes all
-// connections, and waits for the commands that are running:
-// for a write at most `write_timeout`. A forked child may destroy it, to no effect.
+// command gets an error. Do not destroy the server in a callback of the node. The destructor closes
+// all connections, and waits for the commands that are running. A running write delays it by at
+// most `write_timeout`. In a forked child, destroying the server has no effect.
 #ifndef VIGIL_REDIS_H_
 #define VIGIL_REDIS_H_
 
@@ -90,10 +90,9 @@ struct RedisServerOptions {
   // failover loses a write that was answered. A connection can choose its own Ack with CLIENT ACK.
   Ack ack = Ack::kMemory;
 
-  // With Ack::kMemory, a reply waits until the operating system has the write, so that a killed
-  // process loses none that it has answered. As in Redis, the threads that serve clients then write
-  // the log, and a slow disk delays reads, too.
-  // (appendonly)
+  // If true, the reply to a write with Ack::kMemory waits until the write has been handed to the
+  // operating system, so that killing the process loses no answered write. As in Redis, the threads
+  // that serve clients then write the log, and a slow disk delays reads, too. (appendonly)
   bool append_only = false;
 
   // How long a write may wait for its Ack, under back-pressure, or for the master.

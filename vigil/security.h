@@ -10,8 +10,9 @@
 //
 // If one node refuses another, both report which side refused and why: in the log, in the event
 // -peer-refused, in NodeStatus::refusal and PeerStatus::refusal.
-// Only the caller can say why it refuses a certificate: a node whose own is refused in the
-// handshake sees a closed connection.
+// The exception is a certificate that is refused in the TLS handshake. Only the node that opened
+// the connection can report why it refuses the other node's certificate. A node whose own
+// certificate is refused sees only a closed connection.
 #ifndef VIGIL_SECURITY_H_
 #define VIGIL_SECURITY_H_
 

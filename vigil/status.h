@@ -236,8 +236,8 @@ struct RefusedWrites {
   uint64_t storage = 0;  // The disk had failed.
 };
 
-// How far writes are slowed down, to bound the use of memory and the writes that a failover could
-// lose.
+// Statistics of back-pressure. A node delays writes to bound its use of memory, and to bound the
+// writes that a failover could lose.
 struct BackPressureStatus {
   // The part of the log that is not yet handed to the operating system. When it reaches
   // Options::log_memory_bytes, writes wait.
@@ -591,8 +591,8 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
   // and assumes 1 until it has heard from a witness. The value is 0 if the group does not rely on
   // witnesses, or if the node runs release 0.4.
   int witnesses_needed = 0;
-  // How many callers this node's own port has refused for a wrong or missing credential. A Redis
-  // port counts its own, as acl_access_denied_auth in INFO.
+  // How many callers this node's own port has refused for a wrong or missing credential.
+  // Refusals on a Redis port are counted separately, as acl_access_denied_auth in INFO.
   uint64_t failed_logins = 0;
 };
 

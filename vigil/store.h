@@ -113,9 +113,9 @@ class Store : public WriteCommands {
   // Scans for the keys with this prefix, and returns them sorted and without duplicates.
   absl::StatusOr<std::vector<std::string>> Keys(std::string_view prefix,
                                                 const ReadOptions& options = {}) const;
-  // Deletes the keys with this prefix that existed when it was called. It is not atomic, but one
-  // DeleteMany for each page of a scan, each with its own time-out. After an error some keys may be
-  // left; call it again. kInvalidArgument: `prefix` is empty.
+  // Deletes the keys with this prefix that existed when the call began. The call is not atomic: it
+  // scans the keys and makes one DeleteMany for each page, each with its own time-out. After an
+  // error some keys may be left, so call it again. Returns kInvalidArgument if `prefix` is empty.
   absl::StatusOr<DeleteManyResult> DeletePrefix(std::string_view prefix,
                                                 const WriteOptions& options = {});
 
@@ -203,8 +203,8 @@ std::optional<MasterHint> MasterOf(const absl::Status& status);
 // kDeadlineExceeded, for an error with a receipt, for a write that was cancelled after it was sent,
 // and for a call of several writes (such as DeletePrefix) that has done some of them.
 //
-// It says nothing about the write that a failed Wait was asked about. A Lock::Acquire or Queue::Pop
-// that fails undoes its own steps, or leaves them to expire.
+// For the error of a Wait, the result says nothing about the earlier write that was waited for. A
+// Lock::Acquire or Queue::Pop that fails undoes its own writes, or leaves them to expire.
 bool MayHaveBeenApplied(const absl::Status& status);
 
 // Returns the receipt attached to the error of a write whose outcome is unknown, or nullopt if

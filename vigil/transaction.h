@@ -12,8 +12,8 @@
 // If it returns an error or throws, nothing is applied. A write that fails has no effect, and the
 // body may go on.
 //
-// The body runs on the caller's thread while its keys are locked. The locks also cover a fraction
-// of all other keys. So:
+// The body runs on the caller's thread while its keys are locked. Each lock is shared by many keys,
+// so the body also blocks a fraction of all other keys. Therefore:
 //   - Keep it short, and never wait in it. A member whose keys stay locked counts
 //     as down (TransactOptions::busy_after).
 //   - Use only the Transaction object. A call to any node or client from a body does nothing, and
@@ -75,9 +75,10 @@ struct TransactOptions {
   // How long Update may take, including all attempts and the wait for the Ack. Transact never
   // waits.
   Duration timeout = absl::Seconds(5);
-  // How long one run of the body may take (Redis' busy-reply-threshold). If it is still running
-  // sentinel.down_after later, this node counts as down until it ends: a master is replaced, and
-  // the transaction fails with kUnavailable. No effect on a node that is alone in its group.
+  // How long one run of the body may take (Redis' busy-reply-threshold). If the body runs for
+  // longer than busy_after plus sentinel.down_after, this node counts as down until the body
+  // returns. A master is then replaced, and the transaction fails with kUnavailable. Has no effect
+  // on a node that is alone in its group.
   Duration busy_after = absl::Seconds(5);
 };
 

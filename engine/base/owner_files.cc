@@ -13,14 +13,15 @@ namespace vigil {
 
 absl::Status CheckSameUser(const std::string& dir) {
   // Take the owner of the data from RocksDB's CURRENT file, because a mounted directory often has a
-  // different owner than its files. Without that file, only root checks the directory's owner.
+  // different owner than its files. If CURRENT does not exist, a process that runs as root checks
+  // the directory's owner instead, and any other process passes the check.
   struct stat present = {};
   if (stat((dir + "/CURRENT").c_str(), &present) != 0 &&
       (geteuid() != 0 || stat(dir.c_str(), &present) != 0))
     return absl::OkStatus();
   if (present.st_uid == 0 || present.st_uid == geteuid()) return absl::OkStatus();
-  // Accept the other owner if a file that this process creates gets that owner, too. Some mounts
-  // give all files the same owner, whoever creates them.
+  // The data belong to another user. Accept that if a file that this process creates gets the same
+  // owner. Some mounts give all files the same owner, whoever creates them.
   constexpr std::string_view kSuffix = ".dbtmp";
   std::string path = (dir + "/XXXXXX").append(kSuffix);
   if (const Descriptor probe(mkostemps(path.data(), kSuffix.size(), O_CLOEXEC)); probe.get() >= 0) {

@@ -1,5 +1,5 @@
-// The ownership of a data_dir. Other processes use the files named here to find the process that
-// has opened the data_dir through the C API (vigil/c/README.md). The files hold no data, and the
+// The files through which processes find the owner of a data_dir, which is the process that has
+// opened the data_dir through the C API (vigil/c/README.md). The files hold no data, and the
 // storage ignores them.
 #ifndef VIGIL_ENGINE_BASE_OWNER_FILES_H_
 #define VIGIL_ENGINE_BASE_OWNER_FILES_H_

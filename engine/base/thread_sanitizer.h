@@ -14,8 +14,9 @@ namespace vigil {
 #ifdef ABSL_HAVE_THREAD_SANITIZER
 inline constexpr bool kThreadSanitizer = true;
 
-// Call this before locking a pthread mutex. ThreadSanitizer's interceptor also checks the lock
-// order, but the tests suppress all reports from interceptors (tests/CMakeLists.txt).
+// Makes ThreadSanitizer check the lock order. Call it before locking a pthread mutex.
+// ThreadSanitizer's own interceptor of pthread_mutex_lock makes the same check, but the tests
+// suppress all reports from interceptors (tests/CMakeLists.txt).
 inline void CheckLockOrder(void* lock) {
   __tsan_mutex_pre_lock(lock, 0);
   __tsan_mutex_post_lock(lock, __tsan_mutex_try_lock_failed, 0);

@@ -251,7 +251,8 @@ class TupleReader {
     in = rest.substr(size);
     return std::pair(number, rest.substr(0, size));
   }
-  // The next two functions are static, so that the compiler can keep a reader in registers.
+  // The next two functions are static because they are not inlined. Passing `this` to them would
+  // keep the compiler from holding a reader's fields in registers.
   [[gnu::noinline, gnu::cold]] static size_t BytesOfAddedFields(std::string_view in) {
     const size_t size = in.size();
     while (TakeAddedField(in)) continue;

@@ -63,7 +63,8 @@ inline Ack AckForBoth(Ack a, Ack b) {
   if (level == Ack::kReplicas) {
     level = b.level();
   } else if (b.level() != Ack::kReplicas && b.level() != level) {
-    // Only kQuorumDurable covers two different levels out of kDisk, kQuorum and kQuorumDurable.
+    // The two levels differ, and each is kDisk, kQuorum or kQuorumDurable. Only kQuorumDurable
+    // satisfies both.
     level = Ack::kQuorumDurable;
   }
   return AckOf(level, std::max(a.replicas(), b.replicas()));
@@ -116,8 +117,8 @@ inline constexpr char kQueuePrefix[] = "queue:jobs:", kLockPrefix[] = "lock:beat
 
 // Lifetime: a Command does not own the bytes that its views point to.
 struct Command {
-  // The numbers are sent over the wire. Only kWrite and kRead name a rule. The arguments of the
-  // other kinds are described in vigil/internal/write/writer.h.
+  // The numbers of the kinds are sent over the wire. Only kWrite and kRead commands name a rule.
+  // The arguments of the other kinds are described in vigil/internal/write/writer.h.
   enum class Kind : uint8_t {
     kWrite = 0,
     kRead = 1,  // A read runs on any node, and is never forwarded.
@@ -140,9 +141,10 @@ struct Command {
   std::string_view value = {};      // One more argument, kept out of the tuple to avoid a copy.
   uint64_t seed = 0;                // The seed for the rule's random numbers, or 0 to draw a seed.
   Ack ack = Ack::kMemory;
-  // For kWait, the position of the write to wait for. For other kinds, either empty or the end of
-  // the log at which the caller read the versions that the command compares. The command is then
-  // applied only if the master's log contains that record.
+  // For kWait, this is the position of the write to wait for. For other kinds it is usually empty.
+  // A command that compares key versions may set it to the end of the log at the time when the
+  // caller read those versions. The command is then applied only if the master's log contains the
+  // record at that position.
   LogPosition receipt = {};
 
   // `timeout` and `wait` are not sent over the wire.

@@ -119,8 +119,10 @@ inline Request CallRequest(std::string_view name, absl::Span<const KeyName> keys
   return request;
 }
 
-// These specializations decode an Outcome into the result types of the API. Several of them go
-// through OperationResult, because the commands that a Batch can contain return its leading fields.
+// These specializations decode an Outcome into the result types of the API. Several of them first
+// decode an OperationResult, which is the result type of one command in a Batch. That works because
+// a command that a Batch can contain encodes its result as the leading fields of an
+// OperationResult.
 template <>
 inline void Outcome::ReadInto(SetResult& result) const {
   TupleReader in(tuple.view());

@@ -71,7 +71,8 @@ absl::Time SteadyNow();
 // first call of at(), and the time-out counts from then. Thread-compatible.
 class Deadline {
  public:
-  constexpr Deadline(MonoTime at = {}) : at_(at) {}  // A moment is a deadline.
+  // Converts implicitly from a fixed point in time.
+  constexpr Deadline(MonoTime at = {}) : at_(at) {}
   Deadline(const Clock& clock, absl::Duration timeout) : clock_(&clock), timeout_(timeout) {}
 
   MonoTime at() const {

@@ -27,8 +27,9 @@ class ABSL_LOCKABLE FairMutex {
   void Lock() ABSL_EXCLUSIVE_LOCK_FUNCTION() {
     if (!TryLock()) LockSlowly();
   }
-  // ThreadSanitizer's lock-order check treats TryLock() like Lock(), because callers fall back to
-  // Lock() when TryLock() fails.
+  // A successful TryLock() is reported to ThreadSanitizer as an ordinary Lock(), so that the lock
+  // order is checked. The order matters here, because callers fall back to Lock() when TryLock()
+  // fails.
   bool TryLock() ABSL_EXCLUSIVE_TRYLOCK_FUNCTION(true) {
     const bool taken = !Starving() && TakeIfFree();
     if (kThreadSanitizer && taken) AnnotateLocked(this);
@@ -73,7 +74,8 @@ class ABSL_LOCKABLE FairMutex {
   std::atomic<uint64_t> word_{kFree};
   std::atomic<Time> asleep_since_{};
   std::atomic<int> waiting_{0};
-  std::mutex turnstile_;  // held by the one thread that sleeps on word_
+  // Waiters queue on this mutex, so that only its holder sleeps on the futex word_.
+  std::mutex turnstile_;
 };
 
 class ABSL_SCOPED_LOCKABLE FairLock {

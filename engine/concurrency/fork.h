@@ -52,8 +52,9 @@ class ProcessLocal {
 absl::Status OpenedBeforeFork();
 
 // Makes every forked child close its copy of `descriptor`, as O_CLOEXEC does at an exec. Otherwise
-// a child would keep a lock, a port or a connection alive after its parent has died. Another file
-// that gets the number later is left alone.
+// a child would keep a lock, a port or a connection alive after its parent has died. If
+// `descriptor` is closed and its number is reused for another file, a child does not close that
+// file.
 void CloseOnFork(int descriptor);
 // Undoes CloseOnFork(). Call it before closing a file that may be opened again. A socket does not
 // need this call.

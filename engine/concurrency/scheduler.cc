@@ -22,7 +22,8 @@ Scheduler::~Scheduler() {
 absl::Status Scheduler::Add(Job& job) {
   MutexLock lock(mu_);
   if (threads_.size() < threads_max_ && threads_.size() <= jobs_.size()) {
-    // Reserve first. If push_back() threw, the new thread would be joined under the lock.
+    // Reserve before starting the thread. If push_back() threw later, the new thread's destructor
+    // would join the thread while mu_ is held, and deadlock.
     threads_.reserve(threads_max_);
     auto thread = Thread::Start(name_, [this] { Run(); });
     if (!thread.ok() && threads_.empty()) return thread.status();

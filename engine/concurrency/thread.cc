@@ -77,8 +77,9 @@ absl::StatusOr<Thread> Thread::Start(const std::string& name, std::function<void
                    "), so nothing was done; see ulimit -u, ulimit -v and pids.max"));
 }
 
-// Thread limits are shared with other processes, so the only way to count is to start threads. This
-// function avoids std::thread, which calls free() and so permanently creates a malloc arena.
+// Counts by actually starting threads. There is no other way, because the limits on threads are
+// shared with other processes. The function uses pthreads directly: a std::thread calls free() on
+// the new thread, which would permanently create a malloc arena for it.
 size_t Thread::Available(size_t wanted) {
   sem_t may_end;
   sem_init(&may_end, 0, 0);

@@ -52,8 +52,9 @@ void Worker::Run(absl::Duration linger) {
     if (stopped_) break;
     MonoTime next;
     if (!CatchBadAlloc([&] { next = step_(); })) next = SystemClock().Mono() + kRetryWithoutMemory;
-    // Sleep for at most kLinger, because the work that is due at `next` may go away without a
-    // Wake().
+    // Sleep for at most kLinger, even if the next step is due later. The work that is due at `next`
+    // may be cancelled without a Wake(), and the thread should then notice that it is idle and
+    // exit.
     const MonoTime until = std::min(next, SystemClock().Mono() + kLinger);
     const bool has_work = wakeup_.WaitPast(seen, until) || next != kIdle;
     idle = has_work ? absl::ZeroDuration() : idle + kLinger;

@@ -42,9 +42,10 @@ class Worker {
   static constexpr MonoTime kIdle = MonoTime::InfiniteFuture();
   // How long an idle thread stays. This is several thousand times the cost of starting a thread.
   static constexpr absl::Duration kLinger = absl::Milliseconds(250);
-  // Replaces kLinger if the thread was needed again this soon after it exited, as for a sync each
-  // second. Frequent restarts waste memory: each new thread may get a different malloc arena, so in
-  // time every arena grows to the size that the most demanding work needs.
+  // A thread stays for this long instead of kLinger if it was started within this time after the
+  // previous thread exited. That happens, for example, with one sync per second. Frequent restarts
+  // waste memory: each new thread may get a different malloc arena, so in time every arena grows to
+  // the size that the most demanding work needs.
   static constexpr absl::Duration kLingerIfRecurring = absl::Seconds(2);
 
   Worker(const char* name, Step step) : name_(name), step_(std::move(step)) {}

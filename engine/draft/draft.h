@@ -47,7 +47,8 @@ class Draft {
   static constexpr uint64_t kVersionNotKnownYet = UINT64_MAX;
 
   struct Change {
-    // Heap storage for bytes that are neither in the arena nor borrowed.
+    // Heap storage for this change's bytes. It is used if the bytes are neither in the draft's
+    // inline buffer (arena_) nor in the caller's memory (Borrow()).
     struct Owned {
       std::string logged;                // The bytes that effect.value points to.
       std::optional<std::string> built;  // For a kPatch, the patched value once it is built.
@@ -102,9 +103,10 @@ class Draft {
   void Put(const KeyRef& key, std::string_view value, WallTime expires_at = {},
            ValueType type = ValueType::kString);
   void Delete(const KeyRef& key);
-  // Call this before Put() or Delete(). If `key` holds a collection, hands its pages to an orphan,
-  // which lists pages to be freed later (record/head.h). Returns false, and changes nothing, if the
-  // collection's head (the value of its key) has an unknown format.
+  // Call this before Put() or Delete(). If `key` holds a collection, writes an *orphan*, which is
+  // an internal entry that lists the collection's pages so that they are freed later
+  // (record/head.h). Returns false, and changes nothing, if the collection's head (the value of its
+  // key) has an unknown format.
   bool Orphan(const KeyRef& key) {
     const Change* const change = Find(key);
     const Cell* const cell = key.stored.cell;
@@ -113,13 +115,15 @@ class Draft {
       return OrphanCollection(key);
     return true;
   }
-  // Sets or deletes the field-expiry timer of the collection `key`, according to head.due.
+  // Sets or deletes the timer of the hash `key`, according to head.due. The timer is an internal
+  // entry that expires together with the hash's earliest field (record/head.h).
   void SetTimer(const KeyRef& key, const Head& head);
   // Edit(), Rewrite() and Rename() REQUIRE that the key exists.
   void Edit(const KeyRef& key, const Patch::Edit& edit, std::optional<WallTime> expires_at = {});
   // Like Put() with the key's current type, but logs a patch if that is shorter than the value.
   void Rewrite(const KeyRef& key, std::string_view value, WallTime expires_at);
-  // Returns false, and changes nothing, if either key has a head of an unknown format.
+  // Returns false, and changes nothing, if either key holds a collection in a format that this
+  // version does not know.
   bool Rename(const KeyRef& from, const KeyRef& to);
   // REQUIRES: there is no savepoint.
   void Flush(uint8_t database);
@@ -257,8 +261,9 @@ class Draft {
   Change* FindIndexed(const KeyRef& key);
   KeyState Read(Change& change);
   bool OrphanCollection(const KeyRef& key);
-  // Every modification of a key starts with Open() and ends with Count(). Open() returns the key's
-  // Change. A newly created Change is a kDelete with an empty value.
+  // Every modification of a key starts with Open(), which returns the key's Change, and ends with
+  // Count(), which adds the change's sizes to totals_. A newly created Change is a kDelete with an
+  // empty value.
   Change& Open(const KeyRef& key);
   void Count(const Change& change, size_t sign);
   void SaveForUndo(Change& change);

@@ -92,7 +92,9 @@ class LockPlan {
   };
   // State that the fast path for a single key does not need.
   struct Several {
-    Several() {}  // "= default" would fill the vectors with zeros
+    // The constructor is user-provided, because with "= default" value-initialization would fill
+    // the vectors' inline storage with zeros.
+    Several() {}
     ShardList shards;
     SmallVector<Key, 32> keys;
     std::vector<uint64_t> hashes;  // The keys' hashes in ascending order, filled on first use.
@@ -103,8 +105,9 @@ class LockPlan {
     return {database, key.name, {.hash = data_.Hash(database, key.name)}};
   }
   // Returns the further shard that a key needs, if any. For a collection, this is the shard of its
-  // pages, which equals the key's shard until the key is renamed or copied to another node. For a
-  // cache key, it is the shard of the key's invalidation mark.
+  // pages. The pages start in the key's own shard, but the two shards may differ after the key was
+  // renamed, or on another node. For a cache key, the further shard is the shard of the key's
+  // invalidation mark.
   std::optional<size_t> FurtherShardOf(const Key& head) const {
     if (head.database == kCacheDatabase) return ShardOfMark(head.name);
     const Cell* const cell = head.stored.cell;

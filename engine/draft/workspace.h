@@ -37,8 +37,9 @@ class Workspace {
     const WriteLimits& limits;
     Stats& stats;
     const Clock& clock;
-    size_t max_memory;    // Zero means no limit.
-    uint64_t last_index;  // The last index of the log, which DataSet::Draw needs.
+    size_t max_memory;  // Zero means no limit.
+    // The last index of the log. It is mixed into random seeds (DataSet::Draw).
+    uint64_t last_index;
   };
   // Use the workspace only while locks() are held. Destroy it after they are released.
   Workspace(const Context& context, const DataSet& data, absl::Span<const KeyName> keys,
@@ -134,7 +135,8 @@ class Workspace {
   // Returns true if a command has removed data that must reach the caller (Rule::kPops).
   bool popped() const { return popped_; }
   void set_popped() { popped_ = true; }
-  // Exempts `bytes` of the transaction's growth from the max_memory check (Rule::kDrains).
+  // Exempts `bytes` of the transaction's growth from the max_memory check. This is for commands
+  // that must work even when memory is full, because they help to remove data (Rule::kDrains).
   void AddDrained(size_t bytes) { drained_bytes_ += bytes; }
   MemoryNeed Need() const;
   // Prepares the workspace for a new transaction after a commit.
@@ -162,8 +164,9 @@ class Workspace {
   };
   Rare& rare() { return rare_ ? *rare_ : *(rare_ = std::make_unique<Rare>()); }
 
-  // Returns true if `key` has expired. A stored key is judged by LocalNow(), even after Replay(). A
-  // key that this transaction has written is judged by now().
+  // Returns true if `key` has expired. The expiry of a stored key is compared with this node's
+  // clock, even while a replica's commands are replayed. The expiry of a key that this transaction
+  // has written is compared with now(), which is the replica's time during a replay.
   bool HasExpired(const KeyState& key, bool is_stored);
   void DependOn(const KeyRef& key, uint64_t version);
   // Charges `bytes` against HeldBytesMax(). If they do not fit, fails the transaction and returns

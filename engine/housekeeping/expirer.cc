@@ -59,7 +59,8 @@ bool Expirer::DeleteSome(WallTime now) {
     if (std::ranges::none_of(shard.databases(), &Shard::Database::expiring))
       cursor_ = HashTable::kCursorEnd;
     bool open = true;
-    // Stop after one segment whose keys had to be checked, whether or not any had expired.
+    // Stop after the first segment whose keys had to be examined, whether or not any had expired.
+    // Segments whose earliest expiry is in the future are skipped without examining their keys.
     bool looked = false;
     for (int i = 0; i < kHoldSegments && !looked; ++i) {
       if (cursor_ >= HashTable::kCursorEnd) break;

@@ -45,7 +45,8 @@ class Expirer {
  private:
   // Deletes some expired keys at the scan cursor. Returns false if nothing may be deleted now.
   bool DeleteSome(WallTime now);
-  // Does one step of expiring the last element of deferred_.
+  // Handles the last entry of deferred_: deletes its collection, or some expired fields of its
+  // hash.
   void ExpireDeferred();
 
   DataSet& data_;

@@ -6,7 +6,8 @@
 namespace vigil::engine {
 
 bool LockReaper::RunUntil(MonoTime deadline) {
-  // The pause between scans can be long, because the reaper only matters for locks without waiters.
+  // The pause between scans can be long. A waiter releases a dead holder's lock by itself, so the
+  // reaper only matters for locks without waiters.
   constexpr absl::Duration kPause = absl::Seconds(1);
   if (clock_.Mono() < pass_at_) return true;
   while (log_.gate_open() && Advance()) {

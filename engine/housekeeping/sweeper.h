@@ -28,9 +28,10 @@ class Sweeper {
   size_t data_bytes() const;
 
  private:
-  // Returns how often to repeat a compaction that freed little. Each pass merges holes between
-  // large values, but frees only holes that span a system page. That takes one pass with pages of 4
-  // KiB, and about eight passes with pages of 64 KiB.
+  // Returns how often to repeat a compaction that freed little memory. Each pass merges some of the
+  // holes between large values, but a hole can be returned to the system only once it spans a whole
+  // system page. Holes reach that size in one pass with 4 KiB pages, and in about eight passes with
+  // 64 KiB pages.
   static size_t Retries();
 
   // A shard is compacted when this share of its memory is empty.

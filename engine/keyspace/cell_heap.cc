@@ -16,8 +16,9 @@ constexpr unsigned kSparseCellsPercent = 80;
 // Large cells are moved only while fragmentation exceeds this ratio. Some holes are normal between
 // blocks of many sizes.
 constexpr double kFragmentationMax = 0.125;
-// Small cells overflow into LargeMemory while a slab's unused bytes exceed both kEmptyPageBytesMax
-// (4 MiB over 64 shards) and 1 / kEmptyPageShare of its pages.
+// A small cell that finds no free slot is allocated from LargeMemory instead of a new slab page
+// while much of the slab is unused. "Much" means that the unused bytes exceed both
+// kEmptyPageBytesMax (4 MiB in total for 64 shards) and 1 / kEmptyPageShare of the slab's pages.
 constexpr size_t kEmptyPageBytesMax = 4 * PageSource::kPageBytes;
 constexpr size_t kEmptyPageShare = 7;
 

@@ -136,7 +136,8 @@ class CellHeap {
   void OrderPages() { slab_.OrderPages(); }
   // Whether moving `cell` helps to free pages.
   bool SparseAt(const Cell& cell) const;
-  // This heap's share of the holes in LargeMemory.
+  // Estimates the fragmented bytes in LargeMemory, which all shards share, that are due to this
+  // heap.
   size_t large_hole_bytes() const;
 
  private:

@@ -115,9 +115,10 @@ class DataSet {
       return tally.Around(shard, [&] { return use(shard); });
     });
   }
-  // Like Read() and Write(), but afterwards pause to let waiting threads lock the shard. Background
-  // scans use these for each segment. Without the pause, some threads waited for 70 segments,
-  // because waking up takes longer than locking again.
+  // These methods are like Read() and Write(), but pause afterwards to let waiting threads lock the
+  // shard. Background scans use them for each hash table segment. Without the pause, a scan locks
+  // the shard again before a waiting thread has woken up. We saw threads wait for 70 segments in a
+  // row.
   template <typename Use>
   auto ReadLowPriority(size_t shard_id, Use use) const {
     const absl::Cleanup afterwards = [&] { BackOff(shard_id); };
@@ -128,8 +129,8 @@ class DataSet {
     const absl::Cleanup afterwards = [&] { BackOff(shard_id); };
     return Write(shard_id, use);
   }
-  // Finds the shard by the hash of a key. The shard is not const, because a read may record in a
-  // cell that it was read.
+  // Locks the shard of the key with this `hash`, and calls use(shard). The shard is not const,
+  // because a read may update a cell's access bits for the eviction policy.
   template <typename Use>
   auto ReadHash(uint64_t hash, Use use) const {
     return Locked(ShardOf(hash, shards_), use);
@@ -212,9 +213,10 @@ class DataSet {
   // Returns the index of the first flush that was applied since the previous call, or 0.
   uint64_t TakeUnreportedFlush() { return unreported_flush_.exchange(0); }
 
-  // Returns an upper bound of the log index of a cache's last Clear. `cache` is the cache's
-  // MarkId::hash. With the bound, most reads of an entry need not look up the exact index.
-  // REQUIRES: the entry's shard is locked.
+  // Returns an upper bound of the log index at which a cache was last cleared (Cache::Clear).
+  // `cache` is the hash of the cache's name (MarkId::hash). An entry that is newer than the bound
+  // cannot have been cleared, so most reads need not look up the exact index.
+  // REQUIRES: the shard of the entry that is being read is locked.
   uint64_t LastClearBound(uint64_t cache) const { return clear_bounds_[cache % kClearBuckets]; }
 
   // Returns whether the data are being replicated from an external system, and in which phase. A
@@ -253,8 +255,8 @@ class DataSet {
     const ExternalReplicaPhase phase =
         ExternalReplicaPhaseOf(OwnValueIn(shard_set, kExternalReplicaKey));
     if (phase == ExternalReplicaPhase::kLoading) external_replica_phase_ = phase;
-    // Raise LastClearBound() to cover the new data set, too, because readers may see either data
-    // set during the switch.
+    // Raise LastClearBound() to cover the caches that were cleared in the new data set, too,
+    // because readers may see either data set during the switch.
     const std::array<uint64_t, kClearBuckets> cleared = ClearVersionsIn(shard_set);
     for (size_t i = 0; i < kClearBuckets; ++i) RaiseClearBound(i, cleared[i]);
     Array& old = *present_.load();
@@ -347,7 +349,8 @@ class DataSet {
 
   static const Cell* OwnCellIn(ShardSet& shard_set, std::string_view key);
   static std::array<uint64_t, kClearBuckets> ClearVersionsIn(ShardSet& shard_set);
-  // One caller at a time for each bucket.
+  // Raises LastClearBound() of the caches in `bucket` to `index`. Only one thread at a time may
+  // call it for a bucket.
   void RaiseClearBound(size_t bucket, uint64_t index) {
     if (index > clear_bounds_[bucket]) clear_bounds_[bucket] = index;
   }
@@ -369,7 +372,8 @@ class DataSet {
     constexpr std::chrono::microseconds kPollInterval{20};
     constexpr int kPollsMax = 20;
     const GuardedShard& guarded = present_.load()->shards[shard_id];
-    // Sleep, do not yield: the woken thread may be waiting for this core.
+    // Sleep instead of yielding, because the thread that waits for the shard may need this core to
+    // run.
     for (int i = 0; i < kPollsMax && guarded.mu.Contended(); ++i)
       std::this_thread::sleep_for(kPollInterval);
   }
@@ -493,7 +497,8 @@ class DataSet {
   std::atomic<ExternalReplicaPhase> external_replica_phase_{ExternalReplicaPhase::kOff};
   std::array<std::atomic<uint64_t>, kClearBuckets> clear_bounds_{};
   std::atomic<uint64_t> unreported_flush_{0};
-  uint64_t applied_flush_ = 0;  // It changes only while all shards are locked.
+  // The index of the last flush that was applied. It changes only while all shards are locked.
+  uint64_t applied_flush_ = 0;
   alignas(64) mutable std::atomic<uint64_t> draws_{0};
   mutable std::atomic<int> waiting_{0};
 };

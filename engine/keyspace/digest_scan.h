@@ -16,7 +16,8 @@
 
 namespace vigil::engine {
 
-// Receives the cells that the scans of all shards visit. Thread-safe.
+// Receives the cells that the scans of all shards visit. index() is the log index of the digest
+// request, and so identifies the state of the data that the scans must see. Thread-safe.
 class DigestSink {
  public:
   // The value of index() until the digest request is in the log. Every record then counts as

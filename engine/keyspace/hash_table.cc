@@ -230,9 +230,9 @@ void HashTable::Rebuild(Segment& segment, uint64_t cursor, size_t buckets) {
   heap_.Free(&segment);
 }
 
-// Returns a new segment with `slots` and the summary of `old`. The segment has more than `buckets`
-// buckets if the slots do not fit, which a run of similar tags can cause. Returns nullptr if the
-// slots do not even fit into the largest segment.
+// Returns a new segment that holds `slots`, and has the summary (the earliest expiry) of `old`. The
+// segment gets more than `buckets` buckets if the slots do not fit, which happens if many keys have
+// the same home bucket. Returns nullptr if the slots do not even fit into the largest segment.
 HashTable::Segment* HashTable::Filled(absl::Span<const uint64_t> slots, size_t buckets,
                                       const Segment& old) {
   if (buckets > kBucketsMax) return nullptr;

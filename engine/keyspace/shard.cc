@@ -373,7 +373,7 @@ bool Shard::VisitExpired(uint64_t& cursor, WallTime now, size_t max,
     earliest = std::min(earliest, cell.expires_at().ms);
     return true;
   });
-  // Deleting does not move the segment, so its summary stays valid.
+  // expire() deletes keys, but a deletion never moves a segment, so this reference stays valid.
   HashTable::Summary& summary = group.summary();
   for (const Cell* cell : due) {
     if (!expire(*cell)) return true;
@@ -387,8 +387,8 @@ bool Shard::VisitExpired(uint64_t& cursor, WallTime now, size_t max,
 void Shard::EraseSomeFlushed() {
   if (flushed_ == 0) return;
   HashTable::Group group = table_.Step(flushed_at_);
-  // Wrap the cursor around before an allocation can fail, because the next call needs a valid
-  // cursor.
+  // Wrap the cursor around now. An allocation below may throw, and the next call still needs a
+  // valid cursor.
   if (flushed_at_ == HashTable::kCursorEnd) flushed_at_ = 0;
   std::vector<Cell*> flushed;
   group.Update([&](Cell* cell) {

@@ -107,16 +107,18 @@ class Shard {
   Shard(Shard&&) noexcept;
   Shard& operator=(Shard&&) = delete;
 
-  // --- Reading. `hash` is HashKey of the key. These return nullptr if there is
-  // no such key; a cell is valid until the next change. FindStored also finds expired keys, which
-  // the disk and replicas must still have.
+  // --- Reading. `hash` must be the HashKey() of the key. The methods return nullptr if there is no
+  // such key. A returned cell is valid until the next change. Unlike Find(), FindStored() also
+  // returns a key that has expired but is not deleted yet, because snapshots and replicas must
+  // still get such a key.
   Cell* Find(uint64_t hash, uint8_t database, std::string_view key, WallTime now) const;
   Cell* FindStored(uint64_t hash, uint8_t database, std::string_view key) const {
     Cell* const cell = table_.Find(hash, database, key);
     return cell == nullptr || IsFlushed(*cell) ? nullptr : cell;
   }
-  // FindStored in three steps, which may overlap with those for other keys:
-  // PrefetchBucket, PrefetchCell, and then FindStored with the cell that PrefetchCell has returned.
+  // The next three methods split FindStored() into steps, so that the cache misses of several keys
+  // can overlap. Call PrefetchBucket(), then PrefetchCell(), and then FindStored() with the cell
+  // that PrefetchCell() has returned.
   void PrefetchBucket(uint64_t hash) const { table_.PrefetchBucket(hash); }
   Cell* PrefetchCell(uint64_t hash) const { return table_.PrefetchCell(hash); }
   Cell* FindStored(uint64_t hash, uint8_t database, std::string_view key, Cell* likely) const {
@@ -241,8 +243,8 @@ class Shard {
   size_t flushed_cells() const { return flushed_; }
   // Returns a counter that increases whenever a write allocates, moves or frees a cell.
   uint64_t moves() const { return moves_; }
-  // The database and id of each deleted collection whose pages are still to be freed
-  // (record/head.h). The set includes flushed orphans.
+  // Identifies the *orphans* by their database and id. An orphan is a deleted collection whose
+  // pages are still to be freed (record/head.h). The set includes the orphans of flushed databases.
   using Orphans = std::set<std::pair<uint8_t, uint64_t>>;
   const Orphans& orphans() const { return orphans_; }
   const RecipeKeys& recipe_keys() const { return recipe_keys_; }

@@ -41,7 +41,8 @@ absl::Status Log::Admit(MonoTime deadline, bool adds) {
     }
     const MonoTime now = SystemClock().Mono();
     if (!wait.has_value() && now < deadline) wait.emplace(delays_);
-    // Poll, because no signal is notified when a shortage begins or ends.
+    // Wake up regularly to check again, because no signal is notified when the storage runs out of
+    // space or descriptors, or recovers.
     const MonoTime until =
         shortage_ == nullptr ? deadline : std::min(deadline, now + Shortage::kPollInterval);
     if (!persisted_signal_.WaitPast(seen, until) && until == deadline) {

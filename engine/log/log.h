@@ -98,9 +98,10 @@ class Log {
   // Wakes the log writer before its poll interval ends.
   void PersistNow();
 
-  // --- The follower, which is the single thread that waits on progress().
-  // After ArmFollower(), the next record or WakeFollower() notifies progress() once. The follower
-  // must check appended() again after arming.
+  // --- The follower. This is the one thread that waits on progress() in order to stream the log to
+  // the replicas.
+  // After ArmFollower(), the next record or WakeFollower() notifies progress() once. A record may
+  // have arrived just before, so the follower must check appended() again after arming.
   void ArmFollower() { follower_armed_ = true; }
   void WakeFollower() {
     if (follower_armed_ && follower_armed_.exchange(false)) progress_signal_.Notify();

@@ -38,7 +38,8 @@ class LogQuota {
 
   int64_t taken() const { return taken_; }
   bool exhausted() const { return taken_ >= end_; }
-  // `wake` is called when the log reaches the warning threshold, and by Want().
+  // Sets the callback that asks the checkpointer for more quota. `wake` is called when the log
+  // reaches the warning threshold, and by Want().
   // REQUIRES: Grant() has not been called yet.
   void OnWanted(std::function<void()> wake) { wake_ = std::move(wake); }
   void Want() const {

@@ -72,7 +72,8 @@ size_t LogRing::Append(const RecordView& record) {
   RecordView next = record;
   next.index = last_ + 1;
   const size_t offset = FinishDraft(next, chunk.bytes.data());
-  bytes_ += offset;  // The unused headroom before the record takes memory, too.
+  // The record starts at `offset` in its chunk. The unused bytes before it take memory, too.
+  bytes_ += offset;
   return Appended(chunk, offset);
 }
 

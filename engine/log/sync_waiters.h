@@ -53,7 +53,8 @@ class SyncWaiters {
     running_ = index << 1 | ((running_ & 1) ^ 1);
   }
   void End() {
-    // Reset the index to 0, so that every new writer waits for the next sync.
+    // Record that the running sync covers no index, so that every new writer waits for the next
+    // sync.
     const uint64_t parity = running_ & 1;
     running_ = parity;
     signals_[parity].Notify();

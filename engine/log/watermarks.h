@@ -1,8 +1,8 @@
 // Watermarks track the progress of a log. Each watermark is the index of a record.
 //
-//   visible    no read that has returned has seen a later record; above `last`
+//   visible    the highest index that a read may have seen; it is above `last`
 //              while a replica applies records that are not in its log yet
-//   last       in the log in memory
+//   last       the newest record of the log in memory
 //   persisted  handed to the operating system: survives a killed process
 //   durable    synced: survives a crash of the machine
 //
@@ -67,8 +67,9 @@ class Watermarks {
   }
 
  private:
-  // The memory order for the stores that every write makes. A sequentially consistent store would
-  // be a locked instruction, and the Signal that wakes a waiter orders the stores anyway.
+  // The memory order for the watermark updates that every write makes. Release order is cheaper
+  // than sequential consistency, which needs a locked instruction. It suffices, because the Signal
+  // that wakes a waiter orders the stores anyway.
   static constexpr std::memory_order kRelease = std::memory_order_release;
 
   std::atomic<uint64_t> applying_{0};

@@ -65,8 +65,9 @@ void* BlockHeap::Allocate(size_t bytes) {
   void* block = nullptr;
   while ((block = TryAllocate(BlockBytes(bytes), was_clean)) == nullptr) Grow(bytes);
   ASAN_UNPOISON_MEMORY_REGION(block, bytes);
-  // If the block adds resident memory while too much is idle, release as much idle memory to the
-  // system. This takes less time than the page faults of the new block will.
+  // If the block has added resident memory while the idle memory is above its limit, release an
+  // equal amount of idle memory to the system. Releasing takes less time than the page faults of
+  // the new block will.
   for (size_t returned = 0; was_clean && returned < bytes && over_idle_max();)
     returned += ReturnSome(WholePages(std::max(bytes - returned, kRunBytes)));
   return block;

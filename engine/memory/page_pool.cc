@@ -32,9 +32,9 @@ char* AlignUp(char* p, size_t to) {
   return p + ((to - address % to) % to);
 }
 
-// Makes the system provide the memory, by writing to each page.
-// MADV_POPULATE_WRITE would hold the lock of the whole address space all the time, and every thread
-// whose malloc asks for more memory would wait for it.
+// Makes the system provide the memory, by writing to each page. We avoid MADV_POPULATE_WRITE,
+// because it holds the lock of the whole address space until it is done. Every thread whose malloc
+// asks for more memory would wait for that lock.
 void Touch(char* begin, char* end) {
   constexpr ptrdiff_t kSystemPage = 4 << 10;
   for (volatile char* at = begin; at < end; at += kSystemPage) *at = 0;

@@ -57,8 +57,8 @@ class PagePool final : public PageSource {
   void Prepare();
   // Returns idle pages beyond the limit to the system. Call it in the same way as Prepare().
   void ReturnIdle();
-  // Notified when Prepare() or ReturnIdle() has something to do. Other parts of the data set may
-  // notify it, too, if the same thread works for them.
+  // Returns the signal that is notified when Prepare() or ReturnIdle() has something to do. Other
+  // components may notify it, too, if the same background thread does their work.
   Signal& wakeup() { return wakeup_; }
 
   // Return the bytes of the pages in use, and of the free pages that are kept for reuse.

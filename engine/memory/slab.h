@@ -45,7 +45,8 @@ class SlabPages {
   SlabPages(PageSource& pool, Page** partial, size_t classes)
       : pool_(&pool), partial_(partial), classes_(classes) {}
   ~SlabPages();
-  // Takes over the pages of `other`. The caller has moved `partial`.
+  // Takes over the pages of `other`. The caller must already have moved the lists of partly filled
+  // pages from `other` to `partial`.
   SlabPages(SlabPages& other, Page** partial);
 
   void* Allocate(size_t size_class, size_t slot_bytes);
@@ -87,9 +88,10 @@ class Slab : private std::array<SlabPage*, Sizes::kClasses>, public SlabPages {
   // The size of the best slot for an object of `bytes`.
   // REQUIRES: 0 < bytes <= kBytesMax.
   static size_t SlotBytes(size_t bytes) { return Sizes::BytesOf(Sizes::ClassOf(bytes)); }
-  // Allocates a slot. Objects of many sizes would each start a mostly empty page. So a small slab
-  // prefers a free slot that is up to a sixteenth too large over a new page. A large slab does not,
-  // because its pages fill up, and oversized slots would cost more than they save.
+  // Allocates a slot. If objects have many sizes, each size class would start a page that stays
+  // mostly empty. So while the slab is small, it reuses a free slot that is up to a sixteenth too
+  // large before it takes a new page. A large slab always uses the best size class, because its
+  // pages fill up, and oversized slots would cost more than they save.
   void* Allocate(size_t bytes) {
     if (void* const slot = TryAllocate(bytes)) return slot;
     const size_t best = Sizes::ClassOf(bytes);

@@ -74,8 +74,9 @@ inline constexpr std::string_view kFlushPrefix = "flush/";
 // Whether the data are a copy of another system's. See vigil::ExternalReplicaState.
 enum class ExternalReplicaPhase : uint8_t { kOff = 0, kLoading = 1, kFollowing = 2 };
 inline constexpr std::string_view kExternalReplicaKey = "mirror";
-// This key stores how far the other system has been copied. It is separate from the phase, whose
-// changes lock all shards, because it changes with every record.
+// This key stores how far the other system has been copied. The position changes with every record,
+// so it cannot share a key with the ExternalReplicaPhase: a change of the phase's key locks all
+// shards.
 inline constexpr std::string_view kSourceOffsetKey = "mirror/position";
 
 inline ExternalReplicaPhase ExternalReplicaPhaseOf(std::string_view value) {

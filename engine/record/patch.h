@@ -60,15 +60,16 @@ class Patch {
 
     uint64_t offset = 0;
     std::string_view bytes;
-    // For a splice, the number of bytes that it replaces. The only strings that get splices are the
-    // values of locks.
+    // For a splice, this is the number of bytes that the edit replaces. Splices are used for
+    // collections and for the values of locks, but not for other strings.
     std::optional<uint64_t> removed = {};
   };
   using Visitor = absl::FunctionRef<void(const Edit&)>;
 
   // Calls `visit` with the edits that turn `from` into `to`. There is at least one edit, which may
-  // be empty. The edits are short if a few bytes changed in place, followed by one insertion or
-  // removal. `visit` may apply each edit to the memory of `from`.
+  // be empty. The edits are compact if `to` differs from `from` by a few overwritten bytes,
+  // followed by at most one insertion or removal. `visit` may apply each edit to the memory of
+  // `from`.
   static void ForEachDifference(std::string_view from, std::string_view to, Visitor visit);
   // Returns false if `encoded` is malformed, or would produce a value too large for a record.
   static bool IsValid(std::string_view encoded);

@@ -111,9 +111,9 @@ void AppendEffectHead(const RecordView& effect, ByteBuffer& batch);
 // its index. Any other record is its own single effect.
 void ForEachEffect(const RecordView& record, absl::FunctionRef<void(const RecordView&)> visit);
 
-// The checksum of a run of records that is sent as a whole. Unlike the checksums of the records
-// themselves, it reveals a missing record. It covers only their sizes and checksums, which
-// DecodeRecord() compares with the rest.
+// Returns the checksum of a run of records that is sent as a whole. Unlike the records' own
+// checksums, it reveals a missing record. It covers only the size and checksum fields of each
+// record. That suffices, because DecodeRecord() verifies the rest of a record against those fields.
 uint64_t ChecksumOf(std::string_view records);
 // Returns the number of records in `records`, without validating them.
 size_t CountRecords(std::string_view records);

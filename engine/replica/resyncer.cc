@@ -100,7 +100,8 @@ absl::Status Resyncer::AddEntries(std::string records, uint64_t floor) {
 absl::Status Resyncer::AddLog(std::string_view records) {
   if (resync_ == nullptr) return NothingIsStaged();
   const absl::Status added = resync_->AddLog(records);
-  // Report only bytes as progress. The key estimate excludes keys that are written during the sync.
+  // Count only the bytes of log records as progress, and no keys. The expected number of keys
+  // covers just the snapshot, and not the keys that are written during the sync.
   if (added.ok()) task_->Add(0, records.size());
   return AfterAdding(added);
 }

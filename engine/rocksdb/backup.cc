@@ -186,7 +186,8 @@ absl::Status CopyDatabase(const RocksDb& db, const std::string& dir) {
   const rocksdb::Status copied = checkpoint->CreateCheckpoint(copy);
   if (!copied.ok()) return schema::ToStatus(copied);
   std::filesystem::permissions(copy, std::filesystem::perms::owner_all, error);
-  // Not every file system has permissions, so only an error of the rename is reported.
+  // An error from setting the permissions is ignored, because not every file system has
+  // permissions.
   std::filesystem::rename(copy, dir, error);
   return error ? Refused(dir, error.message()) : absl::OkStatus();
 }

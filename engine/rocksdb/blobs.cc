@@ -145,8 +145,8 @@ absl::StatusOr<uint64_t> OldestToKeep(BlobCursor& cursor, uint64_t checkpoint, u
   if (!cursor.Valid() || cursor.blob().offset > oldest_byte) return 0;
   const uint64_t oldest = cursor.blob().first;
 
-  // Bisection over the indexes. Invariant: the blob at or before `low` does not begin after the
-  // oldest byte.
+  // Search the log indexes by bisection for the blob that holds `oldest_byte`. Invariant: the blob
+  // that SeekBefore(low) finds begins at or before `oldest_byte`.
   uint64_t low = oldest;
   uint64_t high = checkpoint + 1;
   while (low < high) {

@@ -23,7 +23,8 @@
 namespace vigil::engine {
 namespace {
 
-// This lock excludes a DirectoryLock. Unlike that class, it writes nothing to the directory.
+// Takes a shared lock on `dir`, which keeps any node from acquiring its DirectoryLock. Unlike
+// DirectoryLock, this function writes nothing to the directory.
 absl::StatusOr<Descriptor> LockForReading(const std::string& dir) {
   Descriptor lock(open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (lock.get() >= 0 && faccessat(lock.get(), "CURRENT", R_OK, 0) == 0 &&
@@ -41,7 +42,8 @@ absl::StatusOr<Descriptor> LockForReading(const std::string& dir) {
 
 bool LiesWithin(const std::string& path, const std::string& dir) {
   namespace fs = std::filesystem;
-  std::error_code unknown;  // Creating the path then fails with its own error.
+  // An error is ignored here. The later attempt to create `path` reports it.
+  std::error_code unknown;
   const fs::path relative = fs::relative(fs::absolute(path, unknown), dir, unknown);
   return !relative.empty() && *relative.begin() != "..";
 }

@@ -25,6 +25,7 @@ namespace vigil::engine {
 
 class LogHistory {
  public:
+  // Opens `dir` for reading. Errors:
   //   kFailedPrecondition  `dir` has no data, has another format, or a node has it open
   //   kDataLoss            `dir` is damaged; the methods below may find that, too
   static absl::StatusOr<std::unique_ptr<LogHistory>> Open(const std::string& dir);

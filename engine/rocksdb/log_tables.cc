@@ -8,7 +8,8 @@
 namespace vigil::engine {
 
 rocksdb::Status FlushLogBefore(const RocksDb& db, const std::string& end) {
-  // Nothing is to do if the rows before `end` have already left level 0, as is usual in a long log.
+  // There is nothing to do if the rows before `end` have already left level 0, as is usual in a
+  // long log.
   rocksdb::ColumnFamilyMetaData log;
   db->GetColumnFamilyMetaData(db.log(), &log);
   for (const rocksdb::LevelMetaData& level : log.levels) {

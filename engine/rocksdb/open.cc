@@ -46,8 +46,8 @@ rocksdb::DBOptions DatabaseOptions(WALRecoveryMode mode, rocksdb::Env* env) {
   options.create_if_missing = true;
   options.create_missing_column_families = true;
   options.wal_recovery_mode = mode;
-  // What opening reads back from the write-ahead log is written to tables and synced at once,
-  // because after a killed process the log may be in the system's cache only.
+  // Make RocksDB flush the writes that it recovers from the write-ahead log to synced tables at
+  // once. After a killed process, the write-ahead log may exist only in the page cache.
   options.avoid_flush_during_recovery = false;
   // Spreads the write-back, so that an fsync finds little left to do.
   options.wal_bytes_per_sync = 1 << 20;
@@ -61,7 +61,7 @@ rocksdb::DBOptions DatabaseOptions(WALRecoveryMode mode, rocksdb::Env* env) {
   // Limit the open tables. A long log has thousands, and they share the file descriptors of the
   // application, which often has only 1,024.
   options.max_open_files = 64;
-  // Few shards, because each has its own limit of open files.
+  // Give the table cache few shards, because the limit of open files is divided among them.
   options.table_cache_numshardbits = 2;
   options.avoid_unnecessary_blocking_io = true;
   // No info log: on a full disk, RocksDB's file for it trips an assertion, which ends the process.
@@ -73,9 +73,9 @@ rocksdb::DBOptions DatabaseOptions(WALRecoveryMode mode, rocksdb::Env* env) {
 }
 
 rocksdb::ColumnFamilyOptions LogFamily(rocksdb::ColumnFamilyOptions log, int memtables_max) {
-  // Split the same memory into more and smaller memtables. With only two, one late flush would
-  // stall appends to the log, and with them a replica's stream. A short flush also takes the core
-  // from other threads for less time.
+  // Split the log's write buffers into more and smaller memtables. With only two memtables, one
+  // late flush would stall appends to the log, and so also a replica's stream. A smaller flush also
+  // keeps other threads off the CPU for less time.
   constexpr int kMemtablesPerBuffer = 4;
   log.write_buffer_size /= kMemtablesPerBuffer;
   log.max_write_buffer_number = memtables_max;
@@ -179,8 +179,8 @@ Opened OpenWith(const std::string& dir, const RocksDbOptions& options, WALRecove
   return {status, std::move(opened)};
 }
 
-// Converts an error of RocksDB. Only bad bytes and missing files are damage, because damage makes a
-// node give up its directory.
+// Converts an error from opening RocksDB. Only corrupt bytes and missing files are reported as
+// damage (kDataLoss), because a node stops using a directory that it believes to be damaged.
 absl::Status CannotOpen(const std::string& dir, const rocksdb::Status& s) {
   if (IsShortage(s)) {
     return absl::ResourceExhaustedError(absl::StrCat(
@@ -398,8 +398,8 @@ rocksdb::Status RocksDb::DeleteTables(rocksdb::ColumnFamilyHandle* family, const
   const rocksdb::Slice from(begin), to(end);
   const rocksdb::Status deleted =
       rocksdb::DeleteFilesInRange(get(), family, &from, &to, /*include_end=*/false);
-  // After a failure, disable file deletions, as RocksDB does after every other failure of its
-  // manifest. It asserts that they are disabled when it recovers from a full disk.
+  // After a failure, disable file deletions, as RocksDB itself does after any other failed write to
+  // its manifest. When RocksDB recovers from a full disk, it asserts that deletions are disabled.
   if (!deleted.ok()) db_->DisableFileDeletions().PermitUncheckedError();
   return deleted;
 }

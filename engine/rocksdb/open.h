@@ -31,10 +31,11 @@ namespace vigil::engine {
 struct RocksDbOptions {
   // If null, RocksDB's default file system is used.
   std::shared_ptr<rocksdb::FileSystem> file_system;
-  // A column family collects up to this much in memory before it writes a table, but no more than a
-  // unit of the volume (files/volume.h).
+  // A column family collects up to this much in memory before it writes a table. The value is
+  // capped at a 64th of the volume's size, and at 16 MiB (VolumeUnitBytes in files/volume.h).
   size_t write_buffer_bytes = 32 << 20;
-  Logger logger = {};  // reports a torn end of the log that is cut off
+  // Gets a warning when a torn end of the write-ahead log is truncated.
+  Logger logger = {};
   // Makes file operations wait and retry while space or descriptors are short. If null, they fail.
   std::shared_ptr<Shortage> shortage = {};
   // The maximum number of memtables of the log. Each is a quarter of a write buffer.

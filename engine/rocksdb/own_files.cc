@@ -65,7 +65,9 @@ absl::StatusOr<std::string> SetDamagedFilesAside(const std::string& dir) {
   const std::string filling = dir + "/" + schema::kDamagedFolderTmp;
   absl::Status moved;
   if (IsPresent(folder)) moved = NumberFolder(dir, folder);
-  // Continue an interrupted move, unless its folder holds the files of another database.
+  // A temporary folder may be left from an interrupted move, which is then continued. But if the
+  // folder already has a file of the same name as one to be moved, it holds another database. In
+  // that case, move the folder out of the way first.
   if (std::ranges::any_of(*names, [&](const std::string& name) {
         return name != "LOCK" && IsPresent(filling + "/" + name);
       }))

@@ -28,9 +28,10 @@ bool IsDamagedFolder(const std::string& name);
 // Errors: those of DirectoryLock::Acquire, and kInternal.
 absl::StatusOr<std::string> SetDamagedFilesAside(const std::string& dir);
 
-// DamagedFolders: the folders in which a storage keeps its files from before a repair. They stay
-// for the operator while there is room, and are never removed before their replacement is complete.
-// `meta` is the storage's current metadata, which show whether it is complete.
+// DamagedFolders manages the folders that hold a storage's damaged files from before a repair. The
+// folders are kept for the operator while there is room. They are never removed before the damaged
+// data have been completely replaced. AreReplaced() decides that from the storage's current
+// metadata.
 //
 // Thread-compatible.
 class DamagedFolders {

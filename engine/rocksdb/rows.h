@@ -1,5 +1,5 @@
-// Encodes and decodes the rows of the log. Whatever the
-// database holds, decoding returns a row that was written, or an error.
+// Encodes and decodes the rows of the log. Decoding is safe on any bytes: a row that is not in the
+// expected format yields an error.
 #ifndef VIGIL_ENGINE_ROCKSDB_ROWS_H_
 #define VIGIL_ENGINE_ROCKSDB_ROWS_H_
 

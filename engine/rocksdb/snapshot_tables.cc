@@ -28,7 +28,8 @@ rocksdb::Options SnapshotTableOptions(const RocksDb& db) {
 }
 
 void RemoveUnfinished(const std::string& path) {
-  std::error_code ignored;  // the next opening tries again
+  // If the removal fails, it is tried again when the database is next opened.
+  std::error_code ignored;
   std::filesystem::remove(path, ignored);
 }
 
@@ -97,8 +98,9 @@ rocksdb::Status SnapshotWriter::Ingest() {
   rocksdb::IngestExternalFileOptions how = PinnedIngestOptions();
   how.move_files = true;
   how.snapshot_consistency = false;
-  // Fail if the tables overlap existing rows. Either fallback would use up a sequence number, which
-  // breaks the invariant in snapshot_tables.h.
+  // Make the ingestion fail if the tables overlap existing rows. RocksDB would otherwise flush the
+  // overlapping memtable, and give the tables a sequence number. The write-ahead log would lack
+  // that number, and recovery would stop at the gap (snapshot_tables.h).
   how.allow_global_seqno = false;
   how.allow_blocking_flush = false;
   return db_->IngestExternalFile(db_.state(), paths_, how);

@@ -81,7 +81,8 @@ class RocksDbStorage final : public Storage {
   absl::StatusOr<LogSlice> ReadLog(uint64_t from, size_t bytes_max) override {
     absl::StatusOr<LogSlice> read = log_.Read(from, bytes_max);
     if (read.ok() || absl::IsOutOfRange(read.status())) return read;
-    // Unlike Explain(), give the operator no advice: a full sync replaces a damaged record.
+    // Name the directory in the error, but do not advise the operator as Explain() does. The
+    // replica that asked for the damaged record simply takes a full sync instead.
     return absl::Status(read.status().code(),
                         absl::StrCat("data_dir '", dir_, "': ", read.status().message()));
   }
@@ -110,7 +111,9 @@ class RocksDbStorage final : public Storage {
   }
   bool HasFailureMark() const override { return lock_.MayHaveFile(schema::kFailureMarkFile); }
   void Halt() override {
-    db_->jobs().Begin();  // Otherwise the next call would wait for a compaction that is held back.
+    // Release the compactions that are still held back since opening (files/jobs.h). Otherwise
+    // CancelAllBackgroundWork() would wait for them for ever.
+    db_->jobs().Begin();
     rocksdb::CancelAllBackgroundWork(db_->get(), /*wait=*/true);
     MutexLock lock(halted_mu_);
     halted_ = true;
@@ -164,8 +167,9 @@ class RocksDbStorage final : public Storage {
   StoredSnapshot staged_;
   std::atomic<uint64_t> staged_bytes_{0};
 
-  // After Halt(), size() no longer asks RocksDB. The application may call size() until the process
-  // is gone, but exit() destroys RocksDB's table of properties.
+  // After Halt(), size() no longer asks RocksDB for its properties. The application may call size()
+  // while the process exits, but exit() destroys the static table in which RocksDB looks up
+  // property names.
   mutable Mutex halted_mu_;
   bool halted_ ABSL_GUARDED_BY(halted_mu_) = false;
 };

@@ -107,7 +107,8 @@ absl::StatusOr<LogSlice> StoredLog::Read(uint64_t from, size_t bytes_max) const 
     return added.ok() && !collector.full();
   });
   if (!read.ok()) return read;
-  // Return the records before a gap. The reader's next call fails, so it starts a full sync.
+  // If the log has a gap or a damaged record, still return the records before it. The next read
+  // then fails, and the replica takes a full sync.
   if (!added.ok() && collector.empty()) return added;
   return collector.Finish();
 }

@@ -64,7 +64,9 @@ class StoredLog {
 
   uint64_t BytesFrom(uint64_t offset) const {
     const uint64_t end = end_;
-    return end > offset ? end - offset : 0;  // A concurrent commit may be changing both offsets.
+    // The result is clamped to 0, because a concurrent commit may have changed `offset` and end_
+    // between the two reads.
+    return end > offset ? end - offset : 0;
   }
   absl::Status Write(Blob blob, std::optional<uint64_t> last_index);
   absl::Status CheckRewinds(const Superblock& superblock) const;

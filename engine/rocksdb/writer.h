@@ -1,9 +1,8 @@
 // RocksDbWriter: writes and syncs the batches of a storage, and keeps its superblock.
 //
 // After the first failure nothing more is written, because RocksDB's answer to a write after a
-// failed one cannot be trusted. How far the database was certainly synced is recorded in its
-// directory (synced_mark.h), and in
-// each batch (wal_stamps.h).
+// failed write cannot be trusted. The writer records how far the database was certainly synced,
+// both in the file SYNCED (synced_mark.h) and in each batch (wal_stamps.h).
 //
 // Thread-safety: thread-safe. Lifetime: `db` outlives it.
 // Errors: kInternal: this write or an earlier one failed.

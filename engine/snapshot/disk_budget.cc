@@ -141,7 +141,8 @@ std::optional<DiskPlan::Flushed> DiskBudget::UpdateHold(const StorageRoom& room)
   if (!enforced_) return std::nullopt;
   const uint64_t snapshot_index = storage_.snapshot().end_index;
   if (!hold_ || hold_->snapshot_index != snapshot_index) {
-    // The data may have been flushed already, so their size is estimated from the disk.
+    // Estimate the peak size of the data from the snapshot and the log on disk. The size in memory
+    // would be too low if a FLUSHDB has already happened.
     hold_ = {.snapshot_index = snapshot_index,
              .peak_bytes = std::max(room.snapshot_bytes, room.replay_bytes)};
   }

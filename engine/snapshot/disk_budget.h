@@ -50,12 +50,14 @@ struct DiskPlan {
   int64_t snapshot_at = 0;
   int64_t limit = 0;
   int64_t trim_step = 0;  // The plan is renewed after this many bytes are written.
-  int64_t headroom = 0;   // After this many bytes, writers wait for the renewal.
-  int64_t room_min = 0;   // The minimum grant during a snapshot, even at the limit.
-  bool due = false;       // True if a snapshot is due.
-  bool fits = true;       // True if a snapshot fits on the volume.
-  int64_t missing = 0;    // The space that the volume lacks. If positive, the volume is low.
-  bool held = false;      // A recent flush postpones snapshots that nobody has asked for.
+  // Writers wait if they have written this many bytes and the plan has not been renewed yet.
+  int64_t headroom = 0;
+  // Writers may log at least this many bytes during a snapshot, even if the log is at `limit`.
+  int64_t room_min = 0;
+  bool due = false;     // True if a snapshot is due.
+  bool fits = true;     // True if a snapshot fits on the volume.
+  int64_t missing = 0;  // The space that the volume lacks. If positive, the volume is low.
+  bool held = false;    // A recent flush postpones snapshots that nobody has asked for.
 };
 
 class DiskBudget {

@@ -26,7 +26,8 @@ struct FlushHold {
   static constexpr char kMetaName[] = "flush_hold";
   static constexpr absl::Duration kDuration = absl::Hours(1);
 
-  // Empty bytes give a hold without a flush.
+  // Decodes the result of Encode(). If `bytes` is empty, the result has no flush (`flush_index` is
+  // 0).
   static FlushHold Decode(std::string_view bytes) {
     TupleReader in(bytes);
     return {in.Unsigned(), in.Unsigned(), in.Read<int64_t>(), in.Read<int64_t>()};
@@ -45,7 +46,8 @@ struct FlushHold {
     noticed_ms = absl::ToUnixMillis(now);
   }
 
-  // A clock that was set far back ends the hold, too.
+  // Returns true if the flush was noticed less than `age` ago. The time difference is taken as an
+  // absolute value, so that setting the clock far back ends the hold instead of prolonging it.
   bool IsYoungerThan(absl::Duration age, absl::Time now) const {
     return absl::AbsDuration(now - absl::FromUnixMillis(noticed_ms)) < age;
   }

@@ -21,7 +21,8 @@ Persistence::Persistence(const EngineOptions& options, DataSet& data, Log& log, 
 
 void Persistence::SetFsync(Fsync policy) {
   if (storage_ == nullptr || opened_syncing_each_) return;
-  // The log writer is not updated. Under Fsync::kAlways, each write requests its own sync.
+  // The log writer need not be told of the change, because under Fsync::kAlways each write requests
+  // its own sync.
   syncs_each_write_ = policy == Fsync::kAlways;
   syncer_->SetPolicy(policy);
 }
@@ -78,8 +79,8 @@ absl::Status Persistence::PersistHere() {
 // Returns true if a write might block for lack of space or descriptors. Once begun, such a write
 // cannot be abandoned (shortage.h).
 bool Persistence::MayRunShort() {
-  // The result is cached for a time that is too short to fill the volume's reserve, because a check
-  // may be a round trip to a file server.
+  // Cache the result of the check, because a check may be a round trip to a file server. The
+  // interval is too short for writes to use up the space that the storage keeps in reserve.
   constexpr absl::Duration kSpaceCheckInterval = absl::Milliseconds(1);
   const Shortage* const shortage = storage_->shortage();
   if (shortage == nullptr) return false;

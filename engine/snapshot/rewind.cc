@@ -66,7 +66,7 @@ std::vector<std::string> Rewind::Keys(size_t bytes_max) const {
   return pieces;
 }
 
-// Keeps the effect unless a later one of the same key is known.
+// Stores `effect` as the latest change of its key, unless a later change of that key is stored.
 absl::Status Rewind::Put(const RecordView& effect) {
   Key key(effect.database, std::string(effect.key));
   const auto known = effects_.find(key);

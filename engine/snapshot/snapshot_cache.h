@@ -1,8 +1,8 @@
 // SnapshotCache: lets snapshot iterators that run at the same time share the entries that they
 // encode.
 //
-//   A ──▶ encodes ──▶ [chunk][chunk][chunk] ◀── head: where a new one begins
-//   B ──────────────────▶ takes               ──▶ and encodes when it is ahead
+//   iterator A:  encodes ─▶ [chunk][chunk][chunk] ◀── head: a new iterator begins here
+//   iterator B:  reuses A's chunks, and encodes the next chunk itself if it gets ahead of A
 //
 // An iterator wraps around, so it may begin anywhere. A new iterator begins where the last chunk
 // ended. From there on, the iterator that comes first to a chunk encodes it for the others. Only a

@@ -11,11 +11,12 @@
 namespace vigil::engine {
 namespace {
 
-// The maximum number of segments that one call visits. If they are empty, that takes a millisecond.
+// The maximum number of hash table segments that one call of Next() visits. Visiting this many
+// empty segments takes about a millisecond.
 constexpr int kSegmentsMax = 4096;
 
-// Checks that the records of one hash table segment fit into kBeyondMax. A segment has at most 62 *
-// 8 entries, and an entry's record is a few bytes longer than its cell (its form in memory).
+// Checks that the records of one hash table segment fit into kBeyondMax. A segment has at most
+// 62 * 8 entries, and an entry's record is a few bytes longer than its cell (its form in memory).
 static_assert(62 * 8 * (CellSizes::kBytesMax + 32) <= SnapshotIterator::kBeyondMax);
 
 // The maximum capacity that is reserved for a chunk, however large `bytes_max` is.
@@ -69,8 +70,8 @@ std::string SnapshotIterator::Next(size_t bytes_max) {
   return std::move(used.records);
 }
 
-// Encodes segments from next_ on. Returns how often it has passed the
-// last shard's end.
+// Encodes hash table segments into `out`, starting at next_. Returns how often it wrapped around
+// from the last shard to the first.
 int SnapshotIterator::EncodeSome(size_t bytes_max, std::string& out) {
   int wraps = 0;
   // Reserve several times `bytes_max`, because the last segment can overshoot it by far. Unused
@@ -104,8 +105,8 @@ void SnapshotIterator::EncodeSegment(std::string& out) {
   });
 }
 
-// Encodes the present entry of a large key. If the key was deleted meanwhile, it is left out; the
-// log has its deletion.
+// Encodes the current entry of one key whose value is large. A key that was deleted meanwhile is
+// left out, because the receiver gets the deletion from the log.
 std::string SnapshotIterator::NextLarge() {
   const LargeKey key = std::move(large_.back());
   large_.pop_back();

@@ -2,9 +2,10 @@
 // anywhere and wraps around. It returns every key that exists during the whole iteration. Entries
 // carry versions, so the entries together with the log after begin_index() are exact.
 //
-// A shard is locked while the entries of one segment, a few hundred, are encoded. Of large values
-// only the keys are copied under the lock. Their present values are encoded afterwards, one at a
-// time. So however fast they are overwritten, only one of them is in memory twice.
+// A shard is locked while one segment of its hash table, a few hundred entries, is encoded. For an
+// entry with a large value, only the key is copied under the lock. These keys are looked up again
+// afterwards, and their values are encoded one at a time. So the iterator never keeps more than one
+// large value alive, however fast the values are overwritten.
 //
 // Thread-safety: one caller. Lifetime: must not outlive the engine.
 #ifndef VIGIL_ENGINE_SNAPSHOT_SNAPSHOT_ITERATOR_H_
@@ -42,8 +43,8 @@ class SnapshotIterator {
   // The iterator has returned everything between begin() and this cursor. Another iterator over the
   // same data set can continue from here, if the receiver also gets the log after begin_index().
   SnapshotCursor at() const { return at_; }
-  // What Next() returned last, and everything that it will return, was read when the log had
-  // reached this index.
+  // Returns a log index such that the last result of Next(), and all later results, include the
+  // effects of all records up to that index.
   uint64_t floor() const { return floor_; }
   // Returns encoded kSet records, about `bytes_max` bytes, or one larger record. Returns nothing at
   // the end, but sometimes also before it, because each call searches for a limited time: the

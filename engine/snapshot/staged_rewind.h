@@ -21,7 +21,7 @@ namespace vigil::engine {
 
 class StagedRewind final : public Resync {
  public:
-  // `storage` may be null. REQUIRES: its BeginTail() was called.
+  // `storage` may be null. REQUIRES: if it is not null, storage->BeginTail() was called.
   StagedRewind(Storage* storage, Rewind rewind) : storage_(storage), rewind_(std::move(rewind)) {}
 
   absl::StatusOr<size_t> AddEntries(std::string records, uint64_t) override {

@@ -1,10 +1,11 @@
 // Staging: the second data set that a full sync builds beside the present one.
 //
-// Snapshot entries and log records may arrive interleaved, as long as the log itself is in order.
-// The snapshot's *floor* is an index that the master's log had reached before any remaining entry
-// was read. A record is held back until the floor reaches it, which is soon if the log arrives as
-// fast as the snapshot. All remaining entries then include the record's effect. So no patch is
-// applied before its base value, and no entry brings back a deleted key.
+// The master sends a snapshot and its log. Snapshot entries and log records may arrive interleaved,
+// as long as the log itself is in order. The snapshot's *floor* is a log index: all entries that
+// are still to come include the effects of the records up to it. A record is held back until the
+// floor reaches its index. That happens soon if the log arrives as fast as the snapshot. So no
+// partial update is applied before the value that it changes has arrived, and no late entry brings
+// back a deleted key.
 //
 // Thread-safety: one caller. Lifetime: `storage` outlives it.
 // Invariants: the storage has staged everything that is in memory here.
@@ -31,7 +32,7 @@ namespace vigil::engine {
 
 class Staging final : public Resync {
  public:
-  // `storage` may be null. REQUIRES: its BeginStaging() was called.
+  // `storage` may be null. REQUIRES: if it is not null, storage->BeginStaging() was called.
   Staging(Storage* storage, ShardSet shard_set, uint64_t begin_index, size_t log_memory_bytes)
       : storage_(storage),
         log_memory_bytes_(log_memory_bytes),

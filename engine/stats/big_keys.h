@@ -1,7 +1,7 @@
 // BigKeys: finds the largest of all entries, like `redis-cli --bigkeys`.
 //
-// Pure, thread-compatible. A background scan (big_key_scanner.h) shows all entries to a new
-// BigKeys, which then replaces the one of the previous scan.
+// Pure, thread-compatible. Each background scan (big_key_scanner.h) passes all entries to a new
+// BigKeys object, which then replaces the object of the previous scan.
 // Memory: capacity * (kKeyBytes + about 60 bytes).
 #ifndef VIGIL_ENGINE_STATS_BIG_KEYS_H_
 #define VIGIL_ENGINE_STATS_BIG_KEYS_H_

@@ -23,7 +23,8 @@ std::vector<HotKey> HotKeys::Top(size_t n) const {
   std::vector<HotKey> keys;
   for (SpaceSaving::Counter& counter : top) {
     const uint64_t certain = counter.count - counter.error;
-    if (certain < kSeenMin) break;  // `top` is sorted by `certain`, highest first.
+    // `top` is sorted by `certain`, highest first, so all remaining keys are below the minimum too.
+    if (certain < kSeenMin) break;
     keys.push_back({.database = counter.database,
                     .key = std::move(counter.key),
                     .share = static_cast<double>(certain) / total,

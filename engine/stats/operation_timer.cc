@@ -18,8 +18,9 @@ void Stats::SetSlowLog(absl::Duration threshold, size_t length) {
 }
 
 [[gnu::noinline]] void OperationTimer::Finish() try {
-  // Record nothing in a forked child, which may still read within a transaction. The mutexes of the
-  // slow log and of the hot keys may stay locked forever there.
+  // Record nothing in the child of a fork(), which may still read keys within a transaction.
+  // Another thread may have held the mutex of the slow log or of the hot keys at the fork, and that
+  // mutex then stays locked forever in the child.
   if (stats_.process.forked()) return;
   const int64_t took_ns = clock_.Mono().ns - began_.ns;
   // Add a short operation to the histogram only if it was sampled at random. The others were timed

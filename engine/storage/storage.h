@@ -64,7 +64,8 @@ struct StorageRoom {
   // The free space on the volume, minus a reserve that the storage keeps free. A staged snapshot
   // counts as free space. The value is negative if part of the reserve is used up.
   int64_t free_bytes = kUnlimited;
-  int64_t reserve_bytes = 0;  // the part of the reserve that a snapshot may take
+  // The part of the reserve that a snapshot may use if `free_bytes` is not enough.
+  int64_t reserve_bytes = 0;
   // Space is freed in steps of about this size. The steps are smaller on a small volume.
   int64_t unit_bytes = kUnitBytesMax;
   int64_t snapshot_bytes = 0;

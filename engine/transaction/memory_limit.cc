@@ -8,16 +8,16 @@
 namespace vigil::engine {
 namespace {
 
-// kBytesPerStep is roughly the least that one eviction frees. EvictFor() takes at least kStepsMin
-// steps before it checks the deadline.
+// kBytesPerStep is roughly the smallest amount of memory that one eviction frees. EvictFor() tries
+// at least kStepsMin evictions before it checks its deadline.
 constexpr size_t kBytesPerStep = 32;
 constexpr size_t kStepsMin = 1000;
 // The maximum number of evictions in one call of EvictSurplus(). The holes that evictions leave
 // count as used memory until the sweeper has compacted them. So the sweeper must run between calls,
 // or far more keys would be evicted than necessary.
 constexpr size_t kSurplusEvictionsMax = 1000;
-// A shard with fewer than kFewKeys keys may have only hot keys. The victim is then chosen from
-// several shards, which together have kCandidates keys.
+// In a shard with fewer than kFewKeys keys, every key may be in frequent use. The key to evict is
+// then chosen from several shards, which together have at least kCandidates keys.
 constexpr size_t kFewKeys = 32;
 constexpr size_t kCandidates = 64;
 
@@ -141,7 +141,8 @@ absl::Status MemoryLimit::EvictFor(const MemoryNeed& need, absl::Span<const KeyN
       ++refused_;
       return BackPressureError("other writers take the memory as fast as evictions free it");
     }
-    // Erase flushed keys before refusing the write or evicting a key.
+    // Keys that FLUSHDB or FLUSHALL has removed may still take memory. Free that memory before
+    // refusing the write or evicting a live key.
     if (data_.flushed_cells() > 0) {
       data_.Write(next_shard_++ % data_.shards(), [](Shard& shard) { shard.EraseSomeFlushed(); });
       continue;

@@ -1,10 +1,11 @@
 // MemoryLimit: keeps writes within the node's memory. It applies back-pressure while the log or the
 // reclaimer is behind, and evicts keys for max_memory.
 //
-// A new master may use more than max_memory: its data were just loaded, or it was a replica or an
-// external replica, which do not evict. The same happens when max_memory is lowered. This *surplus*
-// raises the limit for a while. So a writer evicts only for its own write, and the housekeeper
-// thread evicts the rest.
+// A new master may use more than max_memory: its data were just loaded, or it was a replica of this
+// group or of an external system, and replicas do not evict. The same happens when max_memory is
+// lowered. The excess is called the *surplus*, and the limit is temporarily raised by that amount.
+// A writer therefore evicts only enough for its own write, while the housekeeper thread evicts the
+// surplus in the background.
 //
 // Thread-safety: thread-safe. Only Fits() and Exceeded() may be called with a shard locked.
 // Lifetime: the constructor's arguments must outlive this object.
@@ -71,7 +72,8 @@ class MemoryLimit {
         clock_(clock),
         compactors_(data.shards(), Compactor(kEmptyPercent)) {}
 
-  // Whether Admit() is sure to return OK at once.
+  // Returns true if Admit() would return OK without waiting. `adds` is true for a write that adds
+  // data.
   bool Admits(bool adds) const { return log_.Admits(adds) && reclaimer_.HasCapacity(); }
   // Waits until the log and the reclaimer have capacity for another write, at most until
   // `deadline`. Errors: as Log::Admit().
@@ -123,12 +125,12 @@ class MemoryLimit {
   uint64_t refused_writes() const { return refused_; }
 
  private:
-  // Once this share of a shard's memory is empty, each eviction also does a step of compaction.
-  // When the sizes of values shift, evictions leave holes that the new values do not fit into,
-  // faster than the housekeeper compacts.
+  // Once this percentage of a shard's memory is unused holes, each eviction also does a step of
+  // compaction. The housekeeper thread alone is too slow when the typical size of values changes,
+  // because the new values then do not fit into the holes that evictions leave.
   static constexpr size_t kEmptyPercent = 16;
-  // "No limit" is not stored as 0. An eviction in progress when the limit is removed would treat 0
-  // as the limit, and empty the store.
+  // The stored value for "no limit". It is not 0, because an eviction that is in progress when the
+  // limit is removed would take 0 as the limit, and empty the store.
   static constexpr size_t kNoLimit = SIZE_MAX / 2;
 
   static size_t OrNoLimit(size_t max_memory) {

@@ -71,8 +71,8 @@ class RunningBodies {
 
  private:
   static constexpr std::memory_order kRelaxed = std::memory_order_relaxed;
-  // Slot::state is the ID of the slot's last body times kIdUnit, plus these flags. An ID modulo the
-  // number of slots gives the number of its slot.
+  // Slot::state = id * kIdUnit + flags, where `id` identifies the last body that used the slot, and
+  // the flags are kRuns and kRevoked. A body's slot is slots_[id % slots_.size()].
   static constexpr uint64_t kRuns = 1;
   static constexpr uint64_t kRevoked = 2;
   static constexpr uint64_t kIdUnit = 4;

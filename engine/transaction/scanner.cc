@@ -14,7 +14,7 @@ constexpr int kShardShift = 48;
 // The highest allowed value of max_key_bytes, and so a bound on the size of any stored key.
 constexpr size_t kStoredKeyBytesMax = 64 << 10;
 
-// The keys of one segment, kept for after its shard is unlocked.
+// Holds copies of the keys of one hash table segment, for use after the shard is unlocked.
 class SegmentKeys {
  public:
   void Add(const Cell& cell) {

@@ -127,7 +127,8 @@ std::optional<std::string> Transaction::RandomKey(int database) {
   std::optional<std::string> key =
       RandomKeyLocked({locks().data().shards(), locks().at()}, physical, expiry_cutoff());
   if (key ? Read(Locate(physical, *key)).exists : draft().changes().empty()) return key;
-  // This transaction has deleted the chosen key, or has created all keys that exist. Scan instead.
+  // The random key was deleted by this transaction, or the only keys may be those that this
+  // transaction has created. Fall back to a scan, which sees the uncommitted changes.
   ScanOptions request{.database = database};
   do {
     ScanPage page = Scan(request);
@@ -146,8 +147,9 @@ uint64_t Transaction::KeyCount(int database) {
     keys += locks().at()(i).keys(physical);
   for (const Draft::Change& change : draft().changes()) {
     if (change.effect.database != physical) continue;
-    // Replace the stored key by its new state in the count. The sum above includes the stored key
-    // even if it has expired.
+    // Correct the count for each key that this transaction has changed: subtract the stored key,
+    // and add the key again if it exists now. The shards' counts include a stored key even if it
+    // has expired.
     keys -= !flushed && change.stored.cell != nullptr;
     keys += change.exists() && !HasExpired(change.state(), false);
   }
@@ -169,8 +171,8 @@ KeyWatch Transaction::Watch(std::string_view key, int database) {
           .token = at.stored.shard->watches().Add(at.stored.hash)};
 }
 
-// Checks both the watch's token, which every command that writes the key revokes, and the key's
-// version, which also reveals a flush, an expiry or an eviction.
+// Detects a change in two ways. Every command that writes the key invalidates the watch's token. A
+// flush, an expiry or an eviction is detected by comparing the key's version.
 bool Transaction::Changed(std::string_view key, int database, const KeyWatch& watch) {
   const KeyRef at = Locate(locks().at().Physical(database), key);
   const uint64_t version = StoredVersion(at);

@@ -4,10 +4,10 @@
 //   a large value ────┤
 //                     └─▶ a cell for its shard
 //
-// Touching a lot of new memory is slow. So the large values of a command are copied between two
-// attempts of the write, while no shard is locked. The next attempt may make other changes, and the
-// rest of its record is not known in advance. That attempt reuses the copies that still match, and
-// adds what is missing.
+// Copying into a lot of newly allocated memory is slow, and should not be done under the shard
+// locks. So a command with large values runs twice. The first attempt finds the values, and they
+// are copied after the shards are unlocked. The data may change meanwhile, so the second attempt
+// may produce a different record. It reuses the copies that still match, and copies the rest.
 //
 // Thread-safety: for one thread. Lifetime: the constructor's arguments must outlive this object.
 #ifndef VIGIL_ENGINE_TRANSACTION_VALUE_COPIES_H_
@@ -29,7 +29,9 @@ struct LargeValues {
     size_t change;  // The index into Draft::changes().
     size_t offset;  // Counted from the beginning of the record's key.
     std::string key;
-    RecordView effect;  // Has no key, because that view would not outlive the draft.
+    // The change, with an empty key. The key is copied to `key`, because a view of it would not
+    // outlive the draft.
+    RecordView effect;
   };
 
   // Finds the large values of `draft`. `plain` is its single record, or null if it is a batch.

@@ -141,7 +141,8 @@ absl::StatusOr<uint64_t> WritePath::Run(KindOfWrite& write) {
 
 template <typename KindOfWrite>
 absl::StatusOr<uint64_t> WritePath::RunSteps(KindOfWrite& write) {
-  // Announce the record last, so that the threads which wake up find no shard locked.
+  // Notify the log's readers of the new record only on return, so that the threads which wake up do
+  // not find the shards still locked.
   const absl::Cleanup announce = [&] {
     if (write.appended) log_.Announce(write.scope.manual_flush);
   };

@@ -13,8 +13,9 @@
 //   apply       changes the shards
 //
 // A write returns when its record is in the log and its effect is visible.
-// `dedup` (dedup_entry.h), if not null, is stored in the same record; an error of its check() is
-// returned. With DedupEntry::always it is stored even if the write itself has an error.
+// `dedup`, if not null, is an entry by which the master recognises a resent write (dedup_entry.h).
+// The entry is logged in the same record as the write. If its check() fails, the write returns that
+// error. If DedupEntry::always is set, the entry is logged even if the write itself fails.
 //
 // Thread-safety: thread-safe. Lifetime: the constructor's arguments must outlive this object.
 // Errors: nothing was applied, except after kDeadlineExceeded.
@@ -81,8 +82,8 @@ class WritePath {
 
   // Deletes expired fields of `hash`, for the Expirer. Returns true if a record was appended.
   bool ExpireFields(const KeyName& hash);
-  // Appends a record that changes nothing, and returns its index. Whoever has this record has all
-  // records before it.
+  // Appends a record that changes nothing, and returns its index. The record serves as a barrier: a
+  // node that has it also has all earlier records.
   absl::StatusOr<uint64_t> AppendEmpty(MonoTime deadline);
 
  private:

@@ -27,7 +27,7 @@ enum class TreeOrder {
   kHash,
 };
 
-// A cursor has only 48 bits, because JavaScript clients store it in a double.
+// The size of a scan cursor. It has only 48 bits, because JavaScript clients store it in a double.
 inline constexpr size_t kCursorBytes = 6;
 
 // For TreeOrder::kHash. CursorOfKey() returns the hash by which a key is ordered. HashOrderKey()

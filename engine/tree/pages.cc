@@ -14,8 +14,9 @@ namespace vigil::engine {
                           "Delete the key, or restore a backup"));
 }
 
-// If the collection has no ID yet, draws random IDs until one maps its pages to the shard of its
-// key, which is already locked.
+// Returns the collection's ID, which determines the shard that stores its pages. If there is no ID
+// yet, tries random IDs until one selects the shard of the collection's key, because that shard is
+// already locked.
 uint64_t Pages::Id() {
   const DataSet& data = run_.workspace().locks().data();
   while (head.id == 0) {

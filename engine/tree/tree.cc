@@ -12,8 +12,9 @@ constexpr uint64_t kElementsMax = UINT32_MAX;
 // A descent fails at this depth, which it reaches only if damaged pages form a cycle.
 constexpr size_t kTreeDepthMax = 100;
 
-// Frees the overflow page of an entry in the leaf at `path`. A damaged entry can name a page of that
-// path instead, which the caller is about to edit.
+// Frees the page `number`, which holds the large value of an entry in the leaf at `path`. In a
+// damaged tree, `number` may be a page on `path` itself. That is reported as damage, because the
+// caller is about to edit those pages.
 [[gnu::noinline]] void FreeOverflow(Pages& pages, const TreePath& path, uint64_t number) {
   bool is_on_path = number == path.page.number;
   for (const TreePath::Step& step : path.parents) is_on_path |= number == step.page.number;

@@ -1,4 +1,5 @@
-// The rules that have no key of their own: batches, messages, and whole databases.
+// The rules (command implementations) that have no key of their own: batches, published messages,
+// and operations on whole databases.
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
@@ -74,8 +75,8 @@ void FlushDatabases(Invocation& op) {
   const int first = all ? 0 : op.command().key.database;
   const int end = all ? op.limits().databases : first + 1;
   for (int i = first; i < end && MayEmpty(op, i); ++i) op.workspace().Flush(i);
-  // Flush the caches only if they have entries. A group without any may still have nodes of an
-  // older version, which could not apply that flush.
+  // Flush the caches only if they have entries. A group that has never used a cache may still have
+  // nodes of an older version, which could not apply a flush of the cache database.
   if (all && op.ok() && HasCacheEntries(op.workspace().locks()))
     op.workspace().Flush(kCacheDatabase);
 }

@@ -1,4 +1,5 @@
-// The rules of bitmaps, which are strings. Bit 0 is the highest bit of the first byte.
+// The rules (command implementations) of bitmaps. A bitmap is a string, and bit 0 is the highest
+// bit of its first byte.
 #include <algorithm>
 #include <bit>
 #include <cstring>

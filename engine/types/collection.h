@@ -1,5 +1,6 @@
-// Collection: a key as a rule (the implementation of a command) sees it: two trees, and some bytes
-// of metadata. The value stored under the key itself is called the head.
+// Collection: a hash, list, set, sorted set or stream, as seen by a rule (the implementation of a
+// command). It consists of two B+ trees, numbered 0 and 1, and some bytes of metadata. The value
+// stored under the collection's key is called the head.
 //
 // A key that does not exist is an empty collection, and the first change creates it. A collection
 // whose tree 0 is left empty is deleted, unless it is a stream.
@@ -24,7 +25,8 @@ class Collection {
     ValueType type;
     // True if the collection begins empty, and replaces any present value of the key.
     bool replaces;
-    size_t first_report;  // Draft::report_bytes() before the rule began.
+    // The size of the transaction's change reports (see Report()) before the rule began.
+    size_t first_report;
   };
   Collection(RuleRun& run, const KeyRef& key, const KeyState& state, const Origin& origin)
       : run_(run),
@@ -54,9 +56,9 @@ class Collection {
   // REQUIRES: this collection comes from Invocation::Replace, and is unchanged.
   void CopyFrom(Collection& source);
 
-  // Reports a change of an element to subscribers. A rule must report every change, unless it
-  // replaces the collection. If the reports take too much of the record, a single kReplaced report
-  // replaces them.
+  // Adds a report of a changed element to the log record, for subscribers. A rule must report every
+  // change, unless it replaces the collection. If the reports grow too large for the record, they
+  // are dropped in favour of a single report that the whole collection was replaced.
   void Report(const ElementEffect& change);
 
   // Writes the head, if anything has changed. Called by Invocation. Invalidates views into the

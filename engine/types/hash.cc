@@ -1,4 +1,4 @@
-// The rules of hashes; fields.h has the layout.
+// The rules (command implementations) of hashes. fields.h describes how a hash is stored.
 #include <cstdint>
 #include <optional>
 #include <string_view>

@@ -1,5 +1,5 @@
-// The rules of HyperLogLogs: strings in Redis' layout, so that GET and SET carry them between Redis
-// and Vigil.
+// The rules (command implementations) of HyperLogLogs. A HyperLogLog is a string in Redis' layout,
+// so GET and SET can copy it between Redis and Vigil.
 //
 //   | "HYLL" | 0 dense, 1 sparse | 3 unused | 8 of a cached count | 16,384 registers |
 //
@@ -7,7 +7,8 @@
 //   sparse   runs of equal registers; l is the length and v the value, both less 1:
 //            00llllll and 01llllll llllllll are zeros, 1vvvvvll is any other
 //
-// Counting is a read. So it uses a cached count that Redis has stored, but never stores one.
+// Redis' PFCOUNT caches its result in the header. Here counting is a read-only operation, so it
+// uses a count that Redis has cached, but never stores one.
 #include <algorithm>
 #include <array>
 #include <bit>
@@ -43,7 +44,7 @@ uint64_t Murmur(std::string_view bytes) {
   return fold(fold(hash) * kFactor);
 }
 
-// An element raises one register to at least `rank`.
+// The effect of adding one element: one register is raised to at least `rank`.
 struct Observation {
   size_t index;
   uint8_t rank;

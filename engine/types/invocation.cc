@@ -73,8 +73,8 @@ void Invocation::RunAndSave() {
     if (first_ && ok()) first_->Save();
     if (others_ && ok()) SaveOthers();
   } catch (...) {
-    // Fail the transaction. Its body might catch the exception and continue, with a partial change
-    // pending.
+    // Fail the whole transaction, because the command may have left a partial change. The
+    // application's callback could otherwise catch the exception, continue, and commit that change.
     workspace().Fail(absl::ResourceExhaustedError(""));  // An empty message needs no allocation.
     throw;
   }

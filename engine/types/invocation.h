@@ -53,7 +53,8 @@ class Invocation : public RuleRun {
   size_t key_count() const { return call_.keys.size(); }
   // Returns key `i`, or the last key if `i` is out of range.
   const KeyName& key(size_t i) const { return call_.keys[std::min(i, key_count() - 1)]; }
-  // Returns `condition`. A false condition fails a batch, but not a single command.
+  // Returns `condition`. If it is false and the command is part of a batch, the batch fails.
+  // Outside a batch, a false condition is not an error.
   bool Require(bool condition);
   bool in_batch() const { return nested_; }
 
@@ -101,7 +102,8 @@ class Invocation : public RuleRun {
   void Edit(const KeyRef& key, const KeyState& present, absl::Span<const Patch::Edit> edits);
 
  private:
-  // A tuple of (replaces, database, key). Replacements sort last, so they are saved last.
+  // Identifies an open collection as (replaces, database, key). `replaces` is true for a collection
+  // from Replace(). Such collections sort last, so they are saved last.
   using Name = std::tuple<bool, int, std::string>;
   using Others = std::map<Name, std::optional<Collection>>;
 

@@ -1,4 +1,4 @@
-// The rules for a key of any type.
+// The rules (command implementations) that apply to a key of any type.
 #include "engine/types/updates.h"
 
 namespace vigil::engine {

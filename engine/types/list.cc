@@ -1,5 +1,6 @@
-// The rules of lists. Tree 0 has the values, by rank. A negative index counts from the back. `back`
-// says at which end a rule works.
+// The rules (command implementations) of lists. A list keeps its values in tree 0 of a Collection,
+// ordered by rank, which is the position from the front. A negative index counts from the back. The
+// argument `back` is true if a rule works at the back of the list instead of the front.
 #include <algorithm>
 #include <cstdint>
 #include <optional>

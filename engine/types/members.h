@@ -1,5 +1,5 @@
-// What the rules of hashes, sets and sorted sets share: scans and random samples. Their arguments
-// are the options of vigil/types/members.h.
+// Scans and random samples, shared by the commands of hashes, sets and sorted sets. Their arguments
+// are the options in vigil/types/members.h.
 //
 // Pure.
 #ifndef VIGIL_ENGINE_TYPES_MEMBERS_H_
@@ -57,7 +57,8 @@ struct Sample {
   // all ranks are wanted, they come in order. A rank that was refused is not offered again. The
   // algorithm is a Fisher-Yates shuffle that stores only the slots that it has changed.
   void Draw(Invocation& op, uint64_t size, absl::FunctionRef<bool(uint64_t rank)> take) const {
-    // Without this limit, a short command could use unbounded time and memory.
+    // Limits a sample with repetitions, because a short command could otherwise use unbounded time
+    // and memory.
     constexpr uint64_t kRepeatedMax = 1'000'000;
     if (repeat && size > 0 && count > kRepeatedMax)
       return op.Fail(TooLargeError(

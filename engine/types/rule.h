@@ -34,11 +34,12 @@ struct Rule {
     // reach the caller.
     kPops = 2 | kWrites,
     kAnyKey = 4,  // The rule uses keys that it was not given, so all keys are locked.
-    // The rule's growth is allowed even at max_memory. Otherwise a full stream could never be
-    // drained.
+    // The rule may use more memory even at max_memory. For example, reading a stream as a consumer
+    // group adds pending entries, so a full stream could otherwise never be drained.
     kDrains = 8,
     kAwaitsFirstKey = 16,  // A blocking caller waits for changes of the first key only.
-    // The first argument, a string, is appended to the name of the wait queue.
+    // Blocking callers wait in a separate queue for each value of the first argument, such as the
+    // name of a consumer group. That string is appended to Rule::queue.
     kQueueByArgument = 32,
     kKeyless = 64,               // Command::key does not name a key.
     kBatch = 128,                // Command::value holds further commands.

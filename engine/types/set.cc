@@ -1,4 +1,5 @@
-// The rules of sets. The members are the keys of tree 0.
+// The rules (command implementations) of sets. A set's members are the keys in tree 0 of a
+// Collection.
 #include <algorithm>
 #include <charconv>
 #include <cstdint>

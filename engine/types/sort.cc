@@ -1,4 +1,4 @@
-// The rules that sort a list, a set or a sorted set.
+// The rules (command implementations) of SORT, for a list, a set or a sorted set.
 #include <algorithm>
 #include <cmath>
 #include <compare>

@@ -1,5 +1,6 @@
-// The rules of strings. The rules that a Batch can contain return the leading fields of an
-// OperationResult.
+// The rules (command implementations) of strings. If a rule can be part of a vigil::Batch, its
+// result is decoded as a vigil::OperationResult, whose trailing fields may be omitted. So a result
+// that begins with `true` means that the operation was applied.
 #include <algorithm>
 #include <cstdint>
 #include <string>
@@ -53,8 +54,8 @@ void StringIncrement(Invocation& op) {
   if (expires_at != WallTime{}) op.out.Add(expires_at.ms);
 }
 
-// If `as_text`, takes the delta and returns the sum as text. Otherwise takes a double, and returns
-// an OperationResult.
+// Adds a decimal number. Arguments: the delta, as text if `as_text` and otherwise as a double.
+// Result: the sum as text if `as_text`, and otherwise an OperationResult.
 template <bool as_text>
 void StringIncrementDecimal(Invocation& op) {
   const KeyRef key = op.Locate();
@@ -71,7 +72,7 @@ void StringIncrementDecimal(Invocation& op) {
   }
 }
 
-// Result: true, the new size.
+// Appends the command's value. Result: true (applied), the new size.
 void StringAppend(Invocation& op) {
   const KeyRef key = op.Locate();
   const auto present = op.PeekString(key);
@@ -80,7 +81,7 @@ void StringAppend(Invocation& op) {
   op.out.Add(true, present->value.size() + op.value().size());
 }
 
-// Arguments: offset. Result: true, the new size.
+// Writes the command's value at an offset. Arguments: offset. Result: true (applied), the new size.
 void StringSetRange(Invocation& op) {
   const Patch::Edit edit{op.in.Unsigned(), op.value()};
   const KeyRef key = op.Locate();

@@ -12,8 +12,9 @@ constexpr absl::Duration kIdlePeriod = absl::Hours(24);
 // The minimum delay before the follow-up check after a mismatch or a resync. It is long enough for
 // a corrupt replica to start its full sync, which the check then waits for.
 constexpr absl::Duration kRecheckAfter = absl::Seconds(3);
-// Up to this many keys are compared individually. The limit is well below a digest's capacity,
-// because concurrent writes may add keys.
+// Once the differing buckets hold at most this many keys, the next round compares single keys. The
+// limit is well below the number of keys that a digest can list, because concurrent writes may add
+// keys.
 constexpr uint64_t kListedKeysMax = engine::Digest::kBucketsMax / 4;
 
 }  // namespace

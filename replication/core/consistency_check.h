@@ -81,7 +81,8 @@ class ConsistencyCheck {
   std::optional<Round> round_;
   std::optional<CheckReport> report_;  // Set once the current check's first round has ended.
   MonoTime ended_;                     // When the last check ended.
-  // The index at which the log ends if nothing was written since the last check began.
+  // The log index of the last record that the last check appends itself. If the log ends there, the
+  // group has been idle since, and periodic checks run less often.
   uint64_t quiet_upto_ = 0;
   bool repeated_ = false;  // True if the last two checks found the same nodes to differ.
 };

@@ -143,8 +143,8 @@ void ConsistentReads::Answer(ReadOutcome outcome, MonoTime now, Actions& actions
 
 void ConsistentReads::FailLostRecords(const History& history, Actions& actions) {
   const auto is_lost = [&](const Waiter& waiter) {
-    // The record is lost if the group has moved past its epoch, and any other epoch, even an older
-    // one, has written its index.
+    // The awaited record is lost if the group is in a later epoch than the record's, and the log
+    // has a record of another epoch at that index. That other epoch may even be an older one.
     return waiter.what == For::kRecord && history.EpochAt(*waiter.index) != waiter.epoch &&
            history.last_epoch() > waiter.epoch;
   };

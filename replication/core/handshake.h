@@ -1,18 +1,17 @@
 // Decides how a master answers a replica's Hello. The decision is a pure function with four
 // outcomes:
 //
-//   continue  the replica's log is a prefix of the master's, which still holds
-//             the next record
-//   rewind    after a common part, the replica's log has records that the
-//             master's does not have
-//   full      the master no longer holds the next record, or the logs have
-//             nothing in common, or the replica cannot rewind, or it is empty
-//             and the log is long: it gets the whole state. If it has staged a
-//             part of it, and the master's log still reaches back to that, the
-//             full sync is resumed
-//   refused   this node is not the master that the replica asks for, or the
-//             replica does not belong to the group: another group name, another
-//             lineage, an outdated protocol, or a member at another address
+//   continue  The replica's log is a prefix of the master's log, and the master still holds the
+//             next record. The master sends the log from there.
+//   rewind    After a common prefix, the replica's log has records that the master's log lacks.
+//             The replica undoes them.
+//   full      The replica gets the whole data set. This happens if the master no longer holds the
+//             next record, if the logs have nothing in common, if the replica cannot rewind, or if
+//             the replica is empty and the log is long. An interrupted full sync is resumed if the
+//             master still holds the log from the point of the interruption.
+//   refused   This node is not the master that the replica asks for, or the replica does not belong
+//             to the group: it has another group name, another lineage or an outdated protocol, or
+//             it is a member at another address.
 //
 // A read replica may send its Hello to another replica instead (relay.h). A relaying replica never
 // offers a rewind. It refuses a sender that has records that the relay lacks, because the master

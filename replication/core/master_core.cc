@@ -61,8 +61,9 @@ bool MasterCore::OnAck(NodeId from, const ReplicaAck& ack, MonoTime now) {
   replica.heard = now;
   if (!replica.formed) replica.caught_up_at = std::max(point_.index, first_index_);
   replica.formed = ack.formed;
-  // The stream works if the replica makes progress or is up to date. During a full sync, it works
-  // if the replica has seen a Records message, because the first one follows snapshot data.
+  // Decide whether the stream delivers data. Normally it does if the replica makes progress or is
+  // up to date. During a full sync, it does if the replica has read any Records message, because
+  // the master sends the first one only after some snapshot data.
   const bool receives =
       ack.formed ? ack.held > replica.held || ack.held >= local_held_ : ack.seen > 0;
   if (receives) replica.fruitless_streams = 0;

@@ -165,8 +165,9 @@ void ReplicaCore::OnTick(const LogProgressed& progress, MonoTime now, Actions& a
   if (replacing() && resync_->IsExact()) return CommitResync(actions);
   if (linked() && needs_repair() && !stream_.asked_for_repair)
     return OnLinkClosed("this node repairs its data", now, actions);
-  // Switch between the master and a relaying replica if necessary. After the redial back-off, the
-  // relaying replica most likely has all the records that this node has.
+  // Close the stream if this node should switch between the master and a relaying replica. The next
+  // dial waits for the back-off, which gives a relaying replica time to receive all the records
+  // that this node already has.
   if (linked() && chained() != MayChain(progress.last, now)) {
     return OnLinkClosed(chained() ? "this node is no longer a read replica"
                                   : "this node now follows another replica",
@@ -414,8 +415,8 @@ void ReplicaCore::RequestReadIndex(uint64_t read, const LogProgressed& progress,
                                    Actions& actions) {
   assert(linked());
   stream_.read = read;
-  // Send the request in an acknowledgement. Right after a resync, leave it to the next one, because
-  // `progress` may still describe the old log.
+  // The request for a read index travels in an acknowledgement. Right after a resync, wait for the
+  // next regular acknowledgement, because `progress` may still describe the old log.
   if (!stream_.switched) Acknowledge(progress, now, actions);
 }
 

@@ -570,7 +570,9 @@ void ReplicationCore::On(TailRead& event, MonoTime now) {
 }
 
 void ReplicationCore::On(const ApplyFailed& event, MonoTime now) {
-  settled_ = {};  // Repeat SettleDropped, which may have been skipped after the failed action.
+  // The failure may have skipped a SettleDropped action, which reports dropped writes to the
+  // application. Make the core issue that action again.
+  settled_ = {};
   if (IsUpstream(event.link)) replica_.OnApplyFailed(event.why, now, actions_);
 }
 

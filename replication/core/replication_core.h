@@ -163,7 +163,8 @@ class ReplicationCore {
   uint64_t missing_records_ = 0;
   bool handed_over_ = false;   // True from a handover until this node follows a master.
   std::string possible_loss_;  // PromoteRequest::possible_loss of the last promotion.
-  // The epoch, and the number of resyncs, at the last SettleDropped.
+  // The epoch and the number of resyncs at the time when the core last asked to report dropped
+  // writes (the action SettleDropped).
   std::pair<Epoch, uint64_t> settled_;
 
   std::unique_ptr<MasterRole> master_;  // Null unless this node is master.

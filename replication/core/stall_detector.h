@@ -61,9 +61,9 @@ class FailoverBackOff {
 
 class StallDetector {
  public:
-  // Call this at each tick. `master` is null on a replica. `may_resign` is true only in the strict
-  // mode. In the available mode the witnesses choose the master, and clients must not lose their
-  // writes just because the replicas cannot reach it.
+  // Call this at each tick. `master` is null on a replica. `may_resign` is true only in
+  // Mode::kStrict. In Mode::kAvailable the witnesses choose the master, and a master stays in place
+  // even if no replica can reach it, because a failover would lose the writes of its clients.
   void Update(const MasterCore* master, const LogProgressed& log, bool may_resign,
               const Options& options, MonoTime now);
   // Restarts the timeout, for example after this process was paused.

@@ -39,8 +39,8 @@ void Unreplicated::OnCommitted(uint64_t commit) {
   from_.since = segments_.empty() ? MonoTime::InfiniteFuture() : segments_.front().since;
 }
 
-// Merges each pair of adjacent segments, keeping the older time. Later segments cover twice as many
-// samples.
+// Halves the number of segments by merging each pair of adjacent ones. A merged segment keeps the
+// older time. From now on, each new segment covers twice as many samples as before.
 void Unreplicated::Halve() {
   std::deque<Segment> halved;
   for (size_t i = 0; i < segments_.size(); i += 2) {

@@ -2,8 +2,8 @@
 // master first waits for the nodes' rollback windows to end, so that they can still be downgraded
 // (protocol.md, "Upgrades").
 //
-//   nodes know    7 7 7     8 7 7     8 8 8  ... rollback windows ...
-//   the log       ......... only what 7 can read .................... | configuration: 8 | anything
+//   protocol of each node   7 7 7    8 7 7    8 8 8    rollback windows end
+//   records in the log      ... only formats of protocol 7 ... | configuration: 8 | formats of 8
 //
 // The protocol is part of the configuration, so it survives restarts and failovers. In every log,
 // that configuration precedes all records of the new protocol. Code that writes or sends a new

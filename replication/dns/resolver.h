@@ -35,9 +35,10 @@ class Resolver {
   // The minimum interval between look-ups of a host. DescribeDnsFailure() reports a look-up that
   // takes longer than this.
   static constexpr absl::Duration kLookUpPeriod = absl::Seconds(1);
-  // How long a failing endpoint stays in use after its last answer: twice the longest ping period.
-  // Refused connections to this endpoint show the sentinel that the process has died. The host's
-  // other endpoints might not show that.
+  // How long an endpoint stays in use after its last answer, even if connecting to it fails. This
+  // is twice the longest ping period. If the peer's process has died, this endpoint refuses
+  // connections, from which the sentinel learns of the death. The host's other endpoints might not
+  // show that.
   static constexpr absl::Duration kKeptAfterAnswer = absl::Seconds(2);
 
   // How long new connections follow a redirection. Afterwards they dial the alias again, because it

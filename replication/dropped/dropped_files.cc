@@ -46,9 +46,11 @@ void KeepPendingFiles(const std::string& dir) {
 }
 
 struct DroppedFiles::Losses {
-  // The lost records, without those that the group has after all or that an earlier Item covers.
+  // The records that are really lost. This excludes records that have returned to the group's log,
+  // and records that an earlier Item already covers.
   DroppedTail lost;
-  uint64_t came_back = 0;  // The last index that the group's log contains after all.
+  // The last index of this Item's records that has returned to the group's log.
+  uint64_t came_back = 0;
   // The sorted indexes of writes that are not lost, because their senders retried them on the new
   // master. There are few of them (see write_session.h).
   std::vector<uint64_t> done_again;

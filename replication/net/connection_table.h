@@ -5,8 +5,9 @@
 //               └── too old, has sent too much, or the table is full ─▶ closed
 //
 // gRPC 1.51 has no such limits. It checks the size of a message only after receiving all of it, and
-// it limits streams and metadata only if the peer acknowledges the limits. Limiting the bytes
-// received on a connection covers these cases, together with the bound of UnauthenticatedCalls.
+// it limits streams and metadata only if the peer acknowledges the limits. The table closes these
+// gaps by limiting the bytes received on an unauthenticated connection. The class
+// UnauthenticatedCalls additionally limits the number of calls.
 //
 // gRPC owns the descriptors. It does not report when it closes one, and has no API to close a
 // connection. So the table inspects the sockets and shuts them down directly.

@@ -54,9 +54,9 @@ class GrpcAuthenticator final : public Authenticator {
   absl::Status Authenticate(const grpc::ServerContextBase& context, Access needed) override {
     const auto now = credentials_.now();
     if (IsOpen(now->security.secrets) && !now->security.requires_certificate()) {
-      // Classify the connection for the connection limits by the access that its call needs, since
-      // no secret identifies the caller. Members forward writes too, so a writer counts as a
-      // member.
+      // The connection table limits members and clients separately. Without a secret, nothing says
+      // which of the two the caller is, so infer that from the access that the call needs. A caller
+      // that writes counts as a member, because members forward writes too.
       connections_.Authenticated(context.peer(),
                                  needed == Access::kWrite ? Access::kMember : needed);
       return absl::OkStatus();
@@ -172,11 +172,13 @@ class GrpcAuthenticator final : public Authenticator {
   LogRateLimiter log_limiter_ ABSL_GUARDED_BY(mu_);
 };
 
-// A proof of the secret is normally valid only for the dialled address, so that an impostor there
-// cannot replay it to a real member. Returns true if the proof may instead name the address that
-// the peer reports, as is needed behind a proxy. This is allowed if the operator configured the
-// dialled address and the secret is a Redis password, because vigil-server sends the password
-// itself to that address anyway, as Redis does.
+// Returns true if this node's proof of the shared secret may name the address that the peer reports
+// as its own, instead of the address that was dialled. That is needed behind a proxy.
+//
+// Normally a proof is valid only for the dialled address, so that an impostor at that address
+// cannot replay the proof to a real member. The exception is made only if the operator configured
+// the dialled address and the secret is a Redis password. It costs no security then, because
+// vigil-server sends that password to the same address anyway, as Redis does.
 bool TrustsRelay(const GrpcConnection& connection) {
   return connection.IsSeed() &&
          connection.security().secrets.front().starts_with("redis-password=");

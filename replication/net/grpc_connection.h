@@ -45,7 +45,9 @@ class GrpcConnection {
     return channel_ && channel_->GetState(/*try_to_connect=*/false) == state;
   }
 
-  // These four call the Resolver methods of the same names for this connection.
+  // These four methods forward to the Resolver (dns/resolver.h). They record that the peer has
+  // answered, that connecting has failed, or that the peer asks to be dialled at another address.
+  // IsSeed() is true if the operator has configured this address.
   void Reached() const;
   void Failed() const;
   bool Redirect(const std::string& to) const;

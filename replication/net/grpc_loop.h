@@ -4,16 +4,18 @@
 //   watchdog:       periodically checks whether the poller is stuck; sleeps if no events come
 //   other threads:  start writes (grpc_writer.h), or Post() work to the poller
 //
-// All calls share one gRPC completion queue, which one thread polls. With two polling threads, gRPC
-// would let one watch the sockets, and wake the other to pass on events or the watching itself. If
-// several threads use one connection, gRPC moves the work to yet another thread. Each such thread
-// switch costs as much as a small message.
+// All calls share one gRPC completion queue. Only one thread polls the queue, to avoid thread
+// switches, each of which costs as much as a small message. With two polling threads, gRPC would
+// let the first watch the sockets, and would wake the second to hand it an event or the job of
+// watching. If several threads use one connection, gRPC moves the work to yet another thread.
 //
 // A handler may block, for example on a hanging disk. The watchdog then becomes the poller, so that
 // other calls continue (loop_handoff.h). As a result, a handler may run while an earlier handler of
-// the same stream is still returning. A blocked handler delays the others by about the time in
-// which eight events arrive, between 10 and 330 ms. A short down_after causes more pings, so the
-// watchdog reacts sooner.
+// the same stream is still returning.
+//
+// The watchdog checks about once per eight events, so a blocked handler delays the other calls by
+// between 10 and 330 ms. The sentinels' pings are events too. With a short down_after they come
+// more often, and the watchdog reacts sooner.
 //
 // Thread-safety: thread-safe.
 // Lifetime: all calls to other nodes must have ended before the loop is destroyed.

@@ -102,8 +102,9 @@ class GrpcWriter {
     grpc::WriteOptions options;
   };
 
-  // The queue allows several messages, because a written message stays queued until the polling
-  // thread has seen its completion.
+  // Returns true if Send() would have to wait. The limit is more than one message, because a
+  // message that was already written stays in the queue until the polling thread has seen its
+  // completion.
   bool IsFull() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     constexpr size_t kQueuedMax = 4;
     return rpc_ == nullptr || queue_.size() >= kQueuedMax;
@@ -122,9 +123,10 @@ class GrpcWriter {
     return true;
   }
 
-  // Returns true if the caller must call Write(). The caller must release the lock first, because
-  // the polling thread needs it when the write completes. Until then the message stays queued and
-  // this object stays alive.
+  // Claims the next write if none is in flight. Returns true if the caller must now call Write().
+  // The caller must release the lock before that, because the polling thread needs the lock when
+  // the write completes. Until the completion, the message stays queued and this object stays
+  // alive.
   bool TakeTurn() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     if (writing_ || queue_.empty() || rpc_ == nullptr) return false;
     writing_ = true;

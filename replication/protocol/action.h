@@ -136,8 +136,9 @@ struct ReadGivenUp {
 struct MessageReceived {
   LinkId link = 0;
   Message message;
-  // Only for a Hello: this node's log has every record from this index on. The shell probes the
-  // index after the last record that both nodes share. UINT64_MAX if that record is not available.
+  // Only for a Hello: this node's log has every record from this index on. The shell checks a
+  // single candidate, the first index after the prefix that both nodes' logs share. The value is
+  // UINT64_MAX if this node's log can no longer be read from there.
   uint64_t log_holds_from = UINT64_MAX;
   // Only for a Hello: true if this node's log has the records needed to resume Hello::staged.
   bool log_follows_staged = false;
@@ -213,7 +214,8 @@ struct CloseLink {
 // Answers a Hello. If the answer is a Welcome, streams data on the link until the link is closed.
 // For a full sync, the Feeder sets Welcome::from to the index at which its snapshot began.
 struct Feed {
-  // Selects which index the sender reports in Records::held. A relaying replica reports none.
+  // Selects whether the sender reports its last persisted index or its last synced index in
+  // Records::held. A replica that relays the log to another replica reports neither.
   enum class Holding { kNotReported, kPersisted, kSynced };
 
   LinkId link = 0;
@@ -324,7 +326,7 @@ enum class ReadOutcome {
   kLate,      // The read was still waiting at its deadline.
   kNoMaster,  // The deadline passed while there was no master to ask.
   kIsolated,  // This node is master, but cannot reach a quorum.
-  kChanged,   // CommitAsked: the epoch or the stream ended; read again
+  kChanged,   // CommitAsked: the epoch or the stream ended, so the reader must read again.
   kLost,      // RecordAsked: the group does not have the record
   kBusy,      // The request was rejected because too many requests are queued.
 };

@@ -125,8 +125,8 @@ absl::StatusOr<ConfigurationChange> Remove(const std::string& name, const Config
 absl::StatusOr<ConfigurationChange> ReplaceReader(const std::string& name, const std::string& by,
                                                   const Configuration& from,
                                                   const Members& replicas) {
-  // Prefer nodes that are not read replicas yet, because the replaced node may still be running
-  // under the same name.
+  // A new read replica may have the same name as the one that it replaces, which may still be
+  // running. So prefer a node of that name that is not a read replica yet.
   Members others = replicas;
   std::erase_if(others, [&](const Member& m) { return Names(from.readers, m.id); });
   absl::StatusOr<Member> newcomer =
@@ -177,7 +177,8 @@ absl::StatusOr<ConfigurationChange> Move(const std::string& name, const std::str
   return NotFound(name);
 }
 
-// Changes the eviction settings of the policy. The version stays the same, because the members do.
+// Changes the eviction settings of the policy. The configuration's version stays the same, because
+// the members do not change.
 ConfigurationChange Retain(const ChangeRequest& request, Configuration next) {
   Policy& policy = *next.policy;
   policy.max_memory = request.max_memory.value_or(policy.max_memory);

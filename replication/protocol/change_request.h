@@ -20,8 +20,8 @@ struct ChangeRequest {
     kRemove,         // removes `name`, a member or a read replica
     kReplace,        // replaces `name` with `newcomer`; the two names may be equal
     kMove,           // `name`, a member or a read replica, gets `address`
-    kRetain,         // changes the group's eviction settings to `max_memory` and `spared`, if set
-    kFinishUpgrade,  // raises the group's protocol now; Decide does not accept this kind
+    kRetain,         // sets the eviction settings `max_memory` and `spared` (see Policy), if given
+    kFinishUpgrade,  // moves the group to the newest protocol now; not accepted by Decide
   };
   Kind kind = Kind::kAddMember;
   std::string name;
@@ -63,9 +63,9 @@ absl::StatusOr<ConfigurationChange> Decide(const ChangeRequest& request, const C
 // has data. If that member missed the change too, it continues the old group, and the writes since
 // the change are lost.
 //
-// So a listed member that stays a voter must receive the change. It need not if that election would
-// take so many restarts that the new members lose their majority, because durability is not
-// guaranteed then anyway.
+// To prevent this loss, a listed member that stays a voter must receive the change. The exception
+// is when that election could only happen after so many restarts that the new members lose their
+// majority too. Durability is not guaranteed in that case anyway.
 const Member* MustBeInformed(const Configuration& joint, const std::vector<Follower>& informed);
 
 // Returns the configuration to append once `joint` is committed.

@@ -151,7 +151,7 @@ struct DrainRequest {
     kBegin,       // pause the writes, until `successor` has the whole log
     kCancel,      // take writes again
     kEndInterim,  // no successor was found: become an ordinary master
-    kStay,        // forget PromoteRequest::preferred
+    kStay,        // stay master: cancel the handover to PromoteRequest::preferred
     kWatched,     // a witness watches the group, so joining nodes may become voters
     kTakeOver,    // become the only member, without a quorum (see TakenOver)
   };

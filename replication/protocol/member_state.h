@@ -60,8 +60,8 @@ struct MemberState {
 };
 
 // The lowest bits of a lineage (Redis' replication ID) are a tag, like the version bits of a UUID.
-// The founder of a group can use it to tell all later nodes where the first data came from. A
-// lineage that was made without a tag is odd.
+// The founder of a group can use the tag to tell all later nodes where the first data came from,
+// for example from a backup. A lineage without a tag has its lowest bit set.
 inline constexpr uint64_t kLineageTagMask = 7;
 inline Lineage TaggedLineage(NodeId founder, uint64_t tag) {
   return {(founder.value & ~kLineageTagMask) | (tag & kLineageTagMask)};

@@ -88,13 +88,13 @@ struct Welcome {
   History history;
   ConfigurationLog configurations;
   bool full = false;
-  bool resumed = false;  // full sync: continues Hello::staged
-  bool rewind = false;   // the group lacks the records above `from`
-  uint64_t from = 0;     // index before the first record that will come
+  bool resumed = false;  // True if this full sync continues the one in Hello::staged.
+  bool rewind = false;   // True if the replica must undo its records above `from`.
+  uint64_t from = 0;     // The index before the first record that the master will send.
   uint64_t target = 0;   // the master's last index when it had read the Hello
   uint64_t nonce = 0;    // Copied from Hello::nonce.
   uint64_t keys = 0;     // Full sync: the approximate number of entries, or 0 if unknown.
-  engine::SnapshotCursor snapshot_begin;  // full sync: the first cursor
+  engine::SnapshotCursor snapshot_begin;  // Full sync: where the snapshot starts.
   uint64_t hash_seed = 0;      // Full sync: the seed of the hash that orders the entries.
   bool takes_digests = false;  // Read only by version 0.4 replicas (see handshake.cc).
 };
@@ -118,7 +118,8 @@ struct EntriesEnd {
   uint64_t last = 0;
 };
 
-// Keys whose present entries the replica needs, each as an encoded kDelete.
+// Asks the master for the current entries of the keys that a rewind must restore. `records` lists
+// the keys, each encoded as a kDelete record.
 struct RewindKeys {
   std::string records;
   bool more = false;  // True if another batch follows once this batch is answered.

@@ -49,14 +49,15 @@ struct Options {
   // If true, `policy.spared` (which keys are exempt from eviction) is only the initial value for a
   // new group, and this node never asks to change the recorded value.
   bool inherits_spared = false;
-  // The interval of heartbeats on a quiet stream, in both directions. If the two ends differ, the
-  // slower one answers the heartbeats of the other.
+  // The interval of heartbeats on a quiet stream, in both directions. If the two ends have
+  // different intervals, the end with the longer interval also answers each heartbeat of the other
+  // end.
   absl::Duration heartbeat = absl::Milliseconds(100);
   // The maximum interval between ticks, however long `heartbeat` is. Deadlines, redials and the end
   // of a sync are handled at ticks.
   absl::Duration tick_max = absl::Milliseconds(100);
   // A stream on which nothing arrives for this long is closed. A replica that is catching up
-  // doubles its timeout each time, up to 16 times this.
+  // doubles its timeout each time that the timeout expires, up to 16 times this value.
   absl::Duration link_timeout = absl::Seconds(1);
   // How long to wait for the first message from a dialled master. link_timeout applies if it is
   // longer. The nodes may have to authenticate first (authentication.h), and with a short timeout a

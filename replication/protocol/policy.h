@@ -2,6 +2,9 @@
 // and therefore in the log, so every master gives the same guarantees. A node's options only
 // initialize a new group, or request a change.
 //
+// The policy's mode says whether the group allows takeovers. The diagram shows how the mode
+// changes, and the table shows what a voter does in each mode:
+//
 //             all voters ask              all voters ask, and
 //             for the other mode          hold the last record
 //   strict ◀───────────────────▶ changing ◀─────────────────▶ available
@@ -28,7 +31,8 @@ namespace vigil::replication {
 // The numeric values are stored on disk and sent over the network.
 enum class Mode { kStrict = 0, kChanging = 1, kAvailable = 2 };
 
-// A setting that decides which keys a master evicts. A greater value keeps more keys.
+// A setting that decides which keys a master evicts, such as max_memory. A greater value keeps more
+// keys.
 struct Retention {
   uint64_t value = 0;
   uint64_t opened = 0;  // the value before any change at run time

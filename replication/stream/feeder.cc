@@ -10,8 +10,9 @@
 namespace vigil::replication {
 namespace {
 
-// A waiting caller triggers its own message only while the replica has fewer unread messages than
-// this. Beyond that, ReadIndex rounds share the next message.
+// A waiting caller causes an immediate message only while the replica has fewer unread messages
+// than this. At the limit, callers wait for the replica's next acknowledgement or for Pace(), so
+// that several ReadIndex rounds share one message.
 constexpr uint64_t kUnseenMax = 4;
 
 // The largest opaque payload that SendWith() attaches to a message. Together with `message_bytes`
@@ -45,8 +46,9 @@ Feeder::Feeder(std::shared_ptr<Link> link, Feed feed, size_t message_bytes, engi
 void Feeder::FlushNow() {
   awaited_ = true;
   SendIfDue();
-  // If the message was deferred, wake the replicator's thread. Its Pace() then sends the message
-  // without waiting for a distant replica's acknowledgement.
+  // The message is still unsent if, for example, earlier records await their acknowledgement. That
+  // takes long with a distant replica. So wake the replicator's thread, whose call of Pace() sends
+  // the message without waiting for the acknowledgement.
   if (awaited_) engine_.WakeFollower();
 }
 

@@ -40,8 +40,8 @@ class FailureDetector {
   // refusals.
   void Failed() { refusals_ = 0; }
 
-  // Gives the peer a full down_after from `now`: after a stall of this process, and when the peer
-  // was promoted.
+  // Gives the peer a full down_after from `now`. Called after this process has stalled, and when
+  // the peer has been promoted.
   // REQUIRES: the peer is not down (only an answer ends that).
   void Restart(MonoTime now) {
     refusals_ = 0;
@@ -77,7 +77,8 @@ class FailureDetector {
   MonoTime deadline_ = quiet_since_ + down_after_;
   bool heard_ = false;
   int refusals_ = 0;
-  // Refusals of pings up to this number are one refusal, already counted.
+  // Pings up to this number were in flight when the last refusal was counted. If they are refused
+  // too, that does not count as another refusal.
   uint64_t refused_until_ = 0;
 };
 

@@ -34,10 +34,10 @@ bool IsMember(const Configuration& configuration, std::string_view name, NodeId 
 }
 
 bool Expels(const Configuration& configuration, const MemberView& view) {
-  // A forced recovery makes the survivors the only members, and `recovery` is its epoch. It does
-  // not expel a node whose log already has that recovery. Nor does it expel a node that is missing
-  // from its own configuration: that node is joining, and replays configurations from before it
-  // joined.
+  // A forced recovery makes the survivors the only members, and `recovery` is its epoch. Two kinds
+  // of node are not expelled by it. One is a node whose log already has that recovery. The other is
+  // a node that its own configuration does not name: such a node is joining, and is replaying
+  // configurations from before it joined.
   if (view.configuration.recovery >= configuration.recovery || !view.configuration.Names(view.id)) {
     return false;
   }
@@ -102,8 +102,8 @@ bool Topology::allows_takeovers() const {
   const auto& mine = own().view;
   if (mine && mine->configuration.policy && mine->configuration.Find(mine->id))
     return !mine->configuration.Is(Mode::kStrict);
-  // Otherwise go by the options and the newest known configuration. The log of a node without a
-  // vote may end before the group last changed its failover mode.
+  // This node is not a voter, or its log has no policy yet. Its log may end before the group last
+  // changed its failover mode, so use the options and the newest known configuration instead.
   return options_.asks_for_takeovers() ||
          (configuration_.policy && !configuration_.Is(Mode::kStrict));
 }
@@ -325,8 +325,9 @@ bool Topology::joins() const {
 
 Epoch Topology::AwaitedEpoch() const {
   // A node that was fenced for an epoch (its `promise`) cannot follow a master of a lower epoch, so
-  // it needs a new election. The other nodes see that need by themselves for a regular member. Only
-  // a node that is joining or has lost its identity has to report the epoch.
+  // it needs a new election. If the node is a regular member, the other nodes see its promise and
+  // start that election by themselves. They ignore the promise of a node that is joining or has
+  // lost its identity, so such a node has to report the epoch explicitly.
   const bool counts = !joins() && IsMember(configuration_, options_.name, options_.id);
   const Instance* const master = counts ? nullptr : StandingMaster();
   const bool waits = master != nullptr && master->view->epoch < own().view->promise &&
@@ -406,7 +407,8 @@ void Topology::ChooseConfiguration() {
     if (instance.own || (view.healthy && !view.configuration.IsReader(view.id))) consider(view);
   }
   if (!allows_takeovers() || !IsRival(adopted_)) consider(adopted_);
-  // As a fallback, any recorded configuration is better than the options.
+  // If no suitable node has a recorded configuration, take one from any node. That is still better
+  // than the member list in the options.
   if (best == nullptr) {
     for (const Instance& instance : instances_) {
       if (instance.view.has_value()) consider(*instance.view);

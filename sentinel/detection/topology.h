@@ -71,8 +71,9 @@ struct PingLog {
   uint64_t sent = 0;                // The newest ping sent.
   uint64_t answered = 0;            // The newest ping with a valid answer.
   uint64_t settled = 0;             // The newest ping with an answer or a failure.
-  // Pongs to pings up to this number may be older than the member's latest answer to another
-  // question. They only prove that the member is alive.
+  // The answers to pings up to this number may carry an older view than the member has since given
+  // in answer to another question, such as a Fence. Those answers only prove that the member is
+  // alive.
   uint64_t outdated = 0;
   // The opinion in pongs up to this number is ignored, because the peer's own ping may have carried
   // a newer opinion.
@@ -114,7 +115,7 @@ class Topology {
   Topology(const Options& options, MonoTime now);
   void SetOptions(const Options& options, MonoTime now);
 
-  // What is new in a view.
+  // What has changed between a node's previous view and its new view.
   struct News {
     bool rebooted = false;
     bool role_changed = false;
@@ -180,8 +181,8 @@ class Topology {
   const Instance* Find(std::string_view name) const;
   int size() const { return static_cast<int>(instances_.size()); }
 
-  // The configuration recorded in the log with the greatest position, of those that are IsOurs().
-  // If none is recorded: that of the options (version 0).
+  // Returns the configuration from the log with the greatest position, among the nodes of this
+  // group (IsOurs()). If no log has a configuration, returns the one from the options (version 0).
   const replication::Configuration& configuration() const { return configuration_; }
   // Returns true if the configuration in `view` may be one of this group. It must have this node's
   // lineage (replication ID), share a node with this node's configuration, and not predate a forced

@@ -170,9 +170,8 @@ std::vector<MemberView> Failover::Promised() const {
 }
 
 // Returns the member list from which quorums are counted: the configuration in the newest log among
-// `views` and the reachable nodes. It is computed afresh, because the topology's may be outdated,
-// and may not even list the node with that log. If no log has a configuration yet, returns the
-// topology's.
+// `views` and the reachable nodes. Topology::configuration() may be outdated, and may not even list
+// the node with the newest log. So it is returned only if no log has a configuration yet.
 Configuration Failover::ConfigurationAmong(std::vector<MemberView> views) const {
   // Include reachable non-members. If the members have lost the tails of their logs in a crash, the
   // newest configuration may survive only on the node that it removes.

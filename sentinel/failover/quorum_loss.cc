@@ -51,8 +51,9 @@ void QuorumLoss::ChoosePlan(MonoTime now) {
   deadline_ = MonoTime::InfiniteFuture();
   const std::optional<MonoTime> since = std::exchange(grace_since_, {});
   const Configuration& members = topology_.configuration();
-  // Forget the operator's request for a forced recovery once the survivors are the only members.
-  // Otherwise members that are added later would be expelled when they fail.
+  // Forget the operator's request for a forced recovery once the survivors are the only members. If
+  // the request stayed in force, the failure of members that are added later would trigger a second
+  // recovery, which would expel them.
   if (!members.joint() && members.members == survivors_) survivors_.clear();
   lost_ = IsLost();
   if (!lost_) return;

@@ -8,10 +8,11 @@
 //                  with the greatest position has them all.
 //   all members    All N members have answered, but too few are formed (all
 //                  lost power), or the group is new and its members are not
-//                  recorded yet. The greatest position of all is the best there
-//                  is, whoever has it. (A formed member that is behind it would
-//                  first have to copy what it lacks, and would then hold the
-//                  same. The model in tests/model has this rule.)
+//                  recorded yet. The member with the greatest position is promoted,
+//                  even if it is not formed, because no better log exists. Choosing a
+//                  formed member with a shorter log would gain nothing: it would first
+//                  have to copy the missing records, and would then have the same log.
+//                  The model in tests/model includes this rule.
 //
 // The first rule fences formed members only. Fencing an unformed one would gain nothing, and would
 // stop a working master from syncing it.

@@ -1,5 +1,6 @@
 // Chooses the successor for a handover from a working master, by pure functions of what the members
-// have reported. The choice does not affect safety, because the promotion is that of any failover.
+// have reported. The choice does not affect safety, because the successor is promoted by the same
+// steps as in any other failover.
 #ifndef VIGIL_SENTINEL_FAILOVER_SUCCESSOR_H_
 #define VIGIL_SENTINEL_FAILOVER_SUCCESSOR_H_
 
@@ -37,7 +38,8 @@ HandoverObstacle CheckQuorumWithoutSelf(const Topology& topology, MonoTime now);
 // transient obstacle is noticed quickly. Call it in each step of the wait.
 void PollPeers(Topology& topology, MonoTime now);
 
-// Chooses `successor` instead, if it is as good as the chosen member.
+// Changes `selection` to `successor`, if `successor` is as good a candidate as the member that
+// `selection` has chosen.
 void PreferSuccessor(const replication::Configuration& configuration,
                      const replication::MemberView& successor, Selection& selection);
 

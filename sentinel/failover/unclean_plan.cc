@@ -53,7 +53,8 @@ class Attendance {
     return recorded_.IsCommitQuorum(
         Where([](const MemberView& view, bool wiped) { return wiped && !view.memory_only; }));
   }
-  // True if any change of members would be in the log of at least one member that answers.
+  // True if the members that answer cannot all have missed a membership change: every committed
+  // change is in the log of at least one of them.
   bool KnowsTheMembers() const {
     return recorded_.IsFenceQuorum(Where(
         [](const MemberView& view, bool wiped) { return !wiped && !view.lacks_configuration; }));
@@ -197,8 +198,9 @@ std::vector<std::string> UncleanPlan::StillCopying(const MemberView& master,
   return copying;
 }
 
-// If absent members may have used unknown epochs, the epoch number jumps to the wall time in
-// milliseconds. Two such promotions that know nothing of each other are then ordered by time.
+// If absent members may have used epochs that the participants do not know, the epoch number jumps
+// to the wall time in milliseconds. If two parts of a group each promote a master in this way, the
+// later promotion then has the higher epoch.
 uint64_t UncleanPlan::EpochFloor(WallTime now) const {
   const uint64_t known = std::max(promise.number, recorded.recovery.number);
   if (!leap && !is_solo()) return known;

@@ -17,7 +17,9 @@
 //   option     All N. Or a majority, if no kQuorumDurable write can be lost or no majority
 //              has its directories (Kafka's unclean leader election).
 //   operator   Any member with data. The absent members are removed (a forced recovery).
-//   takeover, provisional: one node alone (witness/takeover.h)
+//
+// With the two remaining consents, takeover and provisional, one node promotes itself and needs no
+// answers (witness/takeover.h).
 //
 // All members that answer take part. Each is fenced, that is, promises to reject masters of older
 // epochs. The member with the newest log is then promoted. protocol.md says why that is safe.

@@ -17,8 +17,9 @@ std::string Voter::Refusal(const VoteRequest& request, NodeId candidate,
     if (candidate == state_.vote.candidate) return "";
     return absl::StrCat("voted for ", ToString(state_.vote.candidate));
   }
-  // Refuse a number that is outdated or was voted in. A number equal to the highest epoch seen is
-  // allowed, because this voter may have learnt it from the candidate's own ping.
+  // Refuse an epoch number if this voter has seen a higher one, or has already voted in that epoch
+  // or a later one. A number equal to the highest epoch seen is allowed, because this voter may
+  // have learnt it from the candidate's own ping.
   if (request.number < state_.epoch || request.number <= state_.vote.number) {
     return absl::StrCat("has seen epoch ", state_.epoch);
   }

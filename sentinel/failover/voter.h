@@ -33,8 +33,8 @@ class Voter {
     bool pre_candidate = false;
     // This sentinel asks for votes, or leads a failover.
     bool leads = false;
-    // This node's disk hangs. Saving a vote would block this sentinel, and with it the following
-    // fence.
+    // True if this node's disk hangs. The voter then refuses, because saving a vote would block
+    // this sentinel, which could then not handle the winner's Fence request either.
     bool disk_hangs = false;
   };
 

@@ -49,8 +49,9 @@ inline constexpr char kTakeover[] = "+takeover";
 // The new master may lack writes that a quorum had acknowledged (not in Redis).
 inline constexpr char kPossibleLoss[] = "+possible-loss";
 
-// Announced by the node, not by its sentinel (not in Redis). In this order: a consistency check has
-// found that the nodes' data differ; their data agree again; this node has replaced damaged data.
+// These three events are announced by the node, not by its sentinel, and are not in Redis.
+// kCopiesDiffer: a consistency check has found that the nodes' data differ. kCopiesDifferEnd: their
+// data agree again. kRepaired: this node has replaced its damaged data.
 inline constexpr char kCopiesDiffer[] = "+copies-differ";
 inline constexpr char kCopiesDifferEnd[] = "-copies-differ";
 inline constexpr char kRepaired[] = "+repaired";

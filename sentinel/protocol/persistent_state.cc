@@ -13,7 +13,7 @@ namespace {
 
 constexpr char kMagic[] = "vigil-sentinel 1";
 
-// FNV-1a: enough to notice a damaged file; nobody forges it.
+// The FNV-1a hash. It only has to detect accidental damage to the file, not forgery.
 uint64_t Checksum(std::string_view bytes) {
   uint64_t sum = 0xcbf29ce484222325;
   for (const char c : bytes) {

@@ -52,7 +52,7 @@ enum class Failure {
   kOther,     // any other failure, including a peer that declined to answer
 };
 
-// An Ask got no answer, or an answer to something else.
+// An Ask got no answer, or an answer of the wrong kind.
 struct AskFailed {
   std::string to;
   Topic topic = Topic::kPing;
@@ -67,8 +67,9 @@ struct SaveFailed {
   std::string why;
 };
 
-// The operator asks for a forced recovery. It is tried for `timeout`, whenever Status::recovery has
-// exactly these survivors.
+// The operator asks for a forced recovery. The request stays in force for `timeout`. During that
+// time the recovery is attempted only while exactly these members would survive it
+// (Status::recovery).
 struct RecoveryAsked {
   std::vector<replication::Member> survivors;
   absl::Duration timeout;
@@ -92,7 +93,7 @@ struct TakeoverAsked {
   MonoTime deadline;
 };
 
-// Something may have changed: ping everybody now.
+// Tells a witness to ping all nodes now, because the group may have changed.
 struct PingsAsked {};
 
 using Event = std::variant<TimePassed, OptionsChanged, QuestionAsked, Answered, AskFailed,

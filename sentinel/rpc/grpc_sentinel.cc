@@ -55,7 +55,7 @@ grpc::ChannelArguments ArgumentsForPings() {
   // Retry a refused connection at nearly every ping. By default gRPC waits a second or more.
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 20);
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 100);
-  // Despite its name: how long one attempt to connect may take.
+  // Despite its name, this argument sets how long one attempt to connect may take.
   arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, 1000);
   // Questions are too small to need a larger flow-control window, and gRPC's bandwidth probes would
   // outnumber the pings.

@@ -26,9 +26,10 @@ void Arbitration::OnPing(const Question& question, MonoTime now) {
 
 bool Arbitration::IsOfAnotherGroup(const MemberView& node) const {
   // A node is of another group if its lineage (replication ID) differs, or if it has left this
-  // group with REPLICAOF NO ONE (a fork). A fork keeps the lineage, but shares no member with this
-  // group. A node that has continued alone during a partition looks the same, except that it has a
-  // different `recovery` epoch. It is no fork, because the two sides reunite by themselves.
+  // group with REPLICAOF NO ONE (a fork). A fork made by version 0.4 keeps the lineage, so it is
+  // recognized by sharing no member with this group. A node that has continued alone during a
+  // partition may share no member either, but it has a different `recovery` epoch. Such a node is
+  // no fork, because the two sides reunite by themselves.
   const bool is_fork =
       !topology_.IsOurs(node) && node.configuration.recovery == own().configuration.recovery;
   return own().lineage && node.lineage && (node.lineage != own().lineage || is_fork);

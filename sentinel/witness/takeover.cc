@@ -85,8 +85,8 @@ void Takeover::Update(bool lost, MonoTime now) {
   // needs a new epoch if some node was fenced for a higher epoch, and so refuses to follow it.
   if (topology_.StandingMaster() != &topology_.own()) {
     plan_ = std::move(plan);
-    // The promotion itself makes this node the only member. Once this node is master, the branch
-    // below would request that change a second time, so delay that branch.
+    // The promotion itself makes this node the only member. Once this node is master, the `else`
+    // branch would request the same change a second time (kTakeOver), so postpone that request.
     request_again_at_ = now + options_.ping_timeout();
   } else if (now >= request_again_at_) {
     request_again_at_ = now + options_.ping_timeout();

@@ -69,8 +69,9 @@ std::string WatchList::ClaimOn(const Watched& node, NodeId supported) const {
   };
   const auto& [address, claimer] = *std::ranges::max_element(nodes_, {}, rank);
   if (!claimer.ours) return {};
-  // A master of the same data set also counts as split off if its `recovery` differs, which means
-  // that one side has continued without the other.
+  // A node has split off if it no longer belongs to the watched group. So has a master of the same
+  // data set whose last takeover or forced recovery (`recovery`) differs from the group's, because
+  // one side has then continued without the other.
   const bool is_apart =
       !node.ours || (view.role == replication::Role::kMaster &&
                      view.configuration.recovery != claimer.view->configuration.recovery);
@@ -84,8 +85,9 @@ bool WatchList::OnAnswer(const std::string& address, MonoTime now) {
   Watched& node = nodes_.at(address);
   const MemberView& view = *node.view;
   node.ours = IsOurs(view);
-  // Decide whether to watch this node's group from now on. That includes going back to the group as
-  // it was before a member continued alone, if that member has since discarded its data.
+  // Decide whether to switch to watching this node's group. There is also a switch within one data
+  // set: a member has continued alone (a takeover), and has since discarded its data. The witness
+  // then goes back to the group as it was before the takeover.
   const bool changes = node.ours ? view.configuration.version > 0 &&
                                        view.configuration.recovery < configuration().recovery &&
                                        IsDeserted()

@@ -17,8 +17,9 @@ using replication::Role;
 
 namespace {
 
-// As in Redis, a replica is not promoted if it lost its master this many times down_after before
-// the sentinels did: it lacks too many writes.
+// As in Redis, a replica is not promoted if it lost its link to the master long before the
+// sentinels lost the master, because it lacks too many writes. The limit is this number times
+// down_after.
 constexpr int kOutdatedAfter = 10;
 
 auto RankOfMaster(const MemberView& view) {

@@ -60,7 +60,8 @@ Attempt Attachment::Run(const ApiRequest& request, MonoTime deadline, TakeResult
       return {engine::WithUnknownOutcome(answer->status)};
     return {answer->status};
   }
-  CloseIdle();  // The idle connections lead to the same failed owner.
+  // The owner has failed or is closing. Discard the pooled connections, which all lead to it.
+  CloseIdle();
   const absl::Status& why = answer.ok() ? answer->status : answer.status();
   if (!request.writes() || absl::IsUnavailable(why)) return {why, /*repeat=*/true};
   return {absl::DeadlineExceededError(

@@ -191,7 +191,8 @@ int vigil_open(const char* lines, vigil_node** node, vigil_error** error) {
     if (lines == nullptr || node == nullptr) return NullPointerError();
     const absl::StatusOr<vigil_node*> opened = vigil::c::Open(lines);
     *node = opened.value_or(nullptr);
-    // VIGIL_NOT_FOUND does not count as a failure and carries no message, so use another code.
+    // Report a kNotFound error as kFailedPrecondition. In the C API, VIGIL_NOT_FOUND means a
+    // missing key, does not count as a failure, and carries no message.
     return absl::IsNotFound(opened.status())
                ? absl::FailedPreconditionError(opened.status().message())
                : opened.status();

@@ -34,8 +34,8 @@ char library_path[PATH_MAX];
 // Starts `program`, and returns 0 or an errno. Uses posix_spawn(), which unlike fork() copies no
 // memory and runs none of the application's fork handlers.
 int RunDetached(const std::string& program, const std::string& dir, int input, int log) {
-  // Duplicate `log`, because its number may be 0, 1 or 2 if the application has closed its standard
-  // descriptors.
+  // Duplicate `log` to a number above 2. If the application has closed its standard descriptors,
+  // `log` may be 0, 1 or 2, and setting up the child's standard descriptors could overwrite it.
   const Descriptor output(fcntl(log, F_DUPFD_CLOEXEC, STDERR_FILENO + 1));
   if (output.get() < 0) return errno;
   posix_spawn_file_actions_t files;

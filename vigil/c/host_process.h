@@ -32,7 +32,7 @@ class HostProcess {
 
   // Returns the result of the start, or nullopt if the host is still starting. Does not wait.
   //   kAborted        the host has died
-  //   kAlreadyExists  another process runs the directory's node, and does not yield
+  //   kAlreadyExists  another process runs the directory's node, and the host may not replace it
   std::optional<absl::Status> Poll() const;
 
  private:

@@ -42,8 +42,8 @@ struct HostRank {
   std::string ToString() const;
 
   // Returns true if this host must exit in favor of `other`. A host in the foreground is managed by
-  // a supervisor, and never yields. A spawned host yields to a foreground host or a higher
-  // revision.
+  // a supervisor, and never yields. A host that vigil_open has spawned yields to a foreground host,
+  // or to a host with a higher value of the option `revision` (vigil/c.h).
   bool YieldsTo(const HostRank& other) const {
     return !foreground && (other.foreground || revision < other.revision);
   }

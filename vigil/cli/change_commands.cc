@@ -25,9 +25,9 @@ Answer Done(const absl::Status& status, const std::string& what) {
   return Yes(status);
 }
 
-// Waits until the node `name` follows the master, and returns what is left of `timeout`. The master
-// would also wait for the node, but without feedback, and a misspelt name would block all other
-// membership changes.
+// Waits until the node `name` follows the master, and returns what is left of `timeout`. Call this
+// before asking the master to add the node. The master could do the waiting itself, but the user
+// would see no progress, and a misspelt name would block all other membership changes meanwhile.
 absl::StatusOr<absl::Duration> AwaitFollower(const Client& client, const std::string& name,
                                              absl::Duration timeout) {
   const absl::Time end = SteadyNow() + timeout;

@@ -110,8 +110,9 @@ Answer SetConfig(Client& client, const Arguments& arguments) {
   bool complete = nodes->complete;
   for (const NodeStatus& node : nodes->reachable) {
     const absl::Status set = client.admin(node.server.node_id).ConfigSet(texts);
-    // Return the error only for the first node. After that, the exit status must not claim that
-    // nothing was changed.
+    // If the first node fails, return its error, because nothing has been changed yet. If a later
+    // node fails, print the error and continue. Earlier nodes have then been changed, so the exit
+    // status must not claim that nothing was changed.
     if (!set.ok() && &node == &nodes->reachable.front()) return set;
     std::cout << node.server.node_id << ": " << (set.ok() ? "OK" : set.message()) << "\n";
     complete &= set.ok();

@@ -114,8 +114,9 @@ std::string Headline(const Survey& survey, const std::string& trouble) {
                       ": ", absl::StrReplaceAll(trouble, {{". ", ".\n"}}), "\n\n");
 }
 
-// Returns advice for the operator. Reasons that only individual nodes report come first. A
-// vigil-server's reasons already name the commands to run.
+// Returns advice for the operator. It begins with each node's unavailable_reason, if that differs
+// from the group's. On a vigil-server, that text already names the commands to run. The general
+// remedies (dashboard/remedies.h) follow.
 std::string RemediesText(const Survey& survey) {
   std::string text;
   for (const auto& [name, status] : survey.nodes) {
@@ -365,8 +366,8 @@ Answer Explain(Client& client, const Arguments&) {
     std::cout << "  " << ToString(each) << "\n";
   }
   if (const std::string warning = survey.SentinelWarning();
-      // Skip the warning if servers wait for a sentinel to become voters. The advice printed above
-      // then includes it.
+      // Skip the warning about missing sentinels if the replicas need those sentinels to get their
+      // votes. In that case RemediesText() has already included the warning.
       !warning.empty() && !survey.VotesAwaitSentinels())
     std::cout << "\n" << absl::StrReplaceAll(warning, {{". ", ".\n"}}) << "\n";
   return true;

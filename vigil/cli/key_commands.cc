@@ -114,8 +114,8 @@ void PrintDetails(uint64_t version, absl::Time expires_at) {
             << "\n";
 }
 
-// Refuses the heartbeat key of a lock. Deleting that key would free the lock at once, before its
-// holder notices.
+// Returns an error if `key` is the key in which the holder of a lock renews its lease. Deleting
+// that key would free the lock at once, before the holder notices that it has lost the lock.
 absl::Status CheckNoHeartbeat(std::string_view key, int database) {
   if (database != kProtectedDatabase || !key.starts_with("lock:beat:")) return absl::OkStatus();
   return absl::InvalidArgumentError(

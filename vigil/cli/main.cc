@@ -118,7 +118,8 @@ std::optional<std::string> Suggestion(const CLI::App& app) {
   return absl::StrCat("there is no command '", unknown[0], "'; did you mean '", meant, "'?");
 }
 
-// Returns an error message, or nothing. CLI11 would read "010" as 8, and "" as 0.
+// Returns an error message unless `word` is a log index in plain decimal, and otherwise an empty
+// string. CLI11's own parsing is too lenient: it reads "010" as 8, and "" as 0.
 std::string CheckIsIndex(const std::string& word) {
   uint64_t index = 0;
   const bool is_decimal = absl::SimpleAtoi(word, &index) && absl::StrCat(index) == word;

@@ -140,7 +140,8 @@ class DigestReader {
     }
     for (const std::string& word : words)
       AddInOrder(type == "string" ? WithoutEncoding(word) : word);
-    // Continue a stream after the id of the page's last entry, which precedes the last array.
+    // For a stream, the next page begins after the id of this page's last entry. In the flattened
+    // reply, that id is the word just before the last array, which holds the entry's fields.
     if (page.last_array > 0) cursor_ = "(" + words[page.last_array - 1];
     return words.size() >= kPageSize;
   }
@@ -265,7 +266,8 @@ absl::Status RedisComparison::AwaitReplica() {
 }
 
 absl::Status RedisComparison::Recheck() {
-  // Compare several times, because a key may also expire between the two reads.
+  // Compare the suspects in several rounds. Even while nobody writes, a key seems to differ if it
+  // expires between the read from the master and the read from the replica.
   constexpr int kRounds = 3;
   for (int round = 0; round < kRounds; ++round) {
     if (absl::Status s = AwaitReplica(); !s.ok()) return s;

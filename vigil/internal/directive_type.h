@@ -23,7 +23,7 @@ constexpr Type Number(int64_t min, int64_t max = INT32_MAX) {
   return {Type::kNumber, "", min, max};
 }
 constexpr Type Time(absl::Duration unit, int64_t min, int64_t max = INT32_MAX) {
-  return {Type::kNumber, "", min, max, unit};  // The value -1 means an infinite time.
+  return {Type::kNumber, "", min, max, unit};  // In such a directive, -1 means an infinite time.
 }
 inline constexpr Type kFlag = Choice("yes, no");
 inline constexpr Type kPort = Number(0, 65535);

@@ -75,7 +75,8 @@ class HookedNode : public Node {
   // same restrictions as `wake` above.
   //   - `key` is nullopt if any key may have changed.
   //   - `by_command` is false if the change is an expiry, an eviction or a rewind.
-  //   - `of_cache` is true if `key` is the name of a CacheKey, or engine::kAnyCacheEntry.
+  //   - `of_cache` is true if cache entries have changed. `key` is then the entry's key in
+  //     kCacheDatabase, or engine::kAnyCacheEntry if a tag or a whole cache was invalidated.
   using KeyListener =
       std::function<void(std::optional<std::string_view> key, bool by_command, bool of_cache)>;
   [[nodiscard]] virtual Subscription ListenToKeys(KeyListener listener) = 0;

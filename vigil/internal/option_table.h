@@ -98,8 +98,8 @@ void ForEachOption(Options& o, OptionChanges& c, auto visit, int members = 1) {
   using option_text::Format;
   constexpr size_t kMiB = 1 << 20;
   SentinelOptions& s = o.sentinel;
-  // The table only displays these options and never sets them, so their rows refer to simplified
-  // copies.
+  // The table only displays `members`, `join` and `autopilot`, and never sets them. Their rows
+  // therefore refer to these local summaries instead of the fields of `o`.
   std::string listed = Format(o.members);
   std::string join = absl::StrJoin(o.join, ",");
   bool autopilot = o.autopilot.has_value();

@@ -1,7 +1,8 @@
 """Builds libvigil-c, and puts it into the wheel with vigil-host and private copies of what they need.
 
-So the wheel runs on a Linux without gRPC and RocksDB, whose glibc and libstdc++ are at least as new as this
-machine's. If VIGIL_LIBRARY names a libvigil-c.so, that one is taken, and nothing is compiled.
+The wheel therefore runs on Linux systems that have neither gRPC nor RocksDB installed. Their glibc
+and libstdc++ must be at least as new as this machine's. If VIGIL_LIBRARY names a libvigil-c.so,
+that library is used, and nothing is compiled.
 """
 
 import os
@@ -67,8 +68,8 @@ def bundle(library, folder):
         copy = pathlib.Path(shutil.copyfile(path, folder / name))
         output_of("strip", "--strip-unneeded", copy)
         make_unique_symbols_weak(copy)
-        # One change at a time: patchelf 0.14 mixes several up.
-        # An RPATH, unlike a RUNPATH, lets conda's Python find its own, newer libstdc++.
+        # Run patchelf once for each change, because version 0.14 mixes up changes made in one run.
+        # Set an RPATH and not a RUNPATH, so that conda's Python can find its own, newer libstdc++.
         for change in (["--set-soname", name], renamings, ["--remove-rpath"],
                        ["--force-rpath", "--set-rpath", "$ORIGIN"]):
             output_of("patchelf", *change, copy)
@@ -82,12 +83,14 @@ def bundle(library, folder):
 def copy_licenses(originals, folder):
     folder.mkdir(parents=True)
     shutil.copyfile(ROOT / "LICENSE", folder / "vigil")
-    # Debian's database has some files below /usr/lib, and some below /lib.
+    # Search with a wildcard, because dpkg records some libraries under /usr/lib and others under
+    # /lib.
     patterns = ["*/lib/*/" + path.name for path in originals]
     packages = set(re.findall(r"^[^:]+", output_of("dpkg-query", "--search", *patterns), re.M))
     for package in packages | STATICALLY_LINKED:
         license_file = pathlib.Path("/usr/share/doc", package, "copyright")
-        if license_file.exists() or package not in STATICALLY_LINKED:  # a build may be without Lua
+        # A statically linked package may not be installed, as in a build without Lua.
+        if license_file.exists() or package not in STATICALLY_LINKED:
             shutil.copyfile(license_file, folder / package)
 
 

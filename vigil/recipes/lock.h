@@ -78,8 +78,9 @@ class [[nodiscard]] LockGuard {
   //
   //   store.Write(guard->Fenced().Set("k", "v"));
   //
-  // The write waits for the lock's Ack as well as its own, because a master that is cut off would
-  // not know about the next holder.
+  // The write waits for the lock's Ack (a quorum) as well as for its own Ack. Without a quorum, a
+  // master that is cut off from its group could accept the write although the lock already has a
+  // new holder.
   Batch Fenced() const;
   // Returns a key whose version equals token() until the lock is released or acquired again. To get
   // the same protection as Fenced(), a transaction with a quorum Ack can read this key and compare

@@ -17,8 +17,8 @@
 namespace vigil {
 
 struct AofOptions {
-  // Whether the last file may end within a command or a transaction, as after a crash. That part is
-  // left out. (aof-load-truncated)
+  // If true, the last file may end in the middle of a command or a transaction, as after a crash.
+  // The incomplete part is skipped. (aof-load-truncated)
   bool allow_torn_tail = true;
   // These callbacks work as in ImportOptions. Progress refers to the current file, and replayed
   // commands do not add to the count of keys.

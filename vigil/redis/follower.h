@@ -7,9 +7,9 @@
 //   follower->Promote();                // the store takes writes
 //
 // Until it is promoted, the store is an external replica of that Redis: it serves reads and refuses
-// writes. The store itself records whom it follows, and how far. So attach a follower to each node
-// of a group whenever it is opened. Whichever node is master then resumes, and each of Redis'
-// writes is applied exactly once.
+// writes. The store itself records which Redis it follows, and the replication offset it has
+// reached. So attach a follower to each node of a group whenever that node is opened. Whichever
+// node is master then resumes the replication, and each of Redis' writes is applied exactly once.
 //
 // It is part of the library vigil::redis.
 //
@@ -40,8 +40,8 @@ struct RedisFollowerOptions {
   std::string user = {};
   std::string password = {};
 
-  // Only the file names and `optional` are used. Any certificate signed by the CA is accepted.
-  // (tls-replication)
+  // If set, the follower connects to Redis with TLS. Of the TlsOptions, only the file names and the
+  // field `optional` are used. Any certificate signed by the CA is accepted. (tls-replication)
   std::optional<TlsOptions> tls = {};
 
   // The address under which Redis lists this replica. If the host is empty, Redis uses the
@@ -77,10 +77,11 @@ class RedisFollower {
   RedisFollower(const RedisFollower&) = delete;
   RedisFollower& operator=(const RedisFollower&) = delete;
 
-  // Records that the store follows the Redis at `source` ("host:port"), perhaps in place of
-  // another. Does not wait for the data; Node::WaitUntilReady does. A full sync needs room for
-  // Redis' snapshot in the data_dir, or without one in the temporary directory.
-  //   kInvalidArgument     `source` is no address
+  // Records that the store follows the Redis at `source` ("host:port"), in place of any Redis that
+  // it has followed so far. Does not wait for the data; use Node::WaitUntilReady for that. A full
+  // sync needs room for Redis' snapshot in the data_dir, or in the temporary directory if the node
+  // has no data_dir.
+  //   kInvalidArgument     `source` is not a valid address
   //   kFailedPrecondition  this node is not the master, or the store has keys of its own
   //   others               those of a write with Ack::kQuorum
   [[nodiscard]] virtual absl::Status Follow(const std::string& source) = 0;

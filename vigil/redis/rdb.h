@@ -47,7 +47,7 @@ using OnRdbProgress = std::function<absl::Status(const RdbProgress&)>;
 // A part of a file that the store cannot take.
 struct RdbUnsupported {
   int database = 0;
-  // nullopt for a module's auxiliary data, which are always skipped.
+  // The unsupported key, or nullopt for a module's auxiliary data, which is always skipped.
   std::optional<std::string> key = {};
   std::string reason = {};
 
@@ -57,7 +57,8 @@ struct RdbUnsupported {
 
 struct ImportOptions {
   bool dry_run = false;  // If true, only checks the file and counts its keys.
-  // Leave out the keys that the store cannot take, rather than import nothing.
+  // If true, keys that the store cannot hold are skipped. If false, such a key makes the import
+  // fail before anything is written.
   bool skip_unsupported = false;
   std::function<void(const RdbUnsupported&)> on_unsupported = {};
   OnRdbProgress on_progress = {};  // Called during the check, and again during the import.
@@ -82,7 +83,8 @@ absl::StatusOr<RdbProgress> ImportRdb(Node& node, const std::string& path,
 absl::StatusOr<RdbProgress> ImportRdb(Client& client, const std::string& path,
                                       const ImportOptions& options = {});
 
-// The oldest server that can load a file. The numbers are those of the format's versions.
+// The versions of the RDB format. Each is named after the oldest server that can load it, and its
+// value is the format's version number.
 enum class RdbVersion {
   kRedis62 = 9,   // Loses the streams' counters of entries added, read and deleted.
   kRedis70 = 10,  // Valkey can also load this version and kRedis62.
@@ -105,14 +107,16 @@ struct ExportOptions {
 // Writes all databases, as they were at one moment, to the file `path`. The file is replaced
 // atomically, and synced. Only its owner can read it.
 //   kAborted        the store was written meanwhile; see ExportOptions::via_backup
-//   kUnimplemented  the version cannot express a hash field that expires, or a library
+//   kUnimplemented  the chosen RdbVersion cannot store an expiring hash field or a function
+//                   library that the data contains
 //   kInternal       the file cannot be written
 absl::StatusOr<RdbProgress> ExportRdb(Node& node, const std::string& path,
                                       const ExportOptions& options = {});
 absl::StatusOr<RdbProgress> ExportRdb(Client& client, const std::string& path,
                                       const ExportOptions& options = {});
 
-// --- One key. On a Store each call is one Update, and has the limits of a transaction.
+// --- DUMP and RESTORE of a single key. When given a Store, each function runs as one transaction
+// (Store::Update), and so has the limits of a transaction.
 
 // Returns the serialized value without the key's expiry, in the oldest format version that loses
 // nothing (DUMP). Returns kNotFound if there is no such key.

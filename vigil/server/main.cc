@@ -165,9 +165,10 @@ int Main(const std::string& program, const std::vector<std::string>& arguments) 
                                              : RunServer(host, files->sentinel, process);
   if (ran.ok()) return 0;
   if (absl::IsCancelled(ran)) {
-    // Use _Exit(), because the node's thread may be in RocksDB's recovery, which cannot be
-    // interrupted. exit() would wait only for close_timeout, and then destroy RocksDB's static
-    // objects.
+    // The process was stopped while its node was opening. The node's thread may still be in
+    // RocksDB's recovery, which cannot be interrupted, so leave with _Exit(). exit() would wait for
+    // that thread only until close_timeout, and then destroy static objects that RocksDB still
+    // uses.
     started->reset();
     std::_Exit(0);
   }

@@ -60,9 +60,9 @@ void NodeAccess::Refresh(const std::vector<MemberStatus>& members) {
     return IsLoopback(RedisAddressOf(each).host);
   };
   const std::string common = secret_.CommonSecret();
-  // In protected mode, keep remote hosts away from a node whose members are all local, for as long
-  // as it accepts peers without a password. That can outlast the Redis port's protected mode, which
-  // ends as soon as a password is set.
+  // The Redis port's protected mode ends as soon as a password is set. But the node still accepts
+  // peers without a password until the other voters have the password too. So if all members are on
+  // this machine, keep refusing remote connections to the node during that time.
   const bool is_exposed = common == kPublicSecret && std::ranges::all_of(members, is_local);
   const MutexLock lock(mutex_);
   common_secret_ = common;
@@ -220,9 +220,11 @@ void NodeAccess::MakeOffers(const NodeStatus& status) {
   const auto offer = [&](const std::optional<Endpoint>& server) {
     if (!server) return;
     // A server that has only the password's hash needs the password itself to derive the group's
-    // secret. Ask() sends it. Send it only to the master that the operator named, or to a server
-    // that proves that it has the hash. With requirepass, servers have their password in plain
-    // text, so one that rejects this node has a different password, and is sent nothing.
+    // secret. Ask() sends the password. Send it only to the master that the operator named, or to a
+    // server that proves that it has the hash.
+    //
+    // Send nothing if this server uses requirepass. The servers of such a deployment have their
+    // password in plain text, so a server that rejects this node simply has a different password.
     const Config present = Completed(config());
     if (present.Text("requirepass").empty() && !present.Text("masterauth").empty() &&
         (server == operators_master_ || ProvesHash(*server, LoginOf(present))))
@@ -245,7 +247,8 @@ std::optional<bool> NodeAccess::AskIfNeeded(const std::string& secret,
   if (CountRefusingVoters(status) > 0) return true;
   if (status.role.role == NodeRole::kMaster) return false;
   if (status.role.master_address.empty()) {
-    // A voter waits for the election. Any other server may need the secret to find its group.
+    // No master is known. A voter postpones the decision until a master has been elected. A node
+    // without a vote keeps the secret, because it may need the secret to find its group.
     return Votes(status.kind) ? std::nullopt : std::optional(true);
   }
   ClientOptions client = ClientCredentials();

@@ -131,8 +131,9 @@ absl::Status NodeFolder::Acquire(const Config& config) {
   if (status.ok()) status = AdoptRestoredData();
   if (status.ok() && !IsThere(path_)) {
     if (IsThere(Sibling(".new") / "placement")) {
-      // Version 0.4 replaced the folder with two renames, and stopped between them. Do the second
-      // rename.
+      // Version 0.4 replaced a server's folder in two steps: it moved the old folder away, and then
+      // renamed the sibling ".new" into its place. A server of that version has stopped between the
+      // two steps, so do the second step now.
       std::error_code error;
       fs::rename(Sibling(".new"), path_, error);
       status = FileStatus(path_, error);

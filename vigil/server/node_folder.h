@@ -36,8 +36,9 @@ absl::StatusOr<std::filesystem::path> SetDataAside(const std::filesystem::path& 
 // Deletes the folders made by SetDataAside() that are no longer needed, and returns their paths. A
 // folder is deleted in either of these cases:
 // - `node` has every write that the folder has. A null `node` has no writes.
-// - An operator's REPLICAOF abandoned the folder, `node` lacks only its last writes, and a newer
-//   folder of this kind exists. Each manual failover leaves such a folder.
+// - An operator's REPLICAOF made the server abandon the folder, `node` lacks only the last writes
+//   of the folder's log, and a newer folder meets the same two conditions. Each manual failover can
+//   leave such a folder, so only the newest one is kept.
 // A folder is always kept if it is unreadable, or holds dropped writes or damaged files.
 std::vector<std::string> RemoveReplaced(const std::filesystem::path& folder, const Node* node);
 

@@ -28,7 +28,8 @@ bool RedisWouldLoadFolder(const Config& config) {
   return config.Flag("appendonly") && fs::exists(manifest, none);
 }
 
-// A Redis that shares `dir` may still be writing to the folder.
+// Returns an error if the append-only folder has an incremental file that is new or has changed
+// since this server recorded it. A Redis that shares `dir` may then still be writing to the folder.
 absl::Status CheckFolderIsUnused(const Config& config) {
   const SeenFiles seen(config);
   std::error_code none;

@@ -22,20 +22,21 @@ namespace vigil::redis {
 
 bool IsAofGuard(const std::string& file);
 
-// Writes the guard if Redis would load the folder, and no file has the guard's name. An error is
-// logged, and the folder then keeps its name.
+// Writes the guard if Redis would load the append-only folder, and no file has the guard's name
+// yet. An error is only logged. Without a guard, RenameOutdatedAof() does not rename the folder.
 void WriteAofGuard(const Config& config, const Process& process);
 
 // Renames the folder once `node` has data on its own disk. Until then the server may need the
 // folder. Returns false if the call is to be repeated later. Errors are logged.
 bool RenameOutdatedAof(Node& node, const Config& config, const Process& process);
 
-// Redis 7 moves the guard into a new folder before it refuses to start. This moves the guard back,
-// and removes that folder.
+// Cleans up after an attempt to start Redis 7 in `dir`. Before Redis refuses to start, it moves the
+// guard into a new append-only folder. This function moves the guard back, and removes that folder.
 absl::Status RestoreAofGuard(const Config& config);
 
-// For a master without data of its own. Returns kFailedPrecondition if the folder has been renamed,
-// and the server would therefore start empty, or with an RDB file from before the move.
+// Call this before a server without data of its own starts as master. Returns kFailedPrecondition
+// if the append-only folder has been renamed, which shows that Vigil once had data here. The server
+// would otherwise start empty, or with an RDB file from before the migration to Vigil.
 absl::Status CheckAofIsNotMissing(const Config& config);
 
 }  // namespace vigil::redis

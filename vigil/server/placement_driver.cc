@@ -8,8 +8,8 @@ namespace {
 
 constexpr absl::Duration kProbePeriod = absl::Seconds(1);
 
-// Adds the peers from Vigil's comments in redis.conf, which survive the loss of the server's
-// folder.
+// Creates a Placement, and adds the servers in `known` to its inputs. Vigil records those servers
+// as comments in redis.conf, so that they are still known if the server's folder is lost.
 Placement PlacementOf(PlacementState state, PlacementSettings settings, const KnownServers& known,
                       bool is_new) {
   settings.replicaof_is_generated =
@@ -143,8 +143,9 @@ absl::Status PlacementDriver::Decide(const Probes& probes, MonoTime now,
     Persist(Refresh(now));
     return done;
   }
-  // Save the state from before the step, so that a server without a vote repeats the REPLICAOF
-  // after a crash. BeforeOpen() saves the new state for the next node.
+  // The node is about to be replaced, but its data have not been moved away yet. So save the state
+  // from before the step. If the process crashes now, a server without a vote finds its REPLICAOF
+  // still pending, and executes it again. BeforeOpen() saves the new state for the next node.
   host_.Save(before.state()).IgnoreError();
   return done;
 }

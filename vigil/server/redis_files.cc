@@ -242,9 +242,9 @@ absl::Status AdoptRedisFiles(const Options& node, const PlacementState& placemen
   const std::string folder = fs::path(node.data_dir).parent_path();
   SeenFiles seen(config);
   WriteAofGuard(config, context.process);
-  // Also record the guard as seen. It is a dummy append-only file that keeps Redis from starting
-  // empty (outdated_aof.h). After a downgrade, version 0.4 would otherwise take it for new data,
-  // and refuse to start.
+  // Also record the guard file as seen. The guard is a dummy append-only file that keeps Redis from
+  // starting empty (outdated_aof.h). If the guard were not in the list, Vigil 0.4 would mistake it
+  // for new data after a downgrade, and refuse to start.
   std::vector<std::string> listed = files;
   if (const std::string& aof = config.Text("appendfilename"); IsAofGuard(aof))
     listed.push_back(aof);
@@ -275,8 +275,9 @@ absl::Status AdoptRedisFiles(const Options& node, const PlacementState& placemen
     const absl::Status saved = seen.Save(listed);
     return has_data ? absl::OkStatus() : saved;
   }
-  // Only a replaced RDB file is restored automatically, and not with appendonly, where Redis
-  // ignores that file too.
+  // Somebody has replaced a Redis file, and the server has data of its own. Restore from the new
+  // file automatically only if it is the RDB file and appendonly is off. With appendonly, Redis
+  // would ignore the RDB file too.
   if (replaced.back() != dump || !seen.exists() || config.Flag("appendonly")) {
     return absl::FailedPreconditionError(
         absl::StrCat(replaced.back(),

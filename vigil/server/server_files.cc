@@ -29,7 +29,8 @@ ServerFiles::ServerFiles(const ServerHost& host, const SentinelConfig& beside)
   }
   if (host.config_file != "/dev/stdin")
     known_ = NotedServers(ReadFile(host.config_file).value_or(ConfigFile{}).text);
-  // Ignore the noted servers if the config file was copied from another server.
+  // Ignore the servers in the config file's comments if the file was copied from another server.
+  // The first recorded voter is always the server that wrote the comments.
   if (!known_.voters.empty() && !addresses_.IsOwn(*Endpoint::Parse(known_.voters.front())))
     known_ = {};
 }

@@ -261,7 +261,8 @@ absl::Status RunServer(ServerHost host, const SentinelConfig& beside, const Proc
     if (!node.ok()) return node.status();
     const auto served = ServeNode(**node, host, membership, sockets, clients, process);
     if (!served.ok()) return served.status();
-    // The port closes for clients first, and then the node hands over.
+    // At shutdown, close the port to Redis clients first. Only then does the node hand over its
+    // role as master.
     const bool stops = process.stopping().stop_requested();
     if (stops || !served->keeps_clients) clients.clear();
     if (stops) {

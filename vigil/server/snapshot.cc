@@ -98,8 +98,8 @@ absl::Status WriteSnapshot(Node& node, const std::string& path, absl::FunctionRe
   const Descriptor result_pipe(ends[0]);
   pid_t child = -1;
   const auto take = [&](Transaction& data) {
-    // Before forking, fix the transaction's time, and trigger the lazy initialization of this
-    // thread's first read.
+    // A transaction reads the clock on first use, and a thread's first read does some lazy
+    // initialization. Trigger both before forking, so that neither happens in the child.
     data.now();
     data.Exists("");
     child = fork();

@@ -101,8 +101,8 @@ class HashHandle : public Handle {
   ReadOf<Target, std::vector<Entry>> Sample(const SampleOptions& options = {}) const;
   ReadOf<Target, std::vector<std::string>> SampleFields(const SampleOptions& options = {}) const;
 
-  // --- Expiry. There is one result for each field. Times are rounded up to milliseconds,
-  // and infinite is never.
+  // --- Expiry of fields. These methods return one result for each field. Times are rounded up to
+  // milliseconds. An infinite time means that the field never expires.
 
   // These set or remove the expiry of fields (HPEXPIRE, HPEXPIREAT, HPERSIST).
   WriteOf<Target, std::vector<FieldExpiry>> Expire(Names fields, Duration ttl,

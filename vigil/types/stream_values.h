@@ -60,8 +60,8 @@ struct ConsumerGroupInfo {
   std::string name = {};
   uint64_t consumers = 0;
   uint64_t pending = 0;
-  // How many of all entries ever added the group has read past. May be unknown (nullopt) after a
-  // Remove or a Seek.
+  // The number of entries that the group has read or skipped, counted from the first entry ever
+  // added to the stream. The number may be unknown (nullopt) after a Remove or a Seek.
   std::optional<int64_t> entries_read = {};
   uint64_t lag = 0;  // The number of entries that are still to be delivered.
   StreamId last_delivered_id = {};

@@ -24,19 +24,19 @@ constexpr uint32_t kTableFormatMax = kRocksDbVersion >= 1004 ? 7 : kRocksDbVersi
 
 rocksdb::DBOptions PinnedDatabaseOptions() {
   rocksdb::DBOptions options;
-  // The format of the write-ahead log, which the code in wal/ also parses.
+  // These options fix the format of the write-ahead log, which the code in wal/ also parses.
   options.wal_compression = rocksdb::kNoCompression;
   options.recycle_log_file_num = 0;
   options.allow_2pc = false;
   VIGIL_PIN_IF_PRESENT(options, track_and_verify_wals, false);
-  // The format of the manifest.
+  // These options fix the format of the manifest.
   options.track_and_verify_wals_in_manifest = false;
   options.atomic_flush = false;
   options.file_checksum_gen_factory = nullptr;
   VIGIL_PIN_IF_PRESENT(options, optimize_manifest_for_recovery, false);
   VIGIL_PIN_IF_PRESENT(options, reuse_manifest_on_open, false);
   VIGIL_PIN_IF_PRESENT(options, fast_sst_open, false);
-  // Other files and column families.
+  // These options decide which other files and column families exist.
   options.persist_stats_to_disk = false;
   VIGIL_PIN_IF_PRESENT(options, write_identity_file, true);
   return options;
@@ -83,7 +83,8 @@ rocksdb::IngestExternalFileOptions PinnedIngestOptions() {
 //
 //   checksum type, 1 byte | kExtendedMagic | 36 bytes | format_version, 4 bytes | kMagic
 //
-// Format 5 has no kExtendedMagic. So a damaged format_version is not taken for a later one.
+// The footer of format 5 has no kExtendedMagic. Checking for that magic keeps a format 5 table with
+// a damaged format_version from being mistaken for a table of a later format.
 std::optional<uint32_t> UnsupportedFormatOf(const std::string& path) {
   constexpr std::string_view kExtendedMagic("\x3e\x00\x7a\x00", 4);
   constexpr uint64_t kMagic = 0x88e241b785f4cff7;

@@ -28,8 +28,8 @@ class RocksDbJobs final : public rocksdb::EnvWrapper {
  public:
   explicit RocksDbJobs(const std::shared_ptr<rocksdb::FileSystem>& files)
       : rocksdb::EnvWrapper(rocksdb::NewCompositeEnv(files)) {
-    // Use the target's file system and clock directly. The wrapper's own would forward each call
-    // through RocksDB's legacy Env interface.
+    // Use the wrapped Env's file system and clock directly. EnvWrapper's default file system and
+    // clock would forward each call through RocksDB's legacy Env interface.
     file_system_ = target()->GetFileSystem();
     system_clock_ = target()->GetSystemClock();
   }

@@ -106,7 +106,8 @@ class RetryingFiles final : public rocksdb::FileSystemWrapper {
   }
 
 #if ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR >= 1108
-  // Uses the base implementation, because the target's would reopen the file without retrying.
+  // Calls FileSystem's default implementation, which reopens the file through this class and so
+  // retries. The wrapped file system's SyncFile() would reopen the file without retrying.
   IOStatus SyncFile(const std::string& path, const FileOptions& file_options,
                     const IOOptions& options, bool use_fsync, IODebugContext* debug) override {
     return rocksdb::FileSystem::SyncFile(path, file_options, options, use_fsync, debug);

@@ -1,8 +1,8 @@
 // Finds the damage to RocksDB's manifest that RocksDB itself overlooks.
 //
-// The manifest lists the tables, in the format of a write-ahead log. RocksDB takes a record with a
-// wrong type or too great a length for a torn end, without looking at its checksum. It then deletes
-// the tables that the rest would have named.
+// The manifest lists the tables, in the format of a write-ahead log. If a record has a wrong type
+// or too great a length, RocksDB takes it for a torn end without looking at its checksum. RocksDB
+// then ignores the rest of the manifest, and deletes the tables that are listed only there.
 #ifndef VIGIL_ENGINE_ROCKSDB_WAL_MANIFEST_H_
 #define VIGIL_ENGINE_ROCKSDB_WAL_MANIFEST_H_
 

@@ -62,7 +62,8 @@ void SyncedMark::Advance(const Value& synced) {
     if (next == value_) return;
     value_ = next;
   }
-  // Two threads may write out of order. The thread that wrote the older value then writes again.
+  // Two threads may write the file at the same time, so an older value could overwrite a newer
+  // value. Therefore check after each write whether value_ has advanced, and if so write again.
   for (Value written; written != next;) {
     written = next;
     const MarkWords words = MarkWords::Of(written);

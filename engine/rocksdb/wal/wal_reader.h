@@ -24,9 +24,9 @@
 
 namespace vigil::engine {
 
-// Returns where the records of a block end: where zeros begin, or at the first part of a record
-// that accepts(type, part) refuses, or else the size of the block. Whether the records before are
-// whole is checked by RocksDB.
+// Returns the offset at which the records of `block` end. That is the offset of the first header of
+// zeros, or of the first record fragment that accepts(type, part) refuses, or else the size of the
+// block. The function does not verify the records before that offset, because RocksDB does.
 size_t RecordsEnd(std::string_view block,
                   absl::FunctionRef<bool(uint8_t type, std::string_view part)> accepts);
 

@@ -6,8 +6,8 @@
 // The logs are a series of files, and a power cut may take the end of one and leave the next one
 // whole. RocksDB reads them one after the other, and would go on beyond the gap.
 //
-// Of the logs that RocksDB still has to read, only the last may have no record.
-// So a log without records, before one that has some, has lost them.
+// Among the logs that RocksDB still has to read, only the last log may legitimately be empty. So if
+// an empty log is followed by a log with records, the empty log has lost its records.
 //
 // Pure. Thread-compatible.
 #ifndef VIGIL_ENGINE_ROCKSDB_WAL_WAL_SEQUENCE_H_
@@ -33,8 +33,9 @@ class WalSequence {
     head_.clear();
   }
 
-  // Takes the next part of a record in that log, with RocksDB's type of the part. Returns false if
-  // records before this log are missing, or the type is damaged.
+  // Processes the next part (fragment) of a record in the current log. `type` is the part's type
+  // from its header (wal_format.h). Returns false if records before this log are missing, or if the
+  // type is damaged.
   bool Add(uint8_t type, std::string_view part) {
     if (!IsWalType(type)) return false;
     if (type == kWalFull || type == kWalFirst) head_.clear();

@@ -3,9 +3,9 @@
 //     | 1..3, synced 0 | 4, synced 3 | ??????? | 10, synced 9 |
 //                                      └ not a torn end: 5..9 were synced
 //
-// The file SYNCED (synced_mark.h) may be a second old after a power cut.
-// Stamps become durable with the log itself, at no cost of a sync. So damage is recognised whenever
-// something survives that was written after its sync.
+// The file SYNCED (synced_mark.h) may be a second old after a power cut. The stamps cover that
+// second: they become durable with the log itself, and need no extra sync. So damage to a synced
+// batch is recognised if any batch survives that was written after that sync.
 //
 // Record boundaries are unknown after a break, so stamps are searched for in the raw bytes. Each
 // stamp begins with a tag, which is a part of the database's random identity. So a stored value

@@ -29,8 +29,8 @@ namespace vigil::engine {
 
 class WalWriter final : public rocksdb::FSWritableFileOwnerWrapper {
  public:
-  // After a sync of at most this many bytes, zeros are written ahead to speed up later syncs.
-  // Writing them costs at most 2 % of what a hundred such syncs save.
+  // After a sync of at most this many bytes, zeros are written ahead to speed up later syncs. After
+  // a larger sync they are not, because the zeros would be used up in too few syncs to pay off.
   static constexpr size_t kSmallSyncBytes = 32 << 10;
   static constexpr size_t kAheadBytes = 256 << 10;
 

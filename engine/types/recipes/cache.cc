@@ -37,7 +37,8 @@ uint64_t MarkOfKey(Invocation& op, const KeyRef& key) {
   return FindMark(BucketOf(op, mark), mark.hash);
 }
 
-// Records that `key` is invalidated at this write's log index. No memory limit refuses the mark.
+// Records that `key` is invalidated at this write's log index. The mark is stored even if memory is
+// full.
 void LeaveMark(Invocation& op, const KeyRef& key) {
   if (!op.MayWrite()) return;
   const MarkId mark = MarkId::Of(key.key);
@@ -160,8 +161,9 @@ void CacheClaim(Invocation& op) {
   }
 }
 
-// A Set or an invalidation that depends on the present entry. An entry counts as present while it
-// has a fresh value. For kAdd, the command's value is the value to store.
+// Adds, increments, touches or deletes an entry, depending on whether it is present. An entry
+// counts as present while it has a fresh value. For kAdd, the command's value is the value to
+// store.
 // Keys: the entry, then its cache. Arguments: CacheUpdateKind, the increment or the time to live.
 // Result: whether the entry was present, the new number.
 void CacheUpdateEntry(Invocation& op) {

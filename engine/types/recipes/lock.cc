@@ -27,8 +27,9 @@ constexpr size_t kLockWaitersMax = 1024;
 // 24 is encoded as the byte '0', and IsBlank() takes a leading digit for the format of version 0.2.
 constexpr int kLockFormat = 1;
 
-// Whether the lock has no state. Version 0.2 stored a text that begins with the ttl, such as "10s".
-// No upgrade rewrites values, so a group may still have such a lock. It is free.
+// Returns true if the lock has no stored state, and so is free. A value that begins with a digit
+// also counts as no state. Version 0.2 stored locks as a text that begins with the ttl, such as
+// "10s", and upgrades do not rewrite such values.
 bool IsBlank(const KeyState& lock) {
   return !lock.exists || (!lock.value.empty() && lock.value[0] >= '0' && lock.value[0] <= '9');
 }
@@ -148,7 +149,8 @@ void LockAcquire(Invocation& op) {
   op.out.Add(takes, lock.state.beat, holder.ttl_ms, holder.AgeAt(op.now()));
 }
 
-// Renews the lock. It must not fail a batch, which also holds the renewals of other leases.
+// Renews the lock. Within a batch, a lock of an unknown format is not an error, because that would
+// also fail the renewals of the other leases in the batch.
 // Arguments: grant. Result: whether that grant still holds the lock.
 void LockRenew(Invocation& op) {
   OpenLock lock(op, /*may_fail=*/!op.in_batch());

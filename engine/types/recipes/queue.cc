@@ -48,8 +48,9 @@ bool IsKnown(Stage stage) {
   return false;
 }
 
-// Fails the rule because of an unknown format. Two rules skip such data instead: the timer has
-// other jobs to move, and a batch of renewals has other leases to renew.
+// Fails the rule because stored data have an unknown format. Does nothing in two cases, in which
+// the data are skipped instead: in the timer, which must still move the other jobs, and in a batch
+// of renewals, which must still renew the other leases.
 void RefuseFormat(Invocation& op, std::string_view what) {
   const std::string_view rule = op.rule().name;
   if (rule != kTimerRule && !(rule == "queue.extend" && op.in_batch()))
@@ -74,7 +75,8 @@ struct JobPlace {
   uint64_t minor = 0;
 };
 
-// The options of a push. They are kept until the job starts over with them.
+// The options of a push. If the pushed id is that of a running job, they are stored with the job,
+// and take effect when that attempt ends and the job starts over.
 struct Rerun {
   static auto Members(auto& self) { return std::tie(self.priority, self.delay_ms); }
 
@@ -106,7 +108,8 @@ class Jobs {
         data_(hash.tree(0, TreeOrder::kHash)),
         index_(hash.tree(1, TreeOrder::kKey)) {}
 
-  // The master's own time, also in a transaction that a replica has proposed.
+  // Returns this node's time in milliseconds. When the master replays a transaction that a replica
+  // has run, this is the master's time, and not the time of the replica's run.
   uint64_t now() const { return static_cast<uint64_t>(op_.workspace().LocalNow().ms); }
   uint64_t After(int64_t ms) const {
     return now() + static_cast<uint64_t>(std::clamp<int64_t>(ms, 0, kDurationMsMax));

@@ -1,4 +1,5 @@
-// The rules that combine sorted sets. An operand may also be a set, whose scores are all 1.
+// The rules (command implementations) that combine sorted sets. An operand may also be a plain set,
+// whose members all count as having the score 1.
 #include <algorithm>
 #include <cmath>
 #include <cstdint>

@@ -1,5 +1,6 @@
-// The rules of geospatial indexes: sorted sets whose scores are geohashes. A point is a longitude
-// and a latitude. A query is a vigil::GeoQuery.
+// The rules (command implementations) of geospatial indexes, which are sorted sets whose scores are
+// geohashes. In the lists of arguments below, a point is a longitude and a latitude, and a query is
+// a vigil::GeoQuery.
 #include <algorithm>
 #include <cstdint>
 #include <optional>

@@ -1,4 +1,5 @@
-// Geohashes: places as scores, such that near places tend to have near scores.
+// Geohashes: encodes places on the earth as scores of a sorted set, such that nearby places tend to
+// have similar scores.
 //
 // The map is halved 26 times in each direction, and the 52 choices, longitude and latitude in turn,
 // are the bits of the score. So a prefix is a cell of the map, and the places in a cell are a range

@@ -1,5 +1,5 @@
-// The rules on single sorted sets. An entry is a member and its score; a range is a
-// vigil::SortedRange.
+// The rules (command implementations) that work on a single sorted set. In the lists of arguments
+// below, an entry is a member and its score, and a range is a vigil::SortedRange.
 #include <algorithm>
 #include <cmath>
 #include <cstdint>

@@ -30,8 +30,8 @@ std::string_view MemberIn(std::string_view key) {
   return key.substr(std::min(kScoreBytes, key.size()));
 }
 
-// Returns the score in `key` without its trailing zero bytes, for the index. That halves the size
-// of most integer scores.
+// Returns the value to store in the index from member to score: the encoded score at the start of
+// `key`, without its trailing zero bytes. Dropping them halves the size of most integer scores.
 std::string_view IndexValueIn(std::string_view key) {
   return key.substr(0, key.find_last_not_of('\0', kScoreBytes - 1) + 1);
 }

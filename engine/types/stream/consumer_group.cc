@@ -71,7 +71,8 @@ void ConsumerGroup::Save() {
 // --- The cursor
 
 void ConsumerGroup::Advance(EntryId id) {
-  // Incrementing the count is correct only if no entry from the cursor on was trimmed or deleted.
+  // Increment entries_read only if no entry from the cursor on was trimmed or deleted, because the
+  // count would otherwise miss those entries. In all other cases, ask the stream for the count.
   entries_read = entries_read && last_id >= stream_.IdAt(0) && !stream_.HasGapFrom(last_id)
                      ? *entries_read + 1
                      : stream_.AddedUpTo(id);

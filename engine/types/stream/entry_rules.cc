@@ -1,5 +1,5 @@
-// The rules of streams, apart from consumer groups. An id is two integers, and an entry is its id
-// and a list of (name, value).
+// The rules (command implementations) of streams, apart from consumer groups. In arguments and
+// results, an id is two integers, and an entry is its id and a list of (name, value).
 #include <algorithm>
 
 #include "engine/types/stream/consumer_group.h"

@@ -6,8 +6,8 @@
 namespace vigil::engine {
 namespace {
 
-// The limit on the field names that a stream stores once for all entries. It is small, because
-// every write copies the metadata that hold them.
+// Limits the total size of the field names that a stream stores once, in its metadata, instead of
+// in each entry. The limit is small, because every write copies the metadata.
 constexpr size_t kSharedNamesBytesMax = 256;
 
 std::string NamesToShare(TupleReader fields) {

@@ -37,7 +37,8 @@ class Stream {
   EntryId IdAt(uint64_t rank) const { return EntryId::OfKey(entries().At(rank).key); }
   // Visits at most `count` entries after `id`.
   void VisitAfter(EntryId id, uint64_t count, Tree::Visitor visit) const;
-  // Writes the id and a list of (name, value). Returns whether there is room for more.
+  // Writes an entry to `out`, as its id and a list of (name, value). Returns false if `out` is
+  // full.
   bool WriteEntry(const Element& entry, TupleWriter<>& out) const;
 
   // `fields` is a list of (name, value). REQUIRES: id > last_id.
@@ -53,7 +54,7 @@ class Stream {
 
   // Returns an unused number for a group or a consumer. It is never 0.
   uint64_t NewNumber();
-  // Stores the members below, and returns whether they have changed.
+  // Stores the data members below in the collection's metadata. Returns true if they have changed.
   bool Save();
 
   EntryId last_id;

@@ -211,8 +211,10 @@ void CacheCore::AddFill(const Load& load, SharedEntry entry, const CacheLimits& 
   const bool is_too_large = entry->encoded_bytes() > limits.max_value_bytes;
   load.cache.status.dropped_fills += is_too_large;
   if (is_too_large || entry->expires_at <= now) {
-    // The new value cannot be cached. Store a tombstone instead if a stale value must stop being
-    // served, or if the load's exclusive right to load the key (its claim) must be released.
+    // The loaded value cannot be cached, because it is too large or has already expired. Store a
+    // tombstone (an entry that is never served) in its place in two cases: to replace a stale value
+    // that would otherwise still be served, or to release the load's exclusive right to load the
+    // key (its claim).
     if (load.stale_until <= now && load.claim == 0) return;
     entry = std::make_shared<const CacheEntry>(
         CacheEntry{.kind = CacheEntry::Kind::kTombstone,

@@ -40,8 +40,10 @@ struct Load {
   const WallTime stale_until;  // The expiry of the stale value, or zero if there is none.
 
   // The remaining fields are mutable state, protected by the same lock as CacheCore.
-  // The owner ID under which the load has asked for the group-wide exclusive right to load its key
-  // (CacheOptions::once_per_group), or 0.
+  //
+  // If the load has asked the master for the exclusive right to load its key
+  // (CacheOptions::once_per_group), the ID that identifies the load as the owner of that right.
+  // Otherwise 0.
   uint64_t claim = 0;
   std::set<uint64_t> callers = {};
   bool ended = false;

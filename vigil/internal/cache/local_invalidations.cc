@@ -41,10 +41,11 @@ void LocalInvalidations::OnAnswer(const Invalidation& invalidation, std::optiona
       Remove(it);
       return;
     }
-    // The master has logged the invalidation, but this node does not have the record yet. If
-    // OnLogEnd() finds this node in another epoch than the record's, it assumes that a failover may
-    // have lost the record, and has the invalidation resent. A node that is still in an earlier
-    // epoch is merely behind, so remember that epoch as an exception.
+    // The master has logged the invalidation, but this node does not have the record yet.
+    // OnLogEnd() normally resends an invalidation if this node's epoch differs from the record's,
+    // because a failover may have lost the record. If this node is still in an earlier epoch, it is
+    // merely behind. Remember that epoch, so that OnLogEnd() does not resend while the node stays
+    // in it.
     item.followed = end->epoch < record->epoch ? end->epoch : Epoch{};
   }
   Keep(it, record ? State::kDelivered : State::kUndelivered);

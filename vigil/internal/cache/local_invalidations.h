@@ -73,8 +73,9 @@ class LocalInvalidations {
     bool is_kept = false;  // True if the invalidation has outlived its call.
     bool has_failed = false;
     Position record = {};  // In kDelivered, the position of the write.
-    // Set if this node was still in an earlier epoch than `record` when the master answered: that
-    // earlier epoch. While the node stays in it, the node is merely behind, and nothing is resent.
+    // This node's epoch at the time of the master's answer, if that epoch was earlier than the
+    // epoch of `record`. Otherwise unset. While the node stays in this epoch it is merely behind
+    // the master, so the invalidation is not resent.
     Epoch followed = {};
   };
   // Indexed by the key's hash, and then by the key.

@@ -27,8 +27,8 @@ void PendingFills::Add(Fill fill, bool is_local, size_t bytes_max) {
   while (!slots_.empty() && bytes_ + bytes > bytes_max)
     Remove(slots_.begin(), /*counts_as_dropped=*/true);
 
-  // The slot joins slots_ only after it is in by_key_, so a failed allocation leaves the two
-  // consistent.
+  // Build the list element in a temporary list, and move it to slots_ only after by_key_ refers to
+  // it. A failed allocation then leaves slots_ and by_key_ consistent.
   Slots added;
   const auto slot = added.insert(added.end(), {std::move(fill), bytes});
   by_key_.emplace(slot->fill.key, slot);

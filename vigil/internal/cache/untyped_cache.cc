@@ -324,8 +324,9 @@ Deferred<UntypedCache::Updated> UntypedCache::DeferUpdate(std::string_view key, 
 
 const std::string& UntypedCache::name() const { return handle_->name; }
 
-// If the cache's name or options are invalid, or in a forked child, returns kQuorum. A transaction
-// that invalidates entries of the cache then does not fall back to a weaker Ack.
+// Returns kQuorum if the cache's configured Ack is not available, because its name or options are
+// invalid or the process is a forked child. A transaction that invalidates entries of the cache
+// uses this Ack, and should not silently get a weak one.
 Ack UntypedCache::ack() const {
   return handle_->valid.ok() && !handle_->guard.forked() ? handle_->ResolveAck() : Ack::kQuorum;
 }

@@ -10,8 +10,9 @@
 namespace vigil {
 namespace {
 
-// GrpcServer limits the number of concurrent calls on a connection, and long polls must leave room
-// for other calls. Waits beyond this limit send a short poll every kShortPollPause.
+// The maximum number of waits that use a long poll. GrpcServer limits the number of concurrent
+// calls on a connection, and long polls must leave room for other calls. Further waits send a short
+// poll every kShortPollPause.
 constexpr int kLongPollsMax = 24;
 constexpr absl::Duration kShortPollPause = absl::Milliseconds(100);
 

@@ -1,5 +1,6 @@
 // ClientWaits: notifies a client's waiting call, such as a blocking pop, when another attempt is
-// likely to succeed. It sends long polls to the master's TurnWaiter.
+// likely to succeed. It sends long polls to the master, which answers when there is something for
+// the call to get (write/turn_waiter.h).
 //
 // Thread-safety: thread-safe.
 // Lifetime: the transport must outlive Stop(), and must be closed before this object is destroyed.

@@ -2,9 +2,10 @@
 // polls the master for the changes after it (watch/change_poll.h). After a failover, the client
 // simply polls the new master.
 //
-//   Add ─┬───────────────────────────▶ follows: all in one long poll
-//        └─ initial ─▶ loads: one at ─▶   │
-//                      a time ◀───────────┘ with initial: a gap, or a swap
+//   Add ─┬─ without `initial` ───────────────▶ follows the log
+//        └─ with `initial` ─▶ loads the keys ─▶      │
+//                                   ▲                │ with `initial`: after a gap,
+//                                   └────────────────┘ or a swap of databases
 //
 // One poll follows the log for all watches. Another poll loads the keys for one watch that has
 // WatchOptions::initial, and does so again after a gap or a swap of databases. A client therefore

@@ -70,7 +70,8 @@ void GroupView::ChooseBest() {
 
   std::set<std::string> wanted = seeds_;
   for (const MemberStatus& node : Nodes()) wanted.insert(node.address);
-  // Keep the peer with the best report. Otherwise the view would fall back to an older report.
+  // Forget the addresses that are neither seeds nor nodes of the group. Make an exception for the
+  // peer that gave the best report, because without it the view would fall back to an older report.
   std::erase_if(peers_, [&](const auto& each) {
     return !wanted.contains(each.first) && &each.second != best;
   });

@@ -48,7 +48,8 @@ class GroupView {
   // Records a node's report. Returns false if the report is not accepted. A report from another
   // group, or with an incompatible protocol, counts as a failure.
   bool OnReport(const std::string& address, admin::NodeReport report);
-  // Records a failed poll. If `tentative` is true (see admin::RpcResult), the address does not yet
+  // Records a failed poll. `tentative` is true if the failure does not prove that the node is
+  // unreachable, for example because its host name is not resolved yet. The address then does not
   // count as tried.
   void OnFailure(const std::string& address, absl::Status why, bool tentative = false);
 

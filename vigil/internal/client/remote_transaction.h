@@ -10,8 +10,9 @@
 //   ◀─ the Proposal (write/proposal.h)
 //
 // Each step checks that nothing the run has read has changed, so the body sees a consistent
-// snapshot. After a step has failed, reads keep returning the fetched values. A read has no way to
-// report an error, and the body may rely on a key's existence.
+// snapshot. After a step has failed, reads keep returning the values that were fetched earlier.
+// They do not report the keys as missing, because a read cannot return an error and the body may
+// rely on a key that it has already seen.
 //
 // Thread-safety: an object may be used only by the thread that created it.
 #ifndef VIGIL_INTERNAL_CLIENT_REMOTE_TRANSACTION_H_

@@ -38,9 +38,10 @@ inline bool InheritsEviction(const Options& options, const Options& opened) {
 
 class LivePolicy {
  public:
+  // `own` is the policy that this node asks for, and `opened` are the options given to Open.
   // `own.limits` apply until the group has recorded its limits. They differ from the limits in
-  // `opened` if more databases have keys than `opened` allows. `engine` must have been opened with
-  // `opened`.
+  // `opened` if the stored data use more databases than `opened` allows. `engine` must have been
+  // opened with `opened`.
   LivePolicy(const replication::Policy& own, const Options& opened, engine::Engine& engine,
              const replication::MemberPort& member, Logger logger);
 

@@ -21,7 +21,8 @@ std::string RemedyOfGroup(const Survey& survey) {
   }
   if (survey.unavailable_reason().empty()) return {};
   const NodeStatus* const master = survey.Find(survey.topology.master);
-  if (master != nullptr && !master->health.ok()) return {};  // RemedyOfNode() covers this case.
+  // RemedyOfNode() gives the advice for a master whose storage is full or has failed.
+  if (master != nullptr && !master->health.ok()) return {};
   const auto is_missing = [&](const TopologyNode& node) { return survey.StateOf(node) != "ok"; };
   if (master != nullptr && std::ranges::none_of(survey.topology.nodes, is_missing)) {
     return "If the master has too few replicas, add one with `vigil-cli member add NAME`, or lower "

@@ -22,7 +22,9 @@ constexpr uint64_t kCopyMask = (uint64_t{1} << kCopyBits) - 1;
 
 uint64_t WriteOfCall(uint64_t call) { return call >> kCopyBits; }
 
-// Converts a kUncommitted reply to the kUnknown reply that applies until its record is committed.
+// Converts a kUncommitted reply (applied, and successful once its record is committed) to a
+// kUnknown reply (applied, but the Ack is not reached). That is the write's result as long as this
+// node has not seen the record committed.
 ForwardReply AsUnknown(ForwardReply reply) {
   reply.kind = Kind::kUnknown;
   reply.status = absl::DeadlineExceededError("the quorum did not acknowledge in time");
@@ -148,8 +150,9 @@ void ForwardCore::OnCommitted(uint64_t call, bool committed, MonoTime now) {
     write->done->kind = Kind::kDone;
     Done(WriteOfCall(call), *write, *std::exchange(write->done, {}), now);
   } else {
-    Retry(WriteOfCall(call), *write,
-          now);  // Resend the write. The master then waits for the quorum itself.
+    // This node could not see the commit. Resend the write, so that the master waits for the quorum
+    // itself.
+    Retry(WriteOfCall(call), *write, now);
   }
 }
 
@@ -237,8 +240,9 @@ void ForwardCore::OnTime(MonoTime now) {
       // use the receipt to wait for that.
       End(number, *std::move(write.done));
     } else if (now < write.caller_deadline) {
-      // commit_wait_max has passed. Restore the caller's deadline, and resend the write if this
-      // node still has not seen it committed.
+      // The deadline that has passed is only the shorter one for seeing the write committed
+      // (commit_wait_max). Restore the caller's deadline, and resend the write if this node still
+      // has not seen the commit.
       SetDeadline(number, write, write.caller_deadline);
       if (write.state == State::kCommitting) Retry(number, write, now);
     } else {
@@ -286,7 +290,9 @@ MonoTime ForwardCore::next_time() const {
     if (next <= opens_at) break;  // No write can be sent before the window opens.
     const Write& write = writes_.at(number);
     next = std::min(next, std::max(write.retry_at, opens_at));
-    if (write.lost) break;  // Flush() sends no later write before a lost write.
+    // Later writes cannot be due sooner, because Flush() holds them back until a write that was
+    // lost on a broken connection has been resent.
+    if (write.lost) break;
   }
   return next;
 }

@@ -17,8 +17,10 @@
 // sooner. The master answers each batch at once, so a write that waits for its Ack does not delay
 // other writes.
 //
-// Each transmission of a write is called a *copy*. A write keeps its slot and sequence number until
-// it ends, so every master recognises all copies as the same write (write_session.h).
+// Each transmission of a write is called a *copy*. A sender has a fixed number of *slots*, each of
+// which carries one write at a time and numbers its writes in sequence. A write keeps its slot and
+// sequence number until it ends, so every master recognises all copies as the same write
+// (write_session.h).
 //
 // A write is *in doubt* when a copy was sent and its answer is missing, so that the copy may have
 // been applied. The refusal of another copy then no longer means that nothing was applied. Only a
@@ -79,8 +81,10 @@ struct ForwardCoreOptions {
   absl::Duration retry_max = absl::Milliseconds(200);
   // After the master's answer, the caller waits at most this long for the write to reach this node.
   absl::Duration catch_up_max = absl::Seconds(1);
-  // How long to wait for this node to see a commit before the write is resent. If this node lags,
-  // the master reaches a quorum sooner with the other members.
+  // The master may reply to a quorum write before the write is committed, and leave it to this node
+  // to see the commit in its own log. This is how long the node waits for that before it resends
+  // the write. The master then waits for the quorum itself, which is faster if this node lags
+  // behind the other members.
   absl::Duration commit_wait_max = absl::Milliseconds(250);
   // The maximum size of a batch. A larger write is sent alone. Every node accepts messages of twice
   // this size.
@@ -154,7 +158,8 @@ class ForwardCore {
   // Gives `slot` to the next write that begins. Returns false if the slot is in use.
   bool Prefer(uint32_t slot);
   void OnRoute(const std::optional<ForwardRoute>& route, MonoTime now);
-  // Sets whether several batches may be in flight (kProtocolWithBatchWindow). The default is true.
+  // Sets whether several batches may be in flight. The default is true. A replica may use this only
+  // from the protocol version kProtocolWithBatchWindow on.
   void set_pipelining(bool on) { window_.set_pipelining(on); }
   // OnAnswer() and OnBroken() receive the events of ForwardTransport::Listener.
   void OnAnswer(ForwardAnswer answer, MonoTime now);

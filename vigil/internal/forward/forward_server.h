@@ -55,9 +55,9 @@ class ForwardServer final : public ForwardHandler {
   ForwardingStatus counters() const { return {.received = received_, .duplicates = duplicates_}; }
 
  private:
-  // If the Ack of a pop takes longer than this, the master sends the popped element early, and the
-  // sender asks again for the Ack. An answer at the deadline could arrive too late, and the element
-  // would be lost.
+  // If the Ack of a pop takes longer than this, the master sends the popped element without waiting
+  // further, and the sender asks again for the Ack. If the master waited until the pop's deadline,
+  // its answer could arrive after the sender has given up, and the element would be lost.
   static constexpr absl::Duration kPopReplyDelayMax = absl::Milliseconds(250);
 
   // The longest time that a finished reply waits for the rest of its batch.
@@ -90,10 +90,12 @@ class ForwardServer final : public ForwardHandler {
   const Clock& clock_;
   std::atomic<uint64_t> received_{0};
   std::atomic<uint64_t> duplicates_{0};
-  // How many more writes of clients may wait for their Ack. Clients get only half of the permits.
+  // How many more writes from clients may wait for their Ack. Together, clients may use only half
+  // of the constructor's `permits`.
   std::atomic<int64_t> client_permits_;
   Mutex mu_;
-  // The two tables are separate, so that clients cannot use up the room of the group's nodes.
+  // The sessions of nodes and of clients are kept in separate tables of limited size, so that
+  // clients cannot crowd out the group's nodes.
   SessionTable node_sessions_ ABSL_GUARDED_BY(mu_);
   SessionTable client_sessions_ ABSL_GUARDED_BY(mu_);
   AttachedAnswers attached_ ABSL_GUARDED_BY(mu_);

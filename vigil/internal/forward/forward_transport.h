@@ -81,7 +81,7 @@ struct ForwardReply {
   bool duplicate = false;  // True if the result comes from an earlier copy of the write.
   absl::Status status;     // Can be OK only for kDone and kUncommitted.
   Receipt receipt;         // Set for kDone and kUnknown. Empty if nothing was applied.
-  std::string outcome;     // Outcome::tuple. Set for a successful kDone, and for kUnknown.
+  std::string outcome;     // The encoded result. Set for a successful kDone, and for kUnknown.
   bool popped = false;     // True if `outcome` holds popped elements (Outcome::popped).
   // Set for kUncommitted: the index of the record that holds the result, and whether the write
   // changed any data.

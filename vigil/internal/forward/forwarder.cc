@@ -17,8 +17,9 @@
 namespace vigil {
 namespace {
 
-// The maximum number of actions that a calling thread executes, including actions for other
-// callers' writes. This is enough to handle the answer to a full batch.
+// A thread that forwards a write also executes the queued actions of ForwardCore, including those
+// for other callers' writes. After this many actions it leaves the rest to the forwarder's own
+// thread. The number is enough to handle the answer to a full batch.
 constexpr size_t kActionsMax = 4 * kSessionSlots;
 
 absl::StatusOr<Outcome> OutcomeOf(const Command& command,

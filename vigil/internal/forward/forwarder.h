@@ -82,7 +82,8 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
   // Stores the route to the master. The forwarder's thread or the next write passes it to the core.
   void SetRoute(std::optional<ForwardRoute> route);
 
-  // Handles an answer that arrived on the replication stream (Replicator's `on_attachment`).
+  // Handles the master's answer to forwarded writes, if the master has attached the answer to its
+  // replication stream (Replicator's `on_attachment`).
   void OnAttachment(std::string_view attachment);
 
   // Sends the command and waits for the result, no longer than its timeout.
@@ -147,8 +148,9 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
   void Execute(ForwardCore::CatchUp& wait);
   void Execute(ForwardCore::Finish& finish);
   void Execute(ForwardCore::KeepOnly& keep);
-  // If the write of `finish` has reached the level of a combined Ack, begins the Wait for its
-  // replicas. Returns whether the Wait has begun; if it cannot, `finish` gets the error.
+  // Handles a finished write that has a combined Ack (see CombinedWait). If the write has reached
+  // the Ack's level, begins the Wait for its replicas. Returns true if the Wait has begun. If the
+  // Wait cannot begin, stores the error in `finish`.
   bool BeginCombinedWait(ForwardCore::Finish& finish) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void ApplyRoute(MonoTime now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool TakeLeftActions();

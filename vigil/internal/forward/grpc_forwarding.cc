@@ -163,8 +163,9 @@ class GrpcForwardTransport final : public ForwardTransport {
     const auto [stream, is_new] = StreamTo(address, listener);
     if (stream == nullptr)
       return listener.OnBroken(batch.number, NotSentError(batch, "this node is closing"));
-    // Never send this batch on a new stream, even if that stream is ready. The batch may have been
-    // built before the old stream broke, and would overtake the lost writes.
+    // If the stream was only just created, fail the batch instead of sending it, even if the stream
+    // is ready. The batch may have been built before the previous stream broke. It would then
+    // overtake the writes that were lost with that stream.
     if (!is_new && stream->Send(batch)) return;
     stream->CloseIfOutdated();
     listener.OnBroken(batch.number, NotSentError(batch, stream->failure()));

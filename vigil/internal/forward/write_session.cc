@@ -10,7 +10,8 @@ constexpr char kFormat = 1;
 
 enum Flags : uint8_t { kKept = 1, kUnchanged = 2, kDoneAgain = 4, kPopped = 8 };
 
-// The reason of an error is stored above the bits of its code.
+// The error of a write is stored as one integer. The status code takes this many low bits, and
+// Vigil's more detailed error code (Reason) takes the bits above them.
 constexpr int kReasonShift = 5;
 
 bool TakeSequences(std::string_view& bytes, std::vector<uint64_t>& sequences) {

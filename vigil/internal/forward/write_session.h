@@ -104,8 +104,9 @@ class SessionTable {
  public:
   explicit SessionTable(size_t slots_max = kUsedSlotsMax) : slots_max_(slots_max) {}
 
-  // Counts `slot` as used. Returns false if there is no room for it. A known session is refused
-  // further slots only at twice the limit, and always keeps the slots that it has used.
+  // Counts `slot` as used. Returns false if there is no room for it. A new session is refused once
+  // the table has reached its limit. A known session may add slots until the table reaches twice
+  // the limit, and may always reuse the slots that it already has.
   // REQUIRES: slot < kSessionSlots.
   bool Register(const SessionId& session, uint32_t slot, MonoTime now) {
     if (slots_ >= slots_max_) Expire(now);

@@ -51,7 +51,8 @@ Value ToValue(engine::Entry&& entry) {
   return {std::move(entry.value), entry.version, ToTime(entry.expires_at)};
 }
 
-// If this were inlined, g++ would warn that the destroying operator delete does not match `new`.
+// Do not inline this function. If it were inlined, g++ would warn that NodeImpl's destroying
+// operator delete does not match this `new`.
 [[gnu::noinline]] std::unique_ptr<NodeImpl> NewNode(const Options& options, const Clock* clock) {
   return std::unique_ptr<NodeImpl>(::new NodeImpl(options, clock));
 }

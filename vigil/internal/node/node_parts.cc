@@ -249,7 +249,8 @@ void NodeParts::HandOver(absl::Duration timeout) {
 absl::Status NodeParts::StopOnce() {
   const absl::Duration half = options.close_timeout / 2;
   const MonoTime halfway = clock.Mono() + (half - drained_for_);
-  // Hand over now, when new writes are refused but the replicas are still connected.
+  // If this node is the master, hand the role over to a replica now. At this point new writes are
+  // refused, but the replicas are still connected.
   if (started_ && handovers) HandOver((half - drained_for_) / 2);
   if (started_) AwaitQuorumBeforeClose(*engine, *replicator, clock, halfway);
   if (shortage_ != nullptr) {

@@ -78,7 +78,7 @@ struct NodeCallbacks {
   const Logger logger = reporter.logger();
   const decltype(Options::on_progress) on_progress = reporter.on_progress();
   const DroppedListener on_dropped_writes;
-  // Begins to run callbacks when the node is open.
+  // The executor holds back all callbacks until the node is open.
   Executor executor{{.begun = false, .exceptions = reporter.exceptions()}};
   RoleFeed roles{executor};
   EventFeed events;

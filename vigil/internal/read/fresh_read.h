@@ -8,8 +8,8 @@
 //                 │    ─▶ what was seen is committed, in the same epoch ─▶ done
 //                 └────── no: the master has changed
 //
-// A linearizable read reads first, and then waits until what it saw is committed, because the
-// memory of master and replicas is ahead of the commit.
+// A linearizable read first reads the data, and then waits until that data is committed. The wait
+// is needed because the master and the replicas apply writes to memory before they are committed.
 //
 // Thread-safety: Cancel() may be called from any thread. `run` must run the steps one after the
 // other. No thread waits.

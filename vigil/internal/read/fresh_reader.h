@@ -2,7 +2,7 @@
 //
 // Thread-safety: thread-safe.
 // Lifetime: the arguments of the constructor must outlive it.
-// Invariant: after Stop() no read waits, and each that had begun was answered.
+// Invariant: after Stop() no read is waiting, and every read that had begun has been answered.
 #ifndef VIGIL_INTERNAL_READ_FRESH_READER_H_
 #define VIGIL_INTERNAL_READ_FRESH_READER_H_
 

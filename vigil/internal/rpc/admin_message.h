@@ -136,7 +136,9 @@ struct InspectRequest {
 
 struct ScanReply {
   ScanPage page;
-  uint64_t run = 0;  // The run of the node (PollReply::run) in which the cursor is valid.
+  // Identifies the current start of the node (PollReply::run). The page's cursor is valid only
+  // until the node restarts.
+  uint64_t run = 0;
 };
 
 struct ScanRequest {
@@ -223,7 +225,8 @@ struct DryRunReply {
   bool popped = false;
   absl::Status refusal = {};
   uint64_t reason = 0;
-  std::vector<FoundKey> found = {};  // The state of each key of `reads` after the step.
+  // The state of each key of DryRunRequest::reads after the step.
+  std::vector<FoundKey> found = {};
   absl::Time now = {};
   ReadPoint point = {};
   uint64_t swapped_at = 0;  // The log index of the last swap of databases.

@@ -75,7 +75,8 @@ AdminServer::SharedReservation AdminServer::NewReservation() const {
 
 void AdminServer::Serve(Request request, absl::Duration timeout, Answer answer,
                         SharedReservation reservation) {
-  // A waiting request takes up to kRequestBytesMax.
+  // The maximum number of requests that may wait for a thread of one pool. The limit bounds memory,
+  // because each waiting request takes up to kRequestBytesMax.
   constexpr size_t kWaitingMax = 32;
   if (reservation == nullptr) reservation = NewReservation();
   Node* const node = node_;

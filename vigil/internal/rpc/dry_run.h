@@ -10,9 +10,10 @@
 
 namespace vigil::admin {
 
-// Runs one step, and fills in all fields of the reply except `point` and `swapped_at`. An error
-// ends this run of the transaction. Returns kAborted if a key that the transaction has read has
-// changed.
+// Runs one step, and fills in all fields of the reply except `point` and `swapped_at`. Returns
+// kAborted if a key that the transaction has read has changed since. A returned error ends the
+// current attempt of the transaction. An error of the step's own command is not returned, but is
+// stored in DryRunReply::refusal.
 absl::StatusOr<DryRunReply> DryRun(const DryRunRequest& request, engine::Engine& engine);
 
 }  // namespace vigil::admin

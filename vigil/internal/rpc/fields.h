@@ -4,9 +4,9 @@
 //
 //   VisitFields(s, visit)  calls  visit("role", s.role), visit("epoch", s.epoch), ...
 //
-// A member that is missing from its table does not compile. One that is missing from the .proto
-// file fails tests/vigil/rpc/wire_test.cc. The tables of NodeStatus and its counters have more
-// columns, and are in metrics/status_table.h.
+// If a struct member is missing from its table, this file does not compile. If the member is
+// missing from the .proto file, tests/vigil/rpc/wire_test.cc fails. The tables of NodeStatus and
+// its counters have more columns, and are in metrics/status_table.h.
 #ifndef VIGIL_INTERNAL_RPC_FIELDS_H_
 #define VIGIL_INTERNAL_RPC_FIELDS_H_
 
@@ -44,7 +44,7 @@ struct NamedCounter {
 template <size_t>
 struct AnyValue {
   template <typename T>
-  operator T() const;  // It initializes any member.
+  operator T() const;  // Converts to any type, so an AnyValue can initialize any struct member.
 };
 
 // Returns true if the aggregate `Struct` has at least sizeof...(kIndex) members.

@@ -18,7 +18,8 @@ namespace vigil::admin {
 
 class ReplyBudget {
  public:
-  // A reply of at most this size is never refused. gRPC keeps about as much for the call itself.
+  // A reply of at most this size is never refused, because gRPC uses about that much memory for
+  // each call anyway.
   static constexpr size_t kSmallReplyBytes = 16 << 10;
 
   // Returns the budget of a node with this memory limit, where 0 means no limit.
@@ -36,8 +37,8 @@ class ReplyBudget {
     Reservation& operator=(const Reservation&) = delete;
 
     // Reserves room for a reply of `bytes`, unless this object has reserved room already. Any size
-    // is granted while some room is left, so the last reply can exceed the limit. Returns
-    // kUnavailable otherwise, after which clients try again.
+    // is granted while some room is left, so the last reply can exceed the limit. If no room is
+    // left, returns kUnavailable, which makes the client try again.
     absl::Status Acquire(size_t bytes) {
       if (bytes <= kSmallReplyBytes || bytes_ != 0) return absl::OkStatus();
       if (used_->fetch_add(bytes) < limit_) {

@@ -194,9 +194,10 @@ ChangeReader::Progress ChangeReader::Read(const replication::LogFacts& facts, ui
     // Continue with the records that remain.
     const uint64_t in_memory = source_.engine.status().log_first_index;
     if (in_memory > cursor_.next()) {
-      // The first time, skip to the oldest readable record. That record is the next to be trimmed,
-      // so a slow subscriber could get one gap after another. The second time in a row, skip to the
-      // end.
+      // Skip ahead and report the skipped records as a gap. The first time that the subscriber
+      // falls behind, skip to the oldest readable record. But that record is the next to be
+      // trimmed, so a slow subscriber could get one gap after another. If the subscriber falls
+      // behind twice in a row, therefore skip to the end of the log.
       const uint64_t first = std::exchange(fell_behind_, true)
                                  ? std::max(in_memory, end + 1)
                                  : source_.engine.FirstReadable(cursor_.next(), in_memory);

@@ -60,7 +60,8 @@ class ChangeReader {
   // Returns kInvalidArgument if an option is out of range.
   static absl::Status Check(const WatchOptions& options, int databases);
 
-  // If `start` is set, the reader waits until this node's log has reached the position it returns.
+  // `start` is an optional function that returns the position at which the subscription begins
+  // (group_now.h). If it is set, the reader waits until this node's log has reached that position.
   // REQUIRES: the options have passed Check().
   ChangeReader(const Source& source, const WatchOptions& options, Now start,
                size_t initial_bytes_max = SIZE_MAX);

@@ -154,7 +154,9 @@ void ChangeStream::Stop() {
 MonoTime ChangeStream::Run() {
   State& state = *state_;
   while (true) {
-    std::optional<uint64_t> seen;  // The count of `state.log`, if the thread will sleep on it.
+    // How often the signal `state.log` has been notified so far. Set only if the thread will sleep
+    // until the next notification.
+    std::optional<uint64_t> seen;
     std::vector<std::shared_ptr<Watcher>> ready;
     std::vector<std::shared_ptr<ChangePoll>> polls;
     {

@@ -52,8 +52,8 @@ class ChangeStream {
   // are too many polls.
   absl::Status Poll(ChangePoll::Request request);
 
-  // To be called when the facts have changed: more is committed, or a full sync has begun or ended.
-  // Does not block, and does nothing without subscribers.
+  // Call this when the result of `facts` has changed: more records are committed, or a full sync
+  // has begun or ended. Does not block, and does nothing if there are no subscribers.
   void Wake();
   // Returns true if there is a subscriber or a poll, so that Wake() must be called when the commit
   // index advances. When the result becomes true, engine.progress() is notified, so that a thread

@@ -56,9 +56,10 @@ class RoleFeed {
 
 // EventFeed: delivers events to the application, in order, on the callback thread.
 //
-// Every event counts, not only the latest. But an application that blocks must not hold up the
-// sentinel. So at most kEventsMax events wait; a further one pushes out the oldest, and the next
-// event that is delivered says how many are missing before it.
+// Unlike RoleFeed, this feed delivers every event, and not only the latest. But an application that
+// blocks must not delay the sentinel. So at most kEventsMax events are queued, and a further event
+// displaces the oldest. The next event that is delivered says how many events were dropped before
+// it.
 //
 // Thread-safe. `executor` must outlive the feed, and be stopped before the feed is destroyed.
 class EventFeed {

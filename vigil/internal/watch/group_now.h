@@ -10,8 +10,8 @@
 //   therefore misses nothing in a group that is just starting.
 //
 // Time: from `clock`. Thread-safety: thread-safe.
-// Lifetime: the arguments of the constructor must outlive it. It must live until the replicator has
-// stopped, and while a Now is called.
+// Lifetime: the arguments of the constructor must outlive the GroupNow. The GroupNow must live
+// until the replicator has stopped, and during every call of a function that Ask() has returned.
 #ifndef VIGIL_INTERNAL_WATCH_GROUP_NOW_H_
 #define VIGIL_INTERNAL_WATCH_GROUP_NOW_H_
 
@@ -30,14 +30,15 @@
 
 namespace vigil {
 
-// Returns the last position that is older than a subscription, or nullopt if that position is not
-// known yet. Does not block.
+// A Now is a function that returns where one subscription begins: the last log position that is
+// older than the subscription. It returns nullopt if that position is not known yet, and does not
+// block.
 using Now = std::function<std::optional<Position>()>;
 using AskNow = std::function<Now(absl::Duration patience)>;
 
 class GroupNow {
  public:
-  // `on_answer` is called when a Now has become known, and must not block.
+  // `on_answer` is called when the position that a Now returns has become known. It must not block.
   GroupNow(const engine::Engine& engine, replication::Replicator& replicator, const Clock& clock,
            std::function<void()> on_answer)
       : engine_(engine), replicator_(replicator), clock_(clock), on_answer_(std::move(on_answer)) {}

@@ -7,8 +7,8 @@
 // The log is watched only while there are subscribers.
 //
 // Thread-safety: thread-safe. Callbacks run on the stream's executor, under no lock.
-// Lifetime: `changes` must outlive it, and what `facts` and `ask_now` use must live until the
-// executor has stopped. Subscriptions may outlive all that.
+// Lifetime: `changes` must outlive the router. The objects that `facts` and `ask_now` use must live
+// until the executor has stopped. Subscriptions may outlive the router and all these objects.
 #ifndef VIGIL_INTERNAL_WATCH_MESSAGE_ROUTER_H_
 #define VIGIL_INTERNAL_WATCH_MESSAGE_ROUTER_H_
 

@@ -30,9 +30,9 @@ struct AckProgress {
   replication::CommitPoint group;
   absl::Status health;  // If not OK, the storage has failed and writes are refused.
   absl::Status disk;    // If not OK, the disk has failed and nothing more is synced.
-  // If this node is no longer master, the progress at the end of its epoch. A write may have
-  // reached its Ack just before the epoch ended, as all writes do in a handover, while its caller
-  // checks only now.
+  // If this node is no longer master, the progress at the end of its epoch. A write may reach its
+  // Ack just before the epoch ends, and its caller may check only afterwards. This field lets such
+  // a write still succeed. That is the normal case in a handover.
   replication::EndedEpoch ended = {};
 };
 

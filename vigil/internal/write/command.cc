@@ -13,7 +13,8 @@ namespace {
 
 constexpr char kPoppedPayload[] = "vigil/popped";
 
-// Decodes a command that owns `bytes`. Returns null if bytes remain after the last known member.
+// Decodes `bytes` into a command that takes ownership of them. Returns null if bytes remain after
+// the last member of Command that this version knows.
 std::shared_ptr<Command> Own(std::string bytes, uint64_t receipt_leader) {
   const auto owner = std::make_shared<std::pair<std::string, Command>>(std::move(bytes), Command{});
   internal::TupleReader in(owner->first);

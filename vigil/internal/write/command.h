@@ -45,9 +45,9 @@ bool RunsOnMaster(const Command& command);
 // the write to become as durable as the caller asked for (its Ack).
 //
 // If that wait failed, its error is normally returned. A pop that has removed elements returns OK
-// instead, because the removal may still be committed, and the elements would then be lost. A
-// transaction that contains a pop does return the error, because the caller must learn that its
-// other writes are unconfirmed.
+// instead. The removal may still be committed, so the elements would be lost if the caller did not
+// receive them. A transaction that contains a pop does return the error, because the caller must
+// learn that its other writes are unconfirmed.
 //
 // The keys and values that `command` points to are not read, and may already have been freed.
 absl::Status Conclude(const Command& command, const absl::StatusOr<Receipt>& receipt,

@@ -155,8 +155,8 @@ absl::Status TurnWaiter::Join(uint64_t number, Wait& wait) {
 
 bool TurnWaiter::WouldAnswer(const Command& command) const {
   const absl::StatusOr<Outcome> outcome = DryRun(command);
-  // An error also ends the wait, unless the node is loading. The caller then gets the error from
-  // its own attempt.
+  // An error of the dry run also ends the wait, so that the caller tries the command and gets the
+  // error itself. The exception is a node that is still loading its data: there the wait continues.
   return outcome.ok() ? !outcome->tuple.empty() : !engine_.loading();
 }
 

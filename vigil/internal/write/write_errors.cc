@@ -32,8 +32,8 @@ std::optional<std::vector<std::string>> Words(const absl::Status& status, const 
 
 absl::Status NotMasterError(const RoleView& view) {
   if (view.master.empty() || view.role == NodeRole::kMaster) {
-    // Name no master. A view that still shows this node as master is outdated, because the node has
-    // just stepped down.
+    // The error names no master in these two cases. A view that still shows this node as master is
+    // outdated, because the node has just stepped down.
     return engine::WithReason(
         Reason::kNotMaster,
         absl::FailedPreconditionError("not the master, and no master is known at this moment"));

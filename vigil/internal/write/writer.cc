@@ -269,8 +269,8 @@ absl::StatusOr<FillResult> Writer::FillOne(const EncodedFill& fill, const Admitt
   });
   if (!valid.ok()) return valid;
   Command raised = call;
-  // Run the procedure and determine its Ack inside `body`, so that the engine skips both for a call
-  // that was resent.
+  // Run the procedure and determine its Ack inside `body`. The engine does not call `body` if it
+  // recognizes a forwarded call as a duplicate, so a resent call does not run the procedure twice.
   const auto body = [&](engine::Transaction* transaction) {
     const absl::StatusOr<Ack> ack = RunProcedure(call, keys, *transaction, outcome);
     if (!ack.ok()) return ack.status();

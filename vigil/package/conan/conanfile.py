@@ -33,7 +33,7 @@ class Vigil(ConanFile):
             copy(self, pattern, self._repository, self.export_sources_folder, excludes="build")
 
     def requirements(self):
-        # gRPC comes first, because it decides the versions of the next three.
+        # gRPC comes first, because it decides the versions of Abseil, Protobuf and OpenSSL.
         self.requires("grpc/[>=1.51 <2]")
         self.requires("abseil/[>=20220623]", transitive_headers=True, transitive_libs=True)
         self.requires("protobuf/[>=3.21]")
@@ -62,6 +62,7 @@ class Vigil(ConanFile):
     def package_info(self):
         add_ons = [] if self.options.shared else ["vigil_rdb", "vigil_testing"]
         self.cpp_info.libs = [*add_ons, "vigil"]
-        # Vigil's own CMake package, which also checks the version of RocksDB.
+        # Do not let Conan generate a CMake package. Consumers use Vigil's own CMake package, which
+        # also checks the version of RocksDB.
         self.cpp_info.set_property("cmake_find_mode", "none")
         self.cpp_info.builddirs = ["lib/cmake/vigil"]

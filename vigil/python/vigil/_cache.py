@@ -73,8 +73,8 @@ class Cache:
     def get_many(self, keys: typing.Iterable[_Key],
                  loader: typing.Callable[[list[_Key]], typing.Mapping[_Key, object]]) -> list[typing.Any]:
         """Like get(), for up to 10,000 keys in one request. `loader` receives the missing keys that no other caller
-        is loading. A key that the loader omits counts as not found. The loader is called again if another value
-        turns out to be outdated."""
+        is loading. A key that the loader omits counts as not found. The loader is called
+        once more if a value that another caller was loading turns out to be outdated."""
         keys = _list_of(keys)
         values = self._decode_all(self._read(keys).run(loader))
         if unreadable := [key for key in keys if values[to_bytes(key)] is _MISS]:

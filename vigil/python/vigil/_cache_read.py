@@ -127,14 +127,17 @@ class CacheRead:
         """Sends a CACHE command, and returns the fields of the reply. Returns {} if the node is unavailable."""
         try:
             if verb == "MGET":
-                yield ("PING",)  # Distinguishes a hung host from another caller's slow load.
+                # Send a PING first, to detect a hung host quickly. MGET has a long time-out,
+                # because it may wait for another caller's slow load.
+                yield ("PING",)
             return fields((yield ("CACHE." + verb, self.cache, *words)))
         except HOST_DOWN as error:
             self.client.outbox.note_host_down(error)
         except UnavailableError:
             pass
         except OutcomeUnknownError as error:
-            if "has not ended within" in str(error):  # Any other message means that the node is closing.
+            # This text marks a time-out. Any other text means that the node is closing.
+            if "has not ended within" in str(error):
                 raise DeadlineExceededError(str(error)) from None
         return {}
 

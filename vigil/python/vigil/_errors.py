@@ -42,13 +42,13 @@ class DeadlineExceededError(Error):
 
 
 class NotFoundError(Error):
-    """The job is gone, or this attempt at it is over."""
+    """A queue's job no longer exists, or this attempt to run the job has already ended."""
 
     code = 5
 
 
 class PermissionDeniedError(Error):
-    """The directory is another user's, or an ACL forbids the call."""
+    """The node's directory belongs to another user, or an ACL forbids the call."""
 
     code = 7
 
@@ -66,7 +66,8 @@ class FailedPreconditionError(Error):
 
 
 class AbortedError(Error):
-    """A lock is taken or was lost, or a failover has lost the write of a receipt."""
+    """Another caller holds the lock, the lock was lost, or a failover has lost the write that a
+    receipt refers to."""
 
     code = 10
 
@@ -78,7 +79,8 @@ class StorageError(Error):
 
 
 class UnavailableError(Error):
-    """There is no master or no host. Nothing was applied, so it is safe to try again."""
+    """The group has no master, or the host process of a shared node is unreachable. Nothing was
+    applied, so it is safe to try again."""
 
     code = 14
 

@@ -41,7 +41,8 @@ class Journal:
             old.close()
 
     def _create(self):
-        # Keep no journal if the host runs as another user, because the host could not remove root's files.
+        # Keep no journal if the host runs as another user, because the host could not remove this
+        # process' files. That happens if this process runs as root.
         if self._directory is None or os.stat(self._directory + "/host-log.txt").st_uid != os.geteuid():
             return None
         os.makedirs(folder := self._directory + "/invalidations", 0o700, exist_ok=True)

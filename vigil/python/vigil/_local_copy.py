@@ -13,7 +13,8 @@ from ._waiting import now
 # bounds how long stale values are served while the host hangs.
 _AGE_SECONDS_MAX = 10
 _ENTRY_OVERHEAD_BYTES = 300
-_ANY_ENTRY = b"\0"  # the host names this key when a tag or a whole cache is invalidated
+# The node sends an invalidation for this special key when a tag or a whole cache is invalidated.
+_ANY_ENTRY = b"\0"
 
 
 class LocalCopy:

@@ -163,7 +163,9 @@ class Node:
         directory = options.get("data_dir", options.get("socket_dir"))
         self._dir = directory and os.path.realpath(option_text("", directory).strip())
         _open_nodes.add(self)
-        if multiprocessing.parent_process():  # A multiprocessing child ends without calling C's exit().
+        # Close the node explicitly at the end of a multiprocessing child. Such a child does not
+        # call C's exit(), which closes the node in other processes.
+        if multiprocessing.parent_process():
             multiprocessing.util.Finalize(None, self.close, exitpriority=0)
 
     def _open(self, options):
@@ -301,8 +303,9 @@ class Node:
     def _short_socket_path(self):
         if len(os.fsencode(self._socket_path())) <= _SOCKET_PATH_BYTES_MAX:
             return self._socket_path()
-        # The descriptor is never closed. A client may outlive the node, and a reused number would lead it to
-        # another directory.
+        # The path is too long for a Unix socket, so refer to the directory by a file descriptor.
+        # The descriptor is never closed. A redis-py client may outlive the node, and would connect
+        # to another directory if the descriptor's number were reused.
         if self._dir_descriptor is None:
             self._dir_descriptor = os.open(os.path.dirname(self._socket_path()), os.O_PATH)
         return f"/proc/self/fd/{self._dir_descriptor}/redis.sock"

@@ -14,7 +14,8 @@ from ._journal import Journal
 from ._port import HOST_DOWN, REPLY_SECONDS, Port
 from ._waiting import BACK_OFF_SECONDS, POLL_SECONDS, When
 
-# Beyond this many invalidations, the affected caches are cleared instead, because delivery would take seconds.
+# If more invalidations than this are pending, the affected caches are cleared instead, because
+# delivering the invalidations one by one would take seconds.
 _KEPT_MAX = 2000
 _ACK_MS = 20  # How long to wait for the group. After that, the host retries the invalidation itself.
 _EXIT_SECONDS = 10

@@ -52,8 +52,9 @@ _connections: weakref.WeakSet[Connection] = weakref.WeakSet()
 
 
 def _close_inherited_connections():
-    """Runs in a forked child. Open copies would keep a dead parent's loads and waits alive for as long as the child
-    lives."""
+    """Closes a forked child's copies of its parent's sockets. The node ends a process' cache loads
+    and waits when its connections close. If the parent died, open copies would keep those loads and
+    waits alive for as long as the child lives."""
     for connection in list(_connections):
         connection.close()
 
@@ -73,7 +74,8 @@ def _encode(words):
 
 
 def _error_of(text):
-    if text.startswith("ERR unknown command"):  # a process of version 0.4 still has the directory
+    # An unknown command means that a process of Vigil 0.4 still serves the node's directory.
+    if text.startswith("ERR unknown command"):
         return NoHostError(text)
     if text.startswith("MISCONF"):
         return errors.error_of(errors.StorageError.code, text, may_have_been_applied=True)
@@ -121,8 +123,9 @@ class Connection:
                     if now() >= end:
                         raise NoReplyError("the node has not answered in time; the outcome is unknown")
                     if stop is not None and stop.is_set() and not has_stopped:
-                        # After a half-close, the node either sends its reply or releases the lock or job that it
-                        # has taken.
+                        # Cancel the command by closing only the sending side of the socket. The
+                        # node then either sends its reply, or releases the lock or job that it has
+                        # taken for this caller.
                         has_stopped, end = True, min(end, now() + REPLY_SECONDS)
                         self._socket.shutdown(socket.SHUT_WR)
         except StopIteration as done:

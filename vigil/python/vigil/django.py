@@ -87,7 +87,8 @@ class _Backend(BaseCache):
     def has_key(self, key, version=None):
         return self.get(key, _MISSING, version) is not _MISSING
 
-    # Django's own versions of these would not call the methods here, and so would not be atomic.
+    # Override these async methods, because Django's default versions do not call this class's
+    # synchronous versions, and so would not be atomic.
     async def aincr(self, key, delta=1, version=None):
         return await in_executor(self.incr, key, delta, version)
 

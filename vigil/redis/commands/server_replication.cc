@@ -148,8 +148,8 @@ std::optional<FailoverRequest> ParseFailover(Call& call) {
 
 Endpoint State::AddressOf(const NodeStatus& status, const std::string& name,
                           const std::string& address) const {
-  // The server has no master yet, so show the configured `replicaof` address. Health probes
-  // recognize by this address that a replica has not joined a group yet.
+  // If the server has no master and no data yet, show the configured `replicaof` address. Health
+  // probes recognize by this address that a replica has not joined a group yet.
   if (name.empty() && status.last_index == 0) return host.config.replicaof().value_or(Endpoint{});
   // As in Redis, a server that follows another replica reports that replica as its master (see
   // Service::ShownStatus).

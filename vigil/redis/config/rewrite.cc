@@ -17,6 +17,7 @@ namespace {
 
 using Words = std::vector<std::string>;
 
+// The prefixes of the comment lines in which a server records its KnownServers (rewrite.h).
 constexpr char kVotersNote[] = "#known-servers";  // Followed by HOST:PORT ... NAME ...
 constexpr char kMasterNote[] = "#last-master";    // Followed by HOST:PORT.
 

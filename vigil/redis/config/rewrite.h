@@ -52,7 +52,8 @@ struct KnownServers {
   // The addresses of the voters. The server's own address comes first.
   std::vector<std::string> voters = {};
   std::vector<std::string> names = {};  // The names of the server's current and former peers.
-  // The address in `replicaof` if the server wrote that line itself, and no operator chose it.
+  // The address in the `replicaof` line, if the server wrote that line itself. Empty if an operator
+  // chose the address.
   std::string last_master = {};
   friend bool operator==(const KnownServers&, const KnownServers&) = default;
 };

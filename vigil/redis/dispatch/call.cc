@@ -133,7 +133,8 @@ void Call::Notify(EventClass type, std::string_view event, std::string_view key,
 }
 
 absl::Status Call::PublishLocally(std::string_view channel, std::string_view message) {
-  // Limit the total size of a transaction's local messages, as the log would for replicated ones.
+  // Limit the total size of the messages that a transaction publishes only to this node's
+  // subscribers. Replicated messages are limited in a similar way by the size of a log record.
   size_t& bytes = context_.effects.local_message_bytes;
   bytes += 2 * sizeof(std::string) + channel.size() + message.size();
   if (bytes > 2 * service().limits().max_value_bytes + (128 << 10))

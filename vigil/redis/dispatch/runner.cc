@@ -58,8 +58,8 @@ class TransactionBody {
 // can still undo. Its script is refused on a master that has lost its quorum, and on a replica that
 // has no link to its master.
 bool MayRunAsRead(Reason refusal, Ack ack, Context& context) {
-  // Always allow it if the node follows a Redis master, or refuses to serve its stale data. In the
-  // second case the script cannot read any key.
+  // Always allow the read-only run if the node follows a Redis master, or if the node refuses to
+  // serve its stale data. The second case is safe, because the script then cannot read any key.
   if (refusal == Reason::kExternalReplica || context.stale) return true;
   if (refusal == Reason::kNotMaster) return !IsQuorum(ack) || !context.service.IsStale(SteadyNow());
   return !IsQuorum(ack) && (refusal == Reason::kNoReplicas || refusal == Reason::kNoQuorum);

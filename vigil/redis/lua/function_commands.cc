@@ -106,10 +106,11 @@ class Functions {
     if (found == nullptr) return call.reply.Error("ERR Function not found");
     const auto keys = KeyCountOf(call, "ERR Bad number of keys provided");
     if (!keys) return;
-    // INFO needs the node's status, which cannot be fetched inside a transaction. So
-    // AbortToShowNode() aborts the transaction, which then runs again with the status at hand. If
-    // the function may call INFO, do that now. Aborting in the middle of the function would run it
-    // twice, and its changes to the library's Lua variables cannot be rolled back.
+    // A function that calls INFO needs the node's status, which cannot be fetched inside a
+    // transaction. AbortToShowNode() aborts the transaction, and the transaction then runs again
+    // with a snapshot of the status. If the function may call INFO, abort now, before the function
+    // starts. An abort in the middle would run the function twice, and its changes to the library's
+    // Lua variables cannot be rolled back.
     const auto is_info = [](std::string_view word) { return Is(word, "info"); };
     if ((found->library->mentions_info || std::ranges::any_of(call.arguments, is_info)) &&
         call.AbortToShowNode())

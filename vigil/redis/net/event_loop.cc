@@ -136,8 +136,9 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
   bool FitsLoginBudget() {
     ClientConnection& client = session_->client();
     if (client.needs_auth()) return login_->SetBufferBytes(session_->buffer_bytes());
-    // A client normally counts as unauthenticated, and can be evicted, until its first command.
-    // Exempt a TLS client now, so that new connections cannot waste its completed handshake.
+    // Even a client that needs no password normally counts as unauthenticated, and can be evicted,
+    // until its first command. Count a TLS client as logged in right away, because evicting it
+    // would waste the handshake that it has completed.
     if (tls_) client.NoteLogin();
     login_.reset();
     return true;

@@ -52,7 +52,7 @@ class LoginBudget {
  private:
   static constexpr size_t kFixedBytesMax = 12 << 20;
   static constexpr size_t kBufferBytesMax = 4 << 20;
-  // The fixed cost includes buffers of this size.
+  // The fixed amount that each connection charges already covers buffers of up to this size.
   static constexpr size_t kUsualBufferBytes = 4 << 10;
   static constexpr size_t kPlainConnectionBytes = 8 << 10;
   // asio and OpenSSL together keep six buffers, each for a whole TLS record.

@@ -93,10 +93,13 @@ class RenewableTls {
 // Returns true if a newly accepted connection may keep its file descriptor. May evict
 // unauthenticated clients to make room.
 //
-// The decision depends on how many descriptors are free in the whole process, which keeps a reserve
-// for the application. Below the reserve, a connection is accepted only in place of an
-// unauthenticated client. Below twice the reserve, such a client is evicted if there are many, so
-// that they cannot lock clients out of another port of this process.
+// The decision depends on the number of free descriptors in the whole process. Some descriptors are
+// reserved for the node and the application (DescriptorReserve):
+// - If fewer than the reserve are free, the connection is accepted only if an unauthenticated
+//   client can be evicted in its place.
+// - If fewer than twice the reserve are free, the connection is accepted. If there are many
+//   unauthenticated clients, one is evicted. Such clients could otherwise use up the descriptors
+//   that another port of this process needs.
 bool MakeRoom(Clients& clients) {
   const size_t reserve = DescriptorReserve();
   // While the reserve is intact, spare this many unauthenticated clients. They may be a connection
@@ -236,12 +239,17 @@ class AsioServer {
     listener.socket.async_wait(Socket::wait_read, again);
   }
 
-  // Makes room in the exhausted login budget by closing an unauthenticated connection. Returns false
-  // if new connections must wait instead. They wait as long as logins finish, because in a burst of
-  // honest clients, evictions would let none finish. If hardly any finishes in half of auth_timeout,
-  // the port is being flooded, and it evicts until the budget has had room for that long.
+  // Called when the memory budget for unauthenticated connections (LoginBudget) is exhausted.
+  // Closes one such connection to make room, or returns false if new connections must wait instead.
+  //
+  // As long as pending logins keep completing, new connections wait. In a burst of legitimate
+  // clients, evictions would close each connection before it could log in. If hardly any login
+  // completes within `period`, the port is assumed to be under attack, and evictions begin. They
+  // continue until no eviction has been needed for a whole `period`.
   bool EvictPendingLogin() {
-    constexpr size_t kProgressMin = 32;  // A third of the TLS connections that fit.
+    // This many newly accepted connections show that logins are completing. The number is a third
+    // of the TLS connections that fit into the budget.
+    constexpr size_t kProgressMin = 32;
     const absl::Duration period = std::min(service_->options()->auth_timeout / 2, absl::Seconds(5));
     const absl::Time now = SteadyNow();
     if (accepted_ >= pressure_.accepted + kProgressMin) {

@@ -123,8 +123,8 @@ void Tracking::OnChange(std::optional<std::string_view> key, bool by_command, bo
     if (const auto read = keys_.find(*key); read != keys_.end()) Forget(read, except);
     if (!of_cache) Broadcast(*key, except);
   } catch (const std::bad_alloc&) {
-    // An invalidation may be lost. Disconnect the tracking clients, which makes them drop their
-    // caches.
+    // Memory ran out, so an invalidation may have been lost. Disconnect all tracking clients, which
+    // makes them drop their caches.
     for (const auto& [id, tracker] : trackers_) {
       try {
         tracker.client->Kill();

@@ -29,8 +29,8 @@ struct TrackingMode {
   // If true, all keys that begin with one of `prefixes` are tracked, whether or not they were read.
   bool broadcast = false;
   std::set<std::string> prefixes;
-  // With `opt_in`, only the reads of the command after CLIENT CACHING are tracked. With `opt_out`,
-  // all other reads are tracked.
+  // With `opt_in`, a command's reads are tracked only if the command directly follows CLIENT
+  // CACHING. With `opt_out`, they are tracked unless the command directly follows CLIENT CACHING.
   bool opt_in = false;
   bool opt_out = false;
   bool excepted = false;  // True if the previous command was CLIENT CACHING.

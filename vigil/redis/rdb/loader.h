@@ -27,8 +27,9 @@ struct LoadPlan {
   ImportOptions options = {.ack = Ack::kMemory};
   // If true, keys that have already expired are written too.
   bool keep_expired = false;
-  // If set, every write runs inside a transaction started by this function, for example by
-  // UpdateFromSource. That transaction's timeout applies.
+  // If set, the loader runs each write in a transaction that this function starts. That
+  // transaction's timeout applies. A replica of a Redis server uses this to write through
+  // HookedNode::UpdateFromSource.
   std::function<absl::Status(Items<KeyName>, Transaction::Body)> transact = {};
   std::function<void(const std::string& name, const std::string& value)> on_auxiliary = {};
 };

@@ -72,7 +72,8 @@ class ExternalReplica {
   absl::Status Write(absl::FunctionRef<absl::Status(Transaction&, SourceOffset&)> body,
                      Ack ack = Ack::kMemory);
   absl::Status MoveTo(const SourceOffset& to);
-  // Empties the store, which then refuses reads until the phase is changed.
+  // Empties the store, and sets SourceOffset::phase to loading. The store refuses reads until a
+  // later write changes the phase.
   absl::Status BeginLoading();
   // Loads `file` from its beginning to the end of its RDB data. Returns the same errors as
   // ImportRdb() and Write().

@@ -28,9 +28,12 @@ void DropSetComparison(CommandWords& words) {
   }
 }
 
-// Removes unsupported options from XADD or XTRIM. LIMIT is removed because the master has made the
-// trim threshold exact, but has left the LIMIT in. Returns false if the command must be skipped:
-// the IDMP option found a duplicate, so the entry got no id and was not added.
+// Removes unsupported options from XADD or XTRIM. This includes LIMIT: Redis replaces an
+// approximate trim threshold with the exact result before it replicates the command, but leaves the
+// LIMIT in.
+//
+// Returns false if the command must be skipped. That is the case for an XADD with the IDMP option
+// whose id is still "*": Redis found the entry to be a duplicate, and did not add it.
 bool DropStreamOptions(CommandWords& words) {
   bool is_idempotent = false;
   for (auto at = words.begin() + 2; at != words.end();) {
@@ -110,9 +113,10 @@ bool SortsEqualWeights(const CommandWords& sort, ReadCommand read) {
   return weights.is_error || std::ranges::adjacent_find(weights.words) != weights.words.end();
 }
 
-// Returns true if the COUNT of the geo command `store` cuts off a member that Redis may have chosen
-// instead. The options of `store` begin at index `i`. `search` holds the first words of the
-// equivalent read-only command.
+// Returns true if it is ambiguous which members the COUNT option of the geo command `store` keeps.
+// That is the case if COUNT drops some members, and either the command has the option ANY, or the
+// last kept member and the first dropped member are equally far away. The options of `store` begin
+// at index `i`. `search` holds the first words of the equivalent read-only command.
 bool CutsAmongEqualPlaces(const CommandWords& store, size_t i, CommandWords search,
                           ReadCommand read) {
   size_t count = 0;

@@ -20,8 +20,9 @@ namespace vigil::redis {
 
 class Reply {
  public:
-  // `protocol` is 2 or 3. Once `out` is longer than `bytes_max`, bulk strings are left out, so that
-  // a short command cannot fill the memory: the owner must then discard `out`.
+  // `protocol` is 2 or 3. Once `out` is longer than `bytes_max`, further bulk strings are omitted,
+  // so that a short command with a huge reply cannot exhaust memory. The reply is then incomplete,
+  // and the caller must discard `out`.
   Reply(std::string& out, int protocol, size_t bytes_max = SIZE_MAX)
       : out_(out), protocol_(protocol), bytes_max_(bytes_max) {}
 

@@ -55,8 +55,9 @@ RequestParser::Result RequestParser::Parse(std::string_view input, const Request
   run_.clear();
   present_ = 0;
   if (partial_.bytes != 0) {
-    // The input may have moved since the earlier words were parsed. So this pass only detects that
-    // the command is complete. The command is then parsed again from its start.
+    // The previous call ended in the middle of a command. Resume there, but only to find out
+    // whether the command is complete now. If so, parse the command again from its start, because
+    // the input may have moved in memory since the first words were parsed.
     const Result rest = ParseArray(input, limits, partial_);
     if (rest != Result::kComplete) return rest;
     partial_ = {};

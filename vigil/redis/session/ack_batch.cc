@@ -10,10 +10,12 @@
 namespace vigil::redis {
 
 struct AckBatch::SharedWait {
-  // Returns true if `write` can share this wait, which requires the same durability level and
-  // epoch. Only the latest write is awaited. If that wait fails, all sharing writes get the error,
-  // although an earlier one may be durable. A transaction that has popped and also written
-  // (kKeepWaiting) never shares, because a needless error would lose the popped element.
+  // Returns true if `write` can share this wait. Writes that share a wait must have the same Ack
+  // and the same epoch.
+  //
+  // Only the latest of the writes is awaited. If the wait fails, all of them get the error,
+  // although an earlier write may be durable. So a transaction that has both popped an element and
+  // written (kKeepWaiting) never shares a wait. A needless error would lose the popped element.
   bool Covers(const OutputBuffer::Write& write) const {
     using enum OutputBuffer::IfMissed;
     return write.ack == last.ack && write.receipt.epoch == last.receipt.epoch &&

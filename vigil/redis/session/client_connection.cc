@@ -255,7 +255,7 @@ void ClientConnection::Overflowed(Counter counter, std::string_view why) {
 
 void ClientConnection::Disconnect(std::string_view why) {
   if (std::exchange(phase_, Phase::kClosed) == Phase::kClosed) return;
-  // Clients without a password must not be able to fill the log.
+  // Log an unauthenticated client only at debug level, so that such clients cannot flood the log.
   service_.Log(needs_auth() ? LogSeverity::kDebug : LogSeverity::kWarning,
                Concat({"the Redis client ", mailbox_->peer().address, " is disconnected: ", why}));
 }

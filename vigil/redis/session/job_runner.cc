@@ -91,8 +91,8 @@ void JobRunner::ReadFresh(const RedisCommand& command, Arguments arguments) {
 }
 
 void JobRunner::ReadOnWorker(std::shared_ptr<OwnedRun> job, Reply& reply) {
-  // Writes are refused because a read with CLIENT FRESHNESS may run twice, or fail after it has
-  // run.
+  // Refuse a job that may write. Under CLIENT FRESHNESS a job may run twice, or fail after it has
+  // run, which is harmless only for reads.
   if ((job->MakePlan().flags & (kWrite | kMayWrite)) != 0)
     return Finish(*job,
                   {"ERR with CLIENT FRESHNESS, a script or transaction that reads must be "

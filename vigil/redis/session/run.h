@@ -32,8 +32,8 @@ class CommandRun {
   static constexpr size_t kCommandsMax = 32;
 
   void Begin(const RedisCommand& first, Arguments arguments, int database, const Service& service) {
-    // Shrink the length limit if the previous run ended early. Double the limit if that run reached
-    // it.
+    // Adapt the length limit. If the previous run ended early, lower the limit to the length that
+    // the run reached. If the previous run reached the limit, double the limit.
     if (!is_last()) {
       length_max_ = present_ + 1;
     } else if (length_ == length_max_) {

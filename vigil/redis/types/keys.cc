@@ -61,8 +61,8 @@ void Expire(Call& call) {
   const auto at = ParseExpiry(call, 2, unit, std::numeric_limits<int64_t>::min());
   if (!at) return;
   const auto key = call.Inspect(call[1]);
-  // XX is checked here because it may be combined with GT or LT, and ExpireAt() takes one
-  // condition.
+  // Check the condition XX (the key already has an expiry) here. XX may be combined with GT or LT,
+  // but ExpireAt() accepts only one condition.
   if (!key || (xx && key->expires_at == absl::InfiniteFuture())) return call.reply.Integer(0);
   SetExpiry(call, *at,
             nx   ? ExpireIf::kNoExpiry

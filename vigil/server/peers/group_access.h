@@ -17,9 +17,11 @@
 
 namespace vigil::redis {
 
-// A well-known secret that means "no password" (nodes know it as kOpenSecret). It is used alongside
-// a password that not all servers have yet, and with TLS, which requires either client certificates
-// or a secret.
+// A well-known secret that means "no password". The node's code calls it kOpenSecret. A node
+// accepts this secret in two cases:
+// - The group is getting its first password, and not all servers have the password yet.
+// - The group uses TLS without a password or client certificates. With TLS, a node requires either
+//   client certificates or a secret.
 inline constexpr char kPublicSecret[] = "redis-without-password";
 
 // Returns why the node would be locked, as a message for the operator. Empty if it would not be
@@ -33,8 +35,9 @@ bool AwaitsPassword(const Config& config);
 // masteruser.
 Config WithLogin(Config config, const ServerCredentials& login);
 SecurityOptions GroupSecurityOf(const Config& config, bool as_replica);
-// Returns the secret that stands for masterauth, if the server's own Redis port would refuse that
-// password and its node has another secret. Returns an empty string otherwise.
+// Returns the secret that is derived from masterauth, if that password is "foreign": this server's
+// own Redis port would not accept it for an administrator or a replication user. Returns an empty
+// string if the password is not foreign, or if the node has no other secret.
 std::string ForeignSecretOf(const Config& config);
 // Returns the security options for a group without a password.
 SecurityOptions OpenSecurityOf(const Config& config);

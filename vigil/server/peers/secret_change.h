@@ -42,9 +42,10 @@ class SecretChange {
   // opened. Secrets are saved in `file` in their StorableSecret form. An empty `file` disables
   // saving.
   SecurityOptions Load(const std::filesystem::path& file, SecurityOptions wanted);
-  // Call this after opening the node. Returns kFailedPrecondition if the node has no password that
-  // can serve as the group's secret, and would be cut off from its running group. That is tolerated
-  // if the group has a password, and `awaits_password` says that another server may send it.
+  // Call this after opening the node. Returns kFailedPrecondition if none of the server's passwords
+  // can serve as the group's secret, so that the node would be cut off from its running group.
+  // `awaits_password` is true if another server may still send the password (see node_access.h). In
+  // that case there is no error, provided that the group has a password.
   absl::Status Start(Node& node, bool awaits_password = false);
   // Switches the node to `wanted`. Returns kFailedPrecondition if that would cut a voter off from
   // its group.

@@ -25,9 +25,9 @@ struct Bootstrap {
   bool HasOurGroup(const std::string& address, const ServerFacts& server) const {
     if (!server.has_group() || server.loading) return false;
     if (address == state.master) return true;
-    // Ignore an unauthenticated server. A server with `replicaof` also ignores a group that follows
-    // a real Redis: each replica of a Redis forms its own group, so that Redis' Sentinels see them
-    // all.
+    // Ignore an unauthenticated server. If this server has a `replicaof`, also ignore a group that
+    // replicates from a real Redis. Each vigil-server that is a replica of a Redis forms a group of
+    // its own and connects to the Redis itself, so that Redis' Sentinels see every such server.
     if (!server.proven || (server.follows_redis && !state.master.empty())) return false;
     if (server.Find(state.name) || state.peers.contains(server.name)) return true;
     if (IsInitial(address)) return IsInitial(state.address) || !state.follows_operator();
@@ -36,8 +36,8 @@ struct Bootstrap {
            (address == settings.hints.front() || absl::c_count_if(server.members, is_hinted) > 1);
   }
 
-  // Returns true if this server's dump takes precedence over the data of `server`'s group (see
-  // split_brain.h).
+  // Returns true if the data in this server's RDB or append-only files (its "dump") take precedence
+  // over the data of `server`'s group (see split_brain.h).
   bool DumpOutranks(const ServerFacts& server) const {
     if (state.follows_operator() || settings.strict || !settings.initial_members.empty())
       return settings.dump == Origin::kBackup && !server.has_writes;

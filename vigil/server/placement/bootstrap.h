@@ -1,14 +1,17 @@
 // Decides whether a server without a group joins a group, founds a new group, or waits. Pure.
 //
 // The server joins if one of its known servers is in the group that it belongs to. It waits while a
-// known server is loading or is a better founder. The best founder has a backup, and the next best
-// has no `replicaof`. Otherwise, the server's settings decide when it founds a group:
+// known server is loading its data, or is better suited to found the group. A server that has a
+// backup to restore is best suited, followed by a server without `replicaof`. In all other cases,
+// the server's settings decide when it founds a group:
 //
-//   initial-members               when all of those members answer
-//   strict (write-ack quorum)     never
-//   no replicaof                  when all known servers answer, or after kGracePeriod
-//   replicaof written by Vigil    when all of them answer, or (with a dump) after kGracePeriod
-//   replicaof set by an operator  never
+//   The server has                  It founds a group
+//   initial-members                 when all of those members answer
+//   write-ack quorum ("strict")     never
+//   no replicaof                    when all known servers answer, or after kGracePeriod
+//   a replicaof written by Vigil    when all known servers answer; also after kGracePeriod if it
+//                                   has an RDB or append-only file to load
+//   a replicaof set by an operator  never
 //
 // Two servers that can reach each other never both found a group. A server publishes `may_found`
 // before its last probe, and founds a group only if no other server publishes that flag. It clears

@@ -17,8 +17,8 @@ constexpr size_t kLeftMax = 8;
 // A "claim" notifies this server that another group, or its sentinel, counts the server as a
 // member. It stays valid for this long. A claim that still applies is repeated within six seconds.
 constexpr absl::Duration kClaimValidity = absl::Seconds(8);
-// The delay before a server abandons writes. It gives sentinels time to reach a server that has
-// just started.
+// After losing a split brain, a server that has writes waits this long before it abandons them. The
+// delay gives sentinels time to reach a server that has just started.
 constexpr absl::Duration kYieldDelay = absl::Seconds(3);
 // The time that an operator has to finish a manual failover. Redis' sentinels wait about as long.
 constexpr absl::Duration kReclaimDelay = absl::Seconds(10);
@@ -29,9 +29,10 @@ std::string RecordedAddress(const ServerFacts& own) {
   return own.listed && own.Find(own.name) ? own.Find(own.name)->address : own.address;
 }
 
-// Returns true if an operator has moved either server, or this server's master, out of the other's
-// group. The master's former group may still claim the master as a member, and the master passes
-// such claims on to its replicas. So a replica must consider its master's move too.
+// Returns true if an operator has moved either server out of the other server's group. Also returns
+// true if an operator has moved this server's master out of the group of `other`. That case matters
+// because the master's former group may still claim the master as a member, and the master passes
+// such claims on to its replicas.
 bool HasMovedBetween(const ServerFacts& own, const ServerFacts& other, const Probes& probes) {
   const ServerFacts* const master = ProvenAnswerOf(probes, own.master_address);
   return absl::c_linear_search(other.left, own.lineage) ||
@@ -238,7 +239,8 @@ Step Placement::Decide(const ServerFacts& own, const Probes& probes, MonoTime no
     return joins ? Join(own.source) : Step{};
   }
   if (const std::optional<Step> step = ResolveSplitBrain(turn)) return *step;
-  // Reopening gives a node with an outdated directory a new identity, which lets it vote again.
+  // The group no longer accepts this node's identity, for example because its data directory is an
+  // old copy. Reopen the node once. That gives the node a new identity, which lets it vote again.
   if (own.retired && own.has_master() && !std::exchange(has_reopened_, true))
     return {Step::kReopen};
   return own.is_master() ? DropDetached(turn) : FollowReplicaOf(turn);
@@ -382,17 +384,18 @@ Step Placement::FollowRequest(const Turn& turn) {
 Step Placement::FollowRedis(const Turn& turn) {
   const ServerFacts& own = turn.own;
   if (!own.has_group()) return bootstrap_.kind == BootstrapPlan::kFound ? Step{} : Found();
-  // Refuse if this server has its own keys. After a migration the Redis has outdated data, and its
-  // Sentinels may still send REPLICAOF. An operator who wants to follow the Redis must delete the
-  // keys first.
+  // Only a master that has no keys of its own may follow a real Redis. After a migration to Vigil,
+  // the old Redis has outdated data, but its Sentinels may still send this server REPLICAOF. An
+  // operator who really wants to follow the Redis must delete the keys first.
   if (own.is_master() && (!own.has_keys || own.follows_redis)) {
     state_.requested = false;
     return {Step::kFollowRedis, state_.master};
   }
   const std::string why = "that is a Redis, which only a master without keys of its own can follow";
   if (requested_at_) return Reject(turn, why);
-  // The request comes from a file, so nobody sees an error reply, and the operator expects a
-  // replica. Keep the request pending, which blocks writes.
+  // This request comes from a file rather than from a client, so nobody would see an error reply.
+  // The operator expects this server to be a replica. So keep the request pending, which blocks
+  // writes.
   return {Step::kRefuse, why +
                              ". This server takes no writes. Send it REPLICAOF NO ONE, or start it "
                              "without its folder"};
@@ -423,8 +426,8 @@ std::optional<Step> Placement::ResolveSplitBrain(const Turn& turn) {
       server = ProvenAnswerOf(turn.probes, server->master_address);
     if (server == nullptr || server->has_master() != server->is_master()) continue;
     const bool shares_lineage = server->lineage == own.lineage;
-    // Rejoin with an empty node if the group was recovered without this node, which then does not
-    // follow the new master by itself.
+    // If a recovery has excluded this node from its group, replace the node with an empty one that
+    // joins the recovered group. An excluded node does not follow the new master by itself.
     if (own.retired && !own.has_master() && shares_lineage && server->is_master() &&
         server->recovery > own.recovery)
       return Join(server->address);
@@ -436,9 +439,10 @@ std::optional<Step> Placement::ResolveSplitBrain(const Turn& turn) {
     const bool known = state_.peers.contains(server->name) || (claimed && has_members_address);
     Resolution next =
         Resolve(own, *server, {known, claimed, HasMovedBetween(own, *server, turn.probes)});
-    // Do not abandon a master's writes for a server that is neither a known peer nor currently
-    // claims this one. Only its address was saved, as the winner of a split brain, and an unrelated
-    // server may have that address by now. At most refuse writes.
+    // The other server may be neither a known peer nor a current claimer. It is then considered
+    // only because its address was saved as the winner of an earlier split brain, and an unrelated
+    // server may have that address by now. A master must not abandon its writes for such a server,
+    // so it at most refuses new writes.
     if (own.is_master() && own.has_writes && !known && !node_.claims.contains(address))
       next = std::min(next, Resolution::kRefuseWrites);
     // On a tie, prefer the rival that is a master, because it is accepting writes that would be
@@ -452,8 +456,8 @@ std::optional<Step> Placement::ResolveSplitBrain(const Turn& turn) {
     return Yield(turn, *rival, resolution == Resolution::kFollow);
   // No server outranks this group now. But the winner of an earlier split brain may just be
   // unreachable or failing over. In that case a group with quorum-acknowledged writes keeps
-  // refusing writes, because they could be lost later. Other groups guarantee no more than Redis
-  // does, and resume.
+  // refusing writes, because new writes could be lost when the winner returns. Any other group
+  // accepts writes again, because it promises no more durability than Redis does.
   const ServerFacts* const winner = ProvenAnswerOf(turn.probes, state_.superseded_by);
   const bool is_unsettled = !winner || (!winner->is_master() && winner->lineage != own.lineage);
   if (own.has_quorum_writes() && !state_.superseded_by.empty() && is_unsettled) return Step{};
@@ -471,10 +475,10 @@ Step Placement::Prevail(const Turn& turn, const ServerFacts& loser) const {
            (peer->has_master() || (peer->promotable && std::tie(peer->position, peer->name) >
                                                            std::tie(own.position, own.name)));
   };
-  // This group has won the split brain, but may have no master. The losing group then refuses
-  // writes until there is one to follow. The sentinels do not know this group, and will promote
-  // nobody in it. So after a grace period, its most up-to-date server promotes itself without a
-  // majority.
+  // This group has won the split brain, but may have no master. That can block both groups: the
+  // losing group refuses writes until it has a master to follow, and the sentinels promote nobody
+  // in this group, because they do not know it. So after a grace period, the most up-to-date server
+  // of this group promotes itself without a majority.
   const bool takes_over = !own.strict && own.promotable &&
                           turn.now - node_.waiting_since > kGracePeriod &&
                           Resolve(loser, own, {.claimed = true}) == Resolution::kRefuseWrites &&
@@ -503,8 +507,8 @@ Step Placement::Yield(const Turn& turn, const ServerFacts& winner, bool follows)
   Step step;
   if (follows && own.pending && (!own.has_writes || waited >= kYieldDelay))
     step = Join(winner.address);
-  // Forward the claim to this server's replicas. Otherwise they would elect another master and
-  // continue.
+  // Forward the winner's claim to this server's replicas, so that they yield too. Otherwise they
+  // would elect another master, and the losing group would keep running.
   step.claimed = {own.replicas.begin(), own.replicas.end()};
   step.claimer = winner.address;
   return step;
@@ -520,8 +524,9 @@ Step Placement::DropDetached(const Turn& turn) {
     state_.peers.erase(name);
     if (const NodeFacts::Member* member = own.Find(name)) {
       step = {Step::kRemoveMember, name};
-      // If this master is the only voter left, make it the sole member without a quorum. No quorum
-      // could commit the removal, and no other voter can conflict.
+      // If this master is the only voter that has not detached, no quorum can commit the removal.
+      // So the master makes itself the sole member with a takeover. That is safe, because no other
+      // voter is left that could become master of this group.
       if (member->votes && --voters_left == 1 && !own.strict) return {Step::kTakeOver};
     }
   }
@@ -538,8 +543,8 @@ Step Placement::FollowReplicaOf(const Turn& turn) {
   } else if (own.has_master() && fails_over) {
     state_.master = own.master_address;  // Correct `replicaof`, as Redis' sentinels would.
   }
-  // Give this server's own group time to fail over first. Sentinels need this long to promote a
-  // single survivor.
+  // Before following the `replicaof` server into another group, give this server's own group time
+  // to fail over. Sentinels need down_after plus two grace periods to promote a single survivor.
   const absl::Duration waited = turn.now - node_.waiting_since;
   if (own.witnessed || own.has_quorum_writes() ||
       (fails_over && waited < state_.down_after + 2 * kGracePeriod))

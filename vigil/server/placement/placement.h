@@ -3,13 +3,15 @@
 // Placement is not a state machine. Each decision starts from the node's current facts, and follows
 // the first of these cases that applies:
 //
-//   the directory is a copy of a running server's   take a new name, and the role in redis.conf
-//   an operator has sent REPLICAOF NO ONE           leave with the data; a strict voter refuses
+//   Case                                            Action
+//   the folder is a copy of a running server's      take a new name, and the role in redis.conf
+//   an operator has sent REPLICAOF NO ONE           detach, unless the server votes in a group
+//                                                   that has write-ack quorum
 //   an operator has sent REPLICAOF host             follow that server as soon as it has a master
 //   the node has no group                           see bootstrap.h
 //   the group follows a real Redis                  join a vigil-server that replaces that Redis
 //   another group belongs to this deployment        see split_brain.h
-//   the server is master                            drop the members that have detached
+//   the server is master                            remove the members that have detached
 //   the `replicaof` server is in another group      join that group, unless it has started empty
 //
 // A "request" is an operator's REPLICAOF. To "detach" is to leave a group with its data, as the

@@ -15,7 +15,8 @@ namespace {
 // version.
 constexpr char kNewLine[] = "\n#+ ";
 
-// Lines that version 0.4 wrote. Decode() tolerates them, but the node now supplies these facts.
+// The names of the lines that only version 0.4 wrote. Decode() tolerates these lines. The facts
+// that they recorded are now read from the node.
 constexpr std::string_view kObsolete[] = {"undecided", "follows-redis", "detached",
                                           "voted",     "replicated",    "young",
                                           "loaded",    "restored",      "established"};

@@ -38,17 +38,17 @@ auto TieBreakerOf(const ServerFacts& server) {
 Resolution AwaitMaster(const ServerFacts& own, const ServerFacts& winner) {
   if (own.has_quorum_writes() || !own.has_master()) return Resolution::kNone;
   if (winner.witnessed || (winner.strict && !own.has_writes)) return Resolution::kFollow;
-  // Refuse writes only if sentinels can give the winning group a master. Otherwise carry on, and
-  // leave the decision to an operator.
+  // Refuse writes only if sentinels can give the winning group a master. Otherwise keep accepting
+  // writes, and leave the decision to an operator.
   const bool has_sentinels = winner.votes || (own.witnessed && winner.Find(own.name));
   return has_sentinels ? Resolution::kRefuseWrites : Resolution::kNone;
 }
 
 }  // namespace
 
-// Recognizes a group that has split off with REPLICAOF NO ONE. It keeps its founding time and the
-// highest 16 bits of its lineage (replication::DetachedLineage). In version 0.4 it keeps the whole
-// lineage and gets a new founding time.
+// A group that splits off with REPLICAOF NO ONE keeps the founding time of the original group, and
+// the highest 16 bits of its lineage (replication::DetachedLineage). Under Vigil 0.4, such a group
+// instead keeps the whole lineage, and gets a new founding time. Both forms are recognized here.
 bool AreForks(const ServerFacts& a, const ServerFacts& b) {
   if (a.lineage == b.lineage) return a.founded_ms != b.founded_ms;
   return a.founded_ms == b.founded_ms && a.lineage >> 48 == b.lineage >> 48;
@@ -84,10 +84,11 @@ Resolution Resolve(const ServerFacts& own, const ServerFacts& other, Relation re
   if (other.pending) return kNone;
   if (!other.is_master()) return AwaitMaster(own, other);
   if (own.has_quorum_writes()) return kRefuseWrites;
-  // This group has lost. It normally gives up its data and follows the winner. But if it lost only
-  // by the tie-breaker, and has writes under another replication ID, it keeps them and at most
-  // refuses new writes. That protection does not apply to a younger group that was founded from a
-  // server's own RDB file, because the file is just an earlier state of the winner's data.
+  // This group has lost, and normally gives up its data and follows the winner. The exception is a
+  // group that lost only by the tie-breaker, and has writes under a different replication ID than
+  // the winner. Such a group keeps its data, and at most refuses new writes. The exception does not
+  // cover a younger group that was founded from a server's own RDB file, because that file is just
+  // an earlier state of the winner's data.
   const bool is_decided = ours != theirs || !own.has_writes || own.lineage == other.lineage ||
                           (own.origin == Origin::kOwnDump && own.founded_ms > other.founded_ms);
   return is_decided ? kFollow : own.has_master() ? kRefuseWrites : kNone;

@@ -218,8 +218,8 @@ void MasterMonitor::Identify(const Endpoint& server, const MasterView& seen) {
   if (!info.ok()) return;
   const auto node = Endpoint::Parse(info->Text("address"));
   WithView([&](MasterView& view) {
-    // During a migration to TLS, the port that the node does not use will be closed. Give clients
-    // the node's port.
+    // A server that is migrating to TLS has both a plain port and a TLS port. Give clients the port
+    // that the server's node uses, because the other port will be closed later.
     if (node && AreItsTwoPorts(*info, server.port, node->port))
       view.OnFound(info->Text("address"), {server.host, node->port},
                    /*one_port=*/true);

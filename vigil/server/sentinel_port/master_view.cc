@@ -424,8 +424,9 @@ std::string MasterView::WhyNoSuccessor() const {
     has_successor |= replica->promotable;
   }
   if (!has_successor) return "No replica is up that has the data and a replica-priority above 0";
-  // Use the servers' own count of voters, which includes voters that have lost their disks. In a
-  // group of two, the sentinels stand in for the missing vote.
+  // Count the voters that a failover needs. Prefer the servers' own count of voters to this
+  // sentinel's count, because theirs includes voters that have lost their disks. In a group of two
+  // voters, one survivor is enough, because the sentinels stand in for the missing vote.
   auto recorded = static_cast<int64_t>(voters());
   for (const auto& [name, server] : servers_)
     recorded = std::max<int64_t>(recorded, server.info.Facts().voters());

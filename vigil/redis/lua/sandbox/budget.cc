@@ -20,7 +20,8 @@ constexpr int kHookInterval = 100;
 constexpr int kShortHookInterval = 8;
 constexpr int kHookEvents = LUA_MASKCALL | LUA_MASKCOUNT;
 
-// A state below this size may be reused. The size allows for thousands of compiled scripts.
+// A Lua state may be reused for the next script only while its heap is below this size. The size
+// allows for thousands of compiled scripts.
 constexpr size_t kLeanBytes = 16 << 20;
 
 // This clock is precise to a few milliseconds, and cheap enough to read at every Lua function call.
@@ -104,10 +105,11 @@ bool Budget::Grant(size_t size, size_t new_size) {
   if (!large) return true;
   had_large_ = true;
   Update(new_size - size);
-  // After a limit was exceeded, refusing an allocation makes Lua raise an error. But Lua cannot
-  // handle an error everywhere that it doubles a coroutine's stack or creates a short string. So
-  // small blocks are always granted (above), and so is a block that grows to about twice its size.
-  // Hook() then ends the script at its next check.
+  // Once a limit is exceeded, refuse the allocation, which makes Lua raise an error. There are two
+  // exceptions, because Lua cannot always handle an error while it creates a short string or
+  // doubles a coroutine's stack. A small block is always granted (above), and so is a block that
+  // grows to at most about twice its size. In those cases, Hook() ends the script at its next
+  // check.
   return overrun_ == Overrun::kNone || uninterrupted_ || new_size <= 2 * size + kLargeBytes;
 }
 

@@ -58,9 +58,9 @@ inline void Define(lua_State* L, const char* name, lua_CFunction function) {
   lua_setfield(L, -2, name);
 }
 
-// Replaces the C function `name` of the table on top of the stack by `wrapper`, which checks the
-// arguments and then returns CallWrapped(). Both share one call frame, so errors name the function
-// and the line as they do in Redis.
+// Replaces the C function `name` of the table on top of the stack by `wrapper`. The wrapper must
+// check the arguments, and then return CallWrapped(). The wrapper and the original function share
+// one Lua call frame, so an error names the same function and line as in Redis.
 inline void Wrap(lua_State* L, const char* name, lua_CFunction wrapper) {
   lua_getfield(L, -1, name);
   if (lua_getupvalue(L, -1, 1) == nullptr) lua_pushnil(L);

@@ -1,8 +1,10 @@
-// Interns Lua's strings, in place of Lua's own luaS_newlstr (../CMakeLists.txt).
+// Replaces luaS_newlstr, the function with which Lua interns strings. The linker redirects Lua's
+// calls to this file (see ../CMakeLists.txt).
 //
 // Lua 5.1 hashes at most 32 bytes of a string. Similar long strings, such as JSON documents, then
-// share one chain, and making n of them takes n * n steps. Redis patches its Lua to hash all bytes.
-// This is the same hash, so `pairs` and cjson.encode also give keys in Redis' order.
+// share one hash chain, and creating n of them takes n * n steps. Redis patches its Lua to hash all
+// bytes. This file uses the same hash function as Redis, so `pairs` and cjson.encode also list keys
+// in the same order as in Redis.
 //
 // Lua installs no header for the internals declared below. They match Lua 5.1.5, the last 5.1
 // release.
