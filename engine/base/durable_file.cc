@@ -30,6 +30,11 @@ DurableFile::DurableFile(const std::string& path) : path_(path) {
   const std::string folder = FolderOf(path);
   if (mkdir(folder.c_str(), 0700) == 0) {
     status_ = SyncNameOf(folder);
+    if (!status_.ok()) {
+      // Remove the new directory, because the next attempt would not sync a directory that exists.
+      rmdir(folder.c_str());
+      return;
+    }
   } else if (errno != EEXIST) {
     RecordError("its directory cannot be created", errno);
     return;

@@ -1,7 +1,10 @@
 // Tests of the errors for each possible problem with a data_dir.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <map>
@@ -9,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/base/durable_file.h"
 #include "engine/base/reason.h"
 #include "engine/rocksdb/files/db_pointer.h"
 #include "engine/rocksdb/storage.h"
@@ -202,6 +206,29 @@ TEST(RocksDbDirectory, OfALaterFormatIsRefusedAndLeftAlone) {
 
 TEST(RocksDbDirectory, FromBeforeVersion04IsRefusedAndLeftAlone) {
   ExpectRefusedAndLeftAlone("6", "Finish the upgrade with 0.4 first");
+}
+
+// Returns true if each write to a new folder fails until the folder's parent can be synced.
+// REQUIRES: the process is not root, because root may open any directory.
+bool WritesFailUntilTheParentCanBeSynced() {
+  const TempDir parent(TempDir::FastParent());
+  const auto writes = [&] { return ReplaceFile(parent.path() + "/new/file", "bytes").ok(); };
+  // Without the permission to read, the parent can get a new folder, but cannot be synced.
+  if (chmod(parent.path().c_str(), 0300) != 0) return false;
+  const bool first = writes();
+  const bool second = writes();
+  return chmod(parent.path().c_str(), 0700) == 0 && !first && !second && writes();
+}
+
+TEST(DurableFile, AFailedSyncOfANewFolderIsRepeatedByTheNextWrite) {
+  if (std::getenv("VIGIL_EMULATOR")) GTEST_SKIP() << "emulated: cannot exec";
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  EXPECT_EXIT(
+      {
+        if (geteuid() == 0 && setuid(65534) != 0) std::_Exit(2);
+        std::_Exit(WritesFailUntilTheParentCanBeSynced() ? 0 : 1);
+      },
+      ::testing::ExitedWithCode(0), "");
 }
 
 }  // namespace
