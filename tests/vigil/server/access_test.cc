@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <filesystem>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -119,6 +120,26 @@ TEST(SecretChange, TheFormerPasswordStaysUntilEveryVoterHasANewOne) {
   other_has_it = true;
   EXPECT_EQ(change.Finish(node, node.status()), absl::OkStatus());
   EXPECT_THAT(SecretChange().Load(file, with("fifth")).secrets, ElementsAre(SecretOf("fifth")));
+}
+
+TEST(SecretChange, AFailedWriteOfTheSecretsIsRetried) {
+  const TempDir folder;
+  const std::string missing = folder.path() + "/missing";
+  const std::string file = missing + "/private/secret";
+  vigil::testing::Group group(1);
+  Node& node = group[0];
+  NodeStatus status = node.status();
+  // A node saves its secrets only if the group has another voter.
+  status.members.emplace_back().name = "other";
+  status.members.back().kind = MemberKind::kMember;
+  SecretChange change;
+  change.Load(file, {.secrets = {SecretOf("first")}});
+  EXPECT_TRUE(absl::IsInternal(change.Finish(node, status)));
+  EXPECT_TRUE(absl::IsInternal(change.Finish(node, status)));
+  ASSERT_TRUE(std::filesystem::create_directory(missing));
+  EXPECT_EQ(change.Finish(node, status), absl::OkStatus());
+  EXPECT_THAT(SecretChange().Load(file, {.secrets = {SecretOf("second")}}).secrets,
+              ElementsAre(SecretOf("second"), StorableSecret(SecretOf("first"))));
 }
 
 }  // namespace

@@ -1,7 +1,5 @@
 #include "vigil/server/peers/secret_change.h"
 
-#include <sys/stat.h>
-
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -187,9 +185,10 @@ absl::Status SecretChange::Remember(const NodeStatus& status) {
   }
   std::string text;
   for (const std::string& secret : shared_) text += Quoted(secret) + " ";
-  if (std::exchange(saved_, text) == text || file_.empty()) return absl::OkStatus();
-  mkdir(file_.parent_path().c_str(), S_IRWXU);
-  return ReplaceFile(file_, text);
+  if (text == saved_ || file_.empty()) return absl::OkStatus();
+  const absl::Status written = ReplaceFile(file_, text);
+  if (written.ok()) saved_ = text;
+  return written;
 }
 
 }  // namespace vigil::redis
