@@ -79,9 +79,11 @@ absl::StatusOr<std::vector<Descriptor>> ListenOnTcp(const char* host, const std:
   std::vector<Descriptor> sockets;
   std::set<std::string> tried;  // Used to skip duplicate addresses.
   int error = 0;
-  // Listen on each address, and skip the addresses that fail. The exception is EADDRINUSE, which
-  // fails the whole call, because the port's other owner would get some of the connections.
-  for (const addrinfo* each = found; each != nullptr && error != EADDRINUSE; each = each->ai_next) {
+  // Listen on each address, and skip the addresses that fail. Two errors fail the whole call. After
+  // EADDRINUSE, the port's other owner would get some of the connections. After a lack of
+  // descriptors, a usable address would refuse all connections.
+  const auto must_fail = [&error] { return error == EADDRINUSE || LacksDescriptors(error); };
+  for (const addrinfo* each = found; each != nullptr && !must_fail(); each = each->ai_next) {
     const char* const name = reinterpret_cast<const char*>(each->ai_addr);
     if (!tried.emplace(name, each->ai_addrlen).second) continue;
     if (!sockets.empty()) {
@@ -102,7 +104,7 @@ absl::StatusOr<std::vector<Descriptor>> ListenOnTcp(const char* host, const std:
       error = errno;
     }
   }
-  if (error == EADDRINUSE || sockets.empty()) return SocketError(error);
+  if (must_fail() || sockets.empty()) return SocketError(error);
   return sockets;
 }
 

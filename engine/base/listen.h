@@ -24,6 +24,7 @@ namespace vigil {
 // bound is skipped, but the call fails if none is left, or if the port is taken on any of them. A
 // null `host` means loopback, and AF_UNSPEC means any family. All sockets get the same port, and
 // the port "0" picks a free one. `configure` is called to set each socket's options before binding.
+// The call also fails if the process lacks a descriptor for any of the addresses.
 absl::StatusOr<std::vector<Descriptor>> ListenOnTcp(const char* host, const std::string& port,
                                                     int family,
                                                     absl::FunctionRef<void(int socket)> configure);

@@ -2,15 +2,18 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <cstdlib>
 #include <cstring>
 #include <fstream>
 #include <string>
+#include <system_error>
 
 #include "tests/support/temp_dir.h"
 
@@ -91,6 +94,21 @@ TEST_F(UnixSocket, AFolderThatMayNotBeWrittenIsNamed) {
       },
       testing::ExitedWithCode(0), "");
   ASSERT_EQ(chmod(folder_.path().c_str(), 0700), 0);
+}
+
+TEST(TcpSocket, ALackOfDescriptorsForTheSecondAddressFailsTheCall) {
+  const auto both = ListenOnTcp(nullptr, "0", AF_UNSPEC, [](int) {});
+  if (!both.ok() || both->size() < 2) GTEST_SKIP() << "loopback lacks IPv4 or IPv6";
+  const absl::Status expected =
+      absl::ResourceExhaustedError(std::generic_category().message(EMFILE));
+  rlimit usual{};
+  ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &usual), 0);
+  const rlimit none{.rlim_cur = 0, .rlim_max = usual.rlim_max};
+  // The callback runs after the first socket was created, so only the second socket fails.
+  const auto sockets =
+      ListenOnTcp(nullptr, "0", AF_UNSPEC, [&](int) { setrlimit(RLIMIT_NOFILE, &none); });
+  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &usual), 0);
+  EXPECT_EQ(sockets.status(), expected);
 }
 
 }  // namespace
