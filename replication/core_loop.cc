@@ -127,6 +127,8 @@ bool CoreLoop::ProcessNext() try {
       watchdog_.Beat(clock_.Mono() + patience);
       links_.KeepAlive(received->link, patience);
     }
+  } else if (const auto* changed = std::get_if<OptionsChanged>(&*event)) {
+    links_.SetOptions(changed->options);
   }
   driver_.Process(*std::move(event));
   return true;

@@ -30,7 +30,7 @@ namespace vigil::replication {
 class AckSender {
  public:
   AckSender(std::unique_ptr<Link> link, Hello hello, absl::Duration keepalive_period)
-      : keepalive_period_(keepalive_period), link_(std::move(link)), requests_{std::move(hello)} {
+      : link_(std::move(link)), keepalive_period_(keepalive_period), requests_{std::move(hello)} {
     // If the thread cannot be started, the stream times out and the replica dials again.
     worker_.Wake();
   }
@@ -66,6 +66,11 @@ class AckSender {
     worker_.Wake();
   }
 
+  void set_keepalive_period(absl::Duration period) {
+    MutexLock lock(mu_);
+    keepalive_period_ = period;
+  }
+
   void Close() { link_->Close(); }
 
  private:
@@ -94,9 +99,9 @@ class AckSender {
     return Worker::kIdle;
   }
 
-  const absl::Duration keepalive_period_;
   const std::unique_ptr<Link> link_;
   Mutex mu_;
+  absl::Duration keepalive_period_ ABSL_GUARDED_BY(mu_);
   // Unsent messages other than acknowledgements.
   std::vector<Message> requests_ ABSL_GUARDED_BY(mu_);
   // An unsent acknowledgement, or a keepalive to repeat.

@@ -8,6 +8,12 @@
 
 namespace vigil::replication {
 
+void LinkTable::SetOptions(const Options& options) {
+  for (const auto& [id, sender] : outbound_) sender->set_keepalive_period(options.tick());
+  MutexLock lock(mu_);
+  options_ = options;
+}
+
 LinkId LinkTable::Accept(std::shared_ptr<Link> link) {
   MutexLock lock(mu_);
   if (closed_) link->Close();
@@ -17,9 +23,14 @@ LinkId LinkTable::Accept(std::shared_ptr<Link> link) {
 }
 
 void LinkTable::Execute(Dial action) {
+  absl::Duration keepalive_period;
+  {
+    MutexLock lock(mu_);
+    keepalive_period = options_.tick();
+  }
   outbound_[action.link] =
       std::make_unique<AckSender>(transport_.Dial(action.address, action.link, handler_),
-                                  std::move(action.hello), options_.tick());
+                                  std::move(action.hello), keepalive_period);
 }
 
 void LinkTable::Execute(Feed action) {

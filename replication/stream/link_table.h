@@ -33,12 +33,12 @@ class LinkTable final : public Links {
   // feeders send to the replicas.
   LinkTable(const Options& options, engine::Engine& engine, Transport& transport,
             LinkHandler& handler, const Clock& clock, const FeedMarks& marks)
-      : options_(options),
-        engine_(engine),
+      : engine_(engine),
         transport_(transport),
         handler_(handler),
         clock_(clock),
-        marks_(marks) {}
+        marks_(marks),
+        options_(options) {}
 
   // --- Links
   void Execute(Dial action) override;
@@ -53,6 +53,8 @@ class LinkTable final : public Links {
   void SetQuick(const std::vector<LinkId>& quick) override;
   void Close(LinkId link) override;
 
+  // Applies new timeouts. A stream that already waits for its Welcome keeps its deadline.
+  void SetOptions(const Options& options);
   // Registers a stream that a replica opened, and returns its number.
   LinkId Accept(std::shared_ptr<Link> link);
   void Acknowledged(LinkId link, const ReplicaAck& ack);
@@ -101,7 +103,6 @@ class LinkTable final : public Links {
   // those of all voters if none is selected.
   FeederList Feeders(bool quick = false);
 
-  const Options options_;
   engine::Engine& engine_;
   Transport& transport_;
   LinkHandler& handler_;
@@ -116,6 +117,7 @@ class LinkTable final : public Links {
   std::vector<std::shared_ptr<Feeder>> ending_feeders_;
 
   Mutex mu_;
+  Options options_ ABSL_GUARDED_BY(mu_);
   std::map<LinkId, Inbound> inbound_ ABSL_GUARDED_BY(mu_);
   std::vector<LinkId> quick_ ABSL_GUARDED_BY(mu_);
   absl::Duration slow_pace_ ABSL_GUARDED_BY(mu_);

@@ -740,6 +740,29 @@ TEST(Replicator, AStoppedNodeAnswersReadsWithNoMaster) {
   EXPECT_EQ(told, ReadOutcome::kNoMaster);
 }
 
+TEST(Replicator, AChangedLinkTimeoutAppliesToAStreamThatBringsNoHello) {
+  struct MuteLink final : Link {
+    bool Send(Message) override { return !closed; }
+    bool HasRoom() override { return true; }
+    void Close() override { closed = true; }
+
+    std::atomic<bool> closed{false};
+  };
+  GroupOptions options;
+  options.replication.dial_timeout = absl::Milliseconds(10);
+  options.replication.link_timeout = absl::Hours(1);
+  EngineGroup group(options);
+  Options changed = options.replication;
+  changed.address = group[0].address;
+  changed.link_timeout = absl::Milliseconds(100);
+  group[0].replicator->SetOptions(changed);
+  // The replicator handles events in order, so it answers the fence after it has the new options.
+  group.Fence(group[0], kFirst);
+  const auto mute = std::make_shared<MuteLink>();
+  group[0].replicator->OnAccepted(mute);
+  EXPECT_TRUE(group.Eventually([&] { return mute->closed.load(); }));
+}
+
 TEST(Replicator, StopsInTheMiddleOfEverything) {
   for (int round = 0; round < 5; ++round) {
     EngineGroup group(LittleLog());
