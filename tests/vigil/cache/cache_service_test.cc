@@ -7,7 +7,9 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <new>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -64,6 +66,7 @@ class VirtualNode final : public CacheBackend {
   CacheLimits limits() const override { return allowed; }
   void Warn(const std::string& text) override { warnings.push_back(text); }
   void Post(absl::Duration delay, std::function<void()> task) override {
+    if (std::exchange(next_post_fails, false)) throw std::bad_alloc();
     tasks_.emplace(clock_.Mono() + delay, std::move(task));
   }
   const engine::CacheReader* data() const override { return &engine_->caches(); }
@@ -75,7 +78,8 @@ class VirtualNode final : public CacheBackend {
     CacheBackend::Observe(queries, false, [&](std::vector<Observation> seen) {
       if (is_unloaded) seen.assign(seen.size(), {*log_end()});
       if (after_observing) std::exchange(after_observing, nullptr)();
-      done(std::move(seen));
+      if (!observes_late) return done(std::move(seen));
+      answer_observation = [answer = std::move(done), seen]() mutable { answer(std::move(seen)); };
     });
   }
   bool reaches_master() const override { return is_connected; }
@@ -94,6 +98,10 @@ class VirtualNode final : public CacheBackend {
   Epoch epoch{1, NodeId{7}};
   bool is_connected = true;
   bool is_unloaded = false;
+  bool next_post_fails = false;
+  // If true, a lookup is answered only when the test calls `answer_observation`, as on a client.
+  bool observes_late = false;
+  absl::AnyInvocable<void()> answer_observation;
   CacheLimits allowed;
   std::function<void()> after_observing;
   std::deque<Message> messages;
@@ -448,6 +456,35 @@ TEST_F(CacheInVirtualTime, StoppingEndsTheCallsAndALateValueDoesNoHarm) {
   EXPECT_EQ(*first, "CANCELLED");
   EXPECT_EQ(*second, "CANCELLED");
   EXPECT_EQ(Get(), "CANCELLED");
+}
+
+// --- Failed allocations
+
+TEST_F(CacheInVirtualTime, ACallTimesOutEvenIfItsWakeUpRunsOutOfMemory) {
+  const Result result = BeginGet();
+  node_.Pass(options_.timeout - absl::Milliseconds(1));
+  node_.next_post_fails = true;
+  node_.Pass(absl::Milliseconds(1));
+  EXPECT_FALSE(node_.next_post_fails);
+  EXPECT_EQ(*result, "DEADLINE_EXCEEDED");
+}
+
+TEST_F(CacheInVirtualTime, ACallTimesOutEvenIfAnEarlierTickRunsOutOfMemory) {
+  Get("other");  // The pending fill of this key keeps the timer ticking.
+  const Result result = BeginGet();
+  node_.next_post_fails = true;
+  node_.Pass(options_.timeout);
+  EXPECT_FALSE(node_.next_post_fails);
+  EXPECT_EQ(*result, "DEADLINE_EXCEEDED");
+}
+
+TEST_F(CacheInVirtualTime, ACallContinuesEvenIfTheAnswerToItsLookupRunsOutOfMemory) {
+  node_.observes_late = true;
+  BeginGet();
+  node_.next_post_fails = true;
+  EXPECT_THROW(node_.answer_observation(), std::bad_alloc);
+  node_.Pass(absl::Seconds(1));
+  EXPECT_EQ(loads_.size(), 1u);
 }
 
 // --- Times to live

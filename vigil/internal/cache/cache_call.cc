@@ -14,6 +14,9 @@ namespace {
 
 // The interval at which a process polls for a value that another process is loading.
 constexpr absl::Duration kClaimPause = absl::Milliseconds(20);
+// The interval at which a call checks whether its lookup was answered. The answer also wakes the
+// call, but that wake-up is lost if memory runs out.
+constexpr absl::Duration kObservationPollPeriod = absl::Seconds(1);
 
 absl::Status StoreIsClosing() { return absl::CancelledError("the store is closing"); }
 
@@ -133,7 +136,10 @@ bool CacheCall::Step(CacheBackend& backend) {
   time_.wall = backend.clock().Wall();
   time_.wake_at = MonoTime::InfiniteFuture();
   if (observations_ != nullptr) {
-    if (!observations_->is_ready) return false;
+    if (!observations_->is_ready) {
+      time_.wake_at = time_.now + kObservationPollPeriod;
+      return false;
+    }
     const auto observed = std::exchange(observations_, nullptr);
     auto seen = observed->value.begin();
     for (Key& key : keys_) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "engine/base/out_of_memory.h"
 #include "engine/base/reason.h"
 #include "vigil/internal/write/log_position.h"
@@ -19,6 +20,8 @@ constexpr absl::Duration kBackgroundTimeout = absl::Seconds(1);
 // lost renewals.
 constexpr absl::Duration kClaimLength = absl::Seconds(2);
 constexpr absl::Duration kRenewalPeriod = absl::Milliseconds(500);
+// The pause before the timer repeats a failed allocation. Other threads may free memory meanwhile.
+constexpr absl::Duration kAllocationPause = absl::Milliseconds(10);
 
 KeyName InCacheDatabase(std::string_view key) { return {key, {engine::kCacheDatabase}}; }
 
@@ -398,9 +401,14 @@ void CacheService::Tick(uint64_t timer) {
     if (timer != timer_.number) return;
     timer_.at = MonoTime::InfiniteFuture();
   }
-  // If memory runs out, the next tick does the rest of this work, but one wake-up can be lost.
+  // An asynchronous call would wait for ever if its wake-up or the next tick were lost. If memory
+  // runs out, these two steps are therefore repeated until they succeed.
+  const auto retry_until_done = [this](const auto& step) {
+    while (!CatchBadAlloc(step) && !stopped_) absl::SleepFor(kAllocationPause);
+  };
+  while (const uint64_t call = TakeDueCall(now)) retry_until_done([&] { Wake(call); });
+  // If memory runs out here, the next tick does the rest of this work.
   CatchBadAlloc([&] {
-    while (const uint64_t call = TakeDueCall(now)) Wake(call);
     Sweep(now);
     SendFills();
   });
@@ -410,7 +418,7 @@ void CacheService::Tick(uint64_t timer) {
     if (!core_.idle()) next = now + kSweepPeriod;
     if (!wake_times_.empty()) next = std::min(next, wake_times_.begin()->first);
   }
-  CatchBadAlloc([&] { ScheduleTick(next); });
+  retry_until_done([&] { ScheduleTick(next); });
 }
 
 uint64_t CacheService::TakeDueCall(MonoTime now) {
