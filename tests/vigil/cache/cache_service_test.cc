@@ -18,6 +18,7 @@
 #include "vigil/internal/cache/cache_call.h"
 #include "vigil/internal/cache/invalidating_write.h"
 #include "vigil/internal/write/log_position.h"
+#include "vigil/internal/write/transaction_impl.h"
 
 namespace vigil::cache_test {
 namespace {
@@ -60,6 +61,15 @@ class VirtualNode final : public CacheBackend {
     }
     outcome.receipt = {ToLogPosition({epoch, engine_->last_index()}), command.ack};
     return outcome;
+  }
+  // Runs `work` in the body of a transaction, and returns the status of that transaction.
+  absl::Status InTransaction(const std::function<void()>& work) {
+    const auto body = [&](engine::Transaction* transaction) -> absl::Status {
+      const TransactionImpl running(*transaction);
+      work();
+      return running.misuse();
+    };
+    return engine_->Transact({.all_keys = true}, body).status();
   }
 
   const Clock& clock() const override { return clock_; }
@@ -448,6 +458,16 @@ TEST_F(CacheInVirtualTime, IfALoaderDropsItsCallbackAnotherCallerLoads) {
   EXPECT_EQ(*second, "value");
 }
 
+TEST_F(CacheInVirtualTime, ALoadThatEndsInTheBodyOfATransactionDoesNotFailTheTransaction) {
+  const Result result = BeginGet();
+  const auto end_load = [&] { loads_.at(0)(internal::LoadedEntries{{std::string("value")}}); };
+  EXPECT_EQ(node_.InTransaction(end_load), absl::OkStatus());
+  EXPECT_TRUE(node_.messages.empty());
+  node_.Pass(absl::Seconds(1));
+  EXPECT_EQ(*result, "value");
+  EXPECT_EQ(node_.messages.size(), 1u);
+}
+
 TEST_F(CacheInVirtualTime, StoppingEndsTheCallsAndALateValueDoesNoHarm) {
   const Result first = BeginGet(), second = BeginGet();
   service_->Stop();
@@ -627,6 +647,14 @@ TEST_F(CacheOncePerGroup, TheClaimLastsAsLongAsTheLoadAndNoLonger) {
   EndLoad(0, absl::InternalError(""));
   node_.AnswerAll();
   EXPECT_TRUE(ClaimOnAnotherNode().As<bool>());
+}
+
+TEST_F(CacheOncePerGroup, ALoadThatFailsInTheBodyOfATransactionDoesNotFailTheTransaction) {
+  BeginGet();
+  node_.AnswerAll();
+  const auto fail_load = [&] { loads_.at(0)(absl::InternalError("")); };
+  EXPECT_EQ(node_.InTransaction(fail_load), absl::OkStatus());
+  EXPECT_TRUE(node_.messages.empty());
 }
 
 TEST_F(CacheOncePerGroup, CallersTakeTheValueThatAnotherNodeLoads) {

@@ -260,7 +260,7 @@ void CacheService::SendClaim(const Load& load, uint64_t owner, absl::Duration le
       load.stamp.end.index, length, renews);
   request.AddKey(InCacheDatabase(load.key));
   if (!done) done = [](const auto&) {};
-  if (guard_.refuses()) return done(guard_.Refusal());
+  if (guard_.would_refuse()) return done(guard_.Refusal());
   WithBackend([&](CacheBackend& backend) { backend.Send(request.command(), std::move(done)); });
 }
 
@@ -271,9 +271,8 @@ void CacheService::SendClaim(const Load& load, uint64_t owner, absl::Duration le
 // leaves further fills to the next load or timer tick.
 void CacheService::SendFills() {
   static constinit thread_local bool is_sending = false;
-  // Do not send from the body of a transaction (guard_.refuses()), which may hold locks that a fill
-  // needs.
-  if (is_sending || guard_.refuses() || !backend_.reaches_master()) return;
+  // Do not send from the body of a transaction, which may hold locks that a fill needs.
+  if (is_sending || guard_.would_refuse() || !backend_.reaches_master()) return;
   const std::optional<LogEnd> end = backend_.log_end();
   const MonoTime mono = backend_.clock().Mono();
   const size_t bytes_max = backend_.limits().batch_bytes_max;

@@ -41,6 +41,8 @@ class RunningTransaction : public Transaction {
     FailRunning();
     return true;
   }
+  // Returns true if the calling thread is in the body of a transaction, and has no other effect.
+  static bool IsInBody() { return running_ != nullptr; }
   [[gnu::cold, gnu::noinline]] static void FailRunning() { running_->Fail(CalledFromBody()); }
   static absl::Status CalledFromBody();
 
@@ -126,7 +128,10 @@ class CallGuard {
   // Returns true if the call must be refused. Inside a body this also fails the transaction, so use
   // it only where the call is then really refused.
   bool refuses() const { return forked() || RunningTransaction::RefusesCall(); }
-  // Returns the error for a refused call. REQUIRES: refuses().
+  // Returns what refuses() would return, but fails no transaction. Use this for background work,
+  // which the application has not asked for.
+  bool would_refuse() const { return forked() || RunningTransaction::IsInBody(); }
+  // Returns the error for a refused call. REQUIRES: would_refuse().
   [[gnu::cold, gnu::noinline]] absl::Status Refusal() const {
     return forked() ? OpenedBeforeFork() : RunningTransaction::CalledFromBody();
   }
