@@ -129,6 +129,16 @@ TEST_F(Queues, AnIdDeduplicatesAndCancels) {
   EXPECT_EQ(ReasonOf(node_->Hash(queue_.key()).Remove("7").status()), Reason::kWrongType);
 }
 
+TEST_F(Queues, AnAsyncPushThatIsBegunTwiceAddsItsJobsTwice) {
+  // The master applies an asynchronous write before Then returns.
+  const Deferred<Receipt> push = queue_.async().Push("a");
+  for (int i = 0; i < 2; ++i) ASSERT_TRUE(push.Then(nullptr).accepted());
+  EXPECT_EQ(CountsOf(queue_), (Counts{2, 0, 0, 0}));
+  const Deferred<Receipt> push_many = queue_.async().PushMany({"b", "c"});
+  for (int i = 0; i < 2; ++i) ASSERT_TRUE(push_many.Then(nullptr).accepted());
+  EXPECT_EQ(CountsOf(queue_), (Counts{6, 0, 0, 0}));
+}
+
 TEST_F(Queues, APushOfARunningIdRunsOnceMoreHoweverTheAttemptEnds) {
   const Queue last_try(*node_, "q", {.lease = kPatient.lease, .max_attempts = 1});
   const std::function<absl::Status(const Job&)> ends[] = {

@@ -265,12 +265,20 @@ Deferred<Job> AsyncQueue::Pop(Duration wait) const {
     });
   };
 }
+// A Deferred may be begun several times. Push and PushMany therefore draw their random ids when the
+// call begins. Otherwise the queue would take the later pushes for duplicates of the first.
 Deferred<Receipt> AsyncQueue::Push(std::string_view data, const PushOptions& options) const {
-  return Defer(queue_.target_, queue_.commands_->Push(data, WithId(options)));
+  return [queue = queue_, job = std::string(data), options](Async::Done<Receipt> done) {
+    return Defer(queue.target_, queue.commands_->Push(job, WithId(options))).Then(std::move(done));
+  };
 }
 Deferred<Receipt> AsyncQueue::PushMany(Items<std::string_view> jobs,
                                        const PushOptions& options) const {
-  return Defer(queue_.target_, PushAsBatch(*queue_.commands_, jobs, options));
+  std::vector<std::string> copies(jobs.begin(), jobs.end());
+  return [queue = queue_, copies = std::move(copies), options](Async::Done<Receipt> done) {
+    return Defer(queue.target_, PushAsBatch(*queue.commands_, copies, options))
+        .Then(std::move(done));
+  };
 }
 Deferred<Receipt> AsyncQueue::Done(const Job& job) const {
   return Defer(queue_.target_, queue_.commands_->Done(job));
