@@ -68,12 +68,12 @@ struct ElementChange {
     kReplaced = 1,
     kKeyExpiry = 2,  // Only the expiry of the key has changed.
     // Hash: the field `name` has the value, and does not expire. Set: `name` is a member.
-    // Sorted set: `name` has `score`. List: the element at `position` has the value.
+    // Sorted set: `name` has `score`. List: the element at `rank` has the value.
     // Stream: the entry with the id `name` has `fields`.
     kPut = 3,
-    kInsert = 4,        // The value was inserted into a list at `position`.
+    kInsert = 4,        // The value was inserted into a list at `rank`.
     kRemove = 5,        // The element `name` was removed.
-    kRemoveRange = 6,   // `count` elements were removed, starting at `position`.
+    kRemoveRange = 6,   // `count` elements were removed, starting at `rank`.
     kFieldExpiry = 7,   // The field `name` now expires at `expires_at`.
     kFieldExpired = 8,  // The field `name` was removed because it had expired.
     // The consumer group `name` has changed. If `name` is empty, the stream's last id has changed.
@@ -82,7 +82,7 @@ struct ElementChange {
   Kind kind = Kind::kPut;
   ValueType type = ValueType::kString;  // The type of the collection.
   std::string name = {};
-  uint64_t position = 0;  // The zero-based index in a list, or rank in a sorted set or stream.
+  uint64_t rank = 0;  // The zero-based index of the element in its collection.
   uint64_t count = 0;
   double score = 0;
   absl::Time expires_at = absl::InfiniteFuture();

@@ -17,8 +17,8 @@ std::optional<std::string_view> CacheEntry::DecodeHeader(const KeyState& cell) {
   kind = static_cast<Kind>(bytes[0]);
   const size_t end = kCacheHeaderBytes + 8 * static_cast<uint8_t>(bytes[1]);
   if (kind < Kind::kValue || kind > Kind::kTombstone || bytes.size() < end) return std::nullopt;
-  position = LoadLittleEndian<8>(bytes.data() + 2);
-  if (position == kOwnIndex) position = cell.version;
+  load_index = LoadLittleEndian<8>(bytes.data() + 2);
+  if (load_index == kOwnIndex) load_index = cell.version;
   fresh_until = {static_cast<int64_t>(LoadLittleEndian<8>(bytes.data() + 10))};
   expires_at = cell.expires_at == WallTime{} ? kNever : cell.expires_at;
   tags.clear();
@@ -37,7 +37,7 @@ std::string CacheEntry::Encode() const {
   bytes.reserve(encoded_bytes());
   bytes.push_back(static_cast<char>(kind));
   bytes.push_back(static_cast<char>(tags.size()));
-  AppendFixed64(position, bytes);
+  AppendFixed64(load_index, bytes);
   AppendFixed64(static_cast<uint64_t>(fresh_until.ms), bytes);
   for (const uint64_t tag : tags) AppendFixed64(tag, bytes);
   bytes.append(value);

@@ -1,7 +1,7 @@
 // CacheEntry is the stored form of a cached value (vigil/cache.h) in kCacheDatabase.
 //
 //   key     the cache's name | CacheScope::kEntry | the application's key
-//   value   | kind u8 | number of tags u8 | position u64 | fresh_until i64 | tags u64 ... | value |
+//   value   | kind u8 | tag count u8 | load_index u64 | fresh_until i64 | tags u64 ... | value |
 //
 // The stored key expires with the entry. Integers are little-endian. A later format must use a new
 // Kind.
@@ -50,7 +50,7 @@ struct CacheEntry {
   Kind kind = Kind::kValue;
   // The log index just before the value began to be loaded from its source. An invalidation with a
   // higher index outdates the entry.
-  uint64_t position = 0;
+  uint64_t load_index = 0;
   WallTime fresh_until;
   WallTime expires_at;         // Until this time, the entry may be served even if it is stale.
   std::vector<uint64_t> tags;  // The MarkId::hash of each tag. There are at most 255 tags.

@@ -16,7 +16,7 @@ namespace vigil::engine {
 
 // The members have the same meaning as in ElementChange, except for these kinds:
 //   kPut in a stream  `value` is a list (tuple.h) of pairs of strings
-//   kFieldExpiry      `position` is the time in Unix milliseconds; 0: never
+//   kFieldExpiry      `rank` is the time in Unix milliseconds; 0: never
 struct ElementEffect {
   using Kind = ElementChange::Kind;
   static constexpr Kind kLastKind = Kind::kGroup;
@@ -24,14 +24,14 @@ struct ElementEffect {
   Kind kind = Kind::kPut;
   std::string_view name = {};
   std::string_view value = {};
-  uint64_t position = 0;
+  uint64_t rank = 0;
   uint64_t count = 0;
   double score = 0;
 
   template <typename Out>
   void EncodeTo(Out& out) const {
     TupleWriter tuple(out);
-    tuple.Add(kind, name, value, position, count);
+    tuple.Add(kind, name, value, rank, count);
     if (score != 0) tuple.Add(score);
   }
   // A kind that only a newer version knows is decoded as kReplaced.

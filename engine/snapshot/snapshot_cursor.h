@@ -11,7 +11,7 @@ namespace vigil::engine {
 // set is replaced.
 struct SnapshotCursor {
   uint64_t shard = 0;
-  uint64_t position = 0;
+  uint64_t table_cursor = 0;
   friend auto operator<=>(const SnapshotCursor&, const SnapshotCursor&) = default;
 };
 

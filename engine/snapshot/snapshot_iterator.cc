@@ -40,7 +40,7 @@ SnapshotIterator::SnapshotIterator(const DataSet& data, const Log& log, Snapshot
     // `resume` is untrusted input. If its cursors are invalid, the iterator starts at the beginning
     // and covers everything.
     const auto is_valid = [&](const SnapshotCursor& point) {
-      return point.shard < data.shards() && point.position < HashTable::kCursorEnd;
+      return point.shard < data.shards() && point.table_cursor < HashTable::kCursorEnd;
     };
     const bool good = is_valid(resume->begin) && is_valid(resume->at);
     begin_ = good ? resume->begin : SnapshotCursor{};
@@ -79,7 +79,7 @@ int SnapshotIterator::EncodeSome(size_t bytes_max, std::string& out) {
   out.reserve(4 * std::min(bytes_max, kReserved / 4));
   for (int i = 0; i < kSegmentsMax; ++i) {
     EncodeSegment(out);
-    if (next_.position >= HashTable::kCursorEnd) {
+    if (next_.table_cursor >= HashTable::kCursorEnd) {
       next_ = {.shard = (next_.shard + 1) % data_.shards()};
       if (next_.shard == 0) ++wraps;
     }
@@ -92,7 +92,7 @@ void SnapshotIterator::EncodeSegment(std::string& out) {
   data_.ReadLowPriority(next_.shard, [&](const Shard& shard) {
     // Encode each cell while the next one is being prefetched.
     const Cell* previous = nullptr;
-    shard.VisitSome(next_.position, [&](const Cell& cell) {
+    shard.VisitSome(next_.table_cursor, [&](const Cell& cell) {
       if (IsLarge(cell)) {
         large_.push_back({shard.HashOf(cell), cell.database(), std::string(cell.key())});
       } else {

@@ -21,7 +21,7 @@ namespace vigil::engine {
     const auto value = entry.emplace().DecodeHeader(StateOf(cell));
     if (!value) return false;
     shard.Touch(*cell);
-    may_be_cleared = data_.LastClearBound(cache) > entry->position;
+    may_be_cleared = data_.LastClearBound(cache) > entry->load_index;
     if (value->size() <= kCopiedLockedMax) {
       entry->value = std::string(*value);
     } else {
@@ -30,8 +30,8 @@ namespace vigil::engine {
     }
     return true;
   });
-  if (!found || (may_be_cleared && Mark({CacheScope::kCache, cache}) > entry->position) ||
-      MarkOfTags(entry->tags) > entry->position) {
+  if (!found || (may_be_cleared && Mark({CacheScope::kCache, cache}) > entry->load_index) ||
+      MarkOfTags(entry->tags) > entry->load_index) {
     entry.reset();
   } else if (large.get() != nullptr) {
     entry->value = large_value;

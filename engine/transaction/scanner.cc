@@ -50,9 +50,9 @@ class SegmentKeys {
 template <typename Data, typename Visit>
 uint64_t VisitAt(const Data& data, uint64_t cursor, Visit visit) {
   const size_t shard_id = cursor >> kShardShift;
-  uint64_t position = cursor & (HashTable::kCursorEnd - 1);
-  data.Read(shard_id, [&](const Shard& shard) { shard.VisitSome(position, visit); });
-  if (position < HashTable::kCursorEnd) return uint64_t{shard_id} << kShardShift | position;
+  uint64_t table_cursor = cursor & (HashTable::kCursorEnd - 1);
+  data.Read(shard_id, [&](const Shard& shard) { shard.VisitSome(table_cursor, visit); });
+  if (table_cursor < HashTable::kCursorEnd) return uint64_t{shard_id} << kShardShift | table_cursor;
   return shard_id + 1 < data.shards() ? uint64_t{shard_id + 1} << kShardShift : 0;
 }
 
@@ -71,8 +71,8 @@ std::optional<std::string> RandomKeyIn(const Data& data, size_t shard_id, uint8_
   };
   for (const auto& [from, to] :
        {std::pair(middle, HashTable::kCursorEnd), std::pair(uint64_t{0}, middle)}) {
-    for (uint64_t position = from; position < to;) {
-      data.Read(shard_id, [&](const Shard& shard) { shard.VisitSome(position, choose); });
+    for (uint64_t table_cursor = from; table_cursor < to;) {
+      data.Read(shard_id, [&](const Shard& shard) { shard.VisitSome(table_cursor, choose); });
       if (seen > 0) return chosen;
     }
   }

@@ -192,16 +192,16 @@ Transaction::ExternalReplica Transaction::external_replica() {
 }
 
 absl::Status Transaction::SetExternalReplica(const ExternalReplica& state) {
-  constexpr size_t kPositionBytesMax = 1024;
+  constexpr size_t kOffsetBytesMax = 1024;
   if (read_only()) return ReadOnlyError();
-  if (!context_.scope.from_source || state.position.size() > kPositionBytesMax)
+  if (!context_.scope.from_source || state.offset.size() > kOffsetBytesMax)
     return absl::InvalidArgumentError(
-        "SetExternalReplica needs UpdateFromSource, and a position of at most 1 KiB");
+        "SetExternalReplica needs UpdateFromSource, and an offset of at most 1 KiB");
   if (!RequireAllKeys()) return status();
   if (state.phase != external_replica().phase) {
     draft().PutOwn(kExternalReplicaKey, std::string(1, static_cast<char>(state.phase)));
   }
-  draft().PutOwn(kSourceOffsetKey, state.position);
+  draft().PutOwn(kSourceOffsetKey, state.offset);
   return absl::OkStatus();
 }
 

@@ -81,7 +81,7 @@ class Transaction final : public Workspace {
   // vigil::Transaction.
   struct ExternalReplica {
     ExternalReplicaPhase phase = ExternalReplicaPhase::kOff;
-    std::string position = {};
+    std::string offset = {};
   };
   ExternalReplica external_replica();
   absl::Status SetExternalReplica(const ExternalReplica& state);

@@ -70,7 +70,7 @@ bool Fields::Erase(std::string_view field) {
   Schedule(field, at);
   hash_.Report({.kind = ElementChange::Kind::kFieldExpiry,
                 .name = field,
-                .position = static_cast<uint64_t>(at.ms)});
+                .rank = static_cast<uint64_t>(at.ms)});
 }
 
 void Fields::DeleteSomeExpired() {

@@ -64,18 +64,18 @@ class OpenList {
 
   void Insert(uint64_t rank, std::string_view value) {
     tree_.Insert(rank, value);
-    list_.Report({.kind = ElementChange::Kind::kInsert, .value = value, .position = rank});
+    list_.Report({.kind = ElementChange::Kind::kInsert, .value = value, .rank = rank});
   }
   void Push(bool back, std::string_view value) { Insert(back ? size() : 0, value); }
   void Assign(uint64_t rank, std::string_view value) {
     tree_.Assign(rank, value);
-    list_.Report({.value = value, .position = rank});
+    list_.Report({.value = value, .rank = rank});
   }
   void Erase(ListRanks ranks) {
     if (ranks.begin == ranks.end) return;
     tree_.EraseRange(ranks.begin, ranks.end);
     list_.Report({.kind = ElementChange::Kind::kRemoveRange,
-                  .position = ranks.begin,
+                  .rank = ranks.begin,
                   .count = ranks.end - ranks.begin});
   }
 

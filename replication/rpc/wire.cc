@@ -14,7 +14,7 @@ namespace vigil::replication {
 
 VIGIL_PROTO_FIELDS(v1::HistoryEntry, F(epoch), F(first_index), F(leap))
 VIGIL_PROTO_FIELDS(v1::ConfigurationEntry, F(index), F(configuration))
-VIGIL_PROTO_FIELDS(v1::WalkPoint, F(shard), F(position))
+VIGIL_PROTO_FIELDS(v1::WalkPoint, F(shard), F(table_cursor))
 VIGIL_PROTO_FIELDS(v1::StagedSync, F(epoch), F(last), AS(begin, at.begin), AS(at, at.at),
                    AS(walked, snapshot_complete))
 

@@ -143,7 +143,7 @@ TEST_P(EngineCrash, KeepsALargeRecordWholeOrNotAtAll) {
     EXPECT_TRUE(Get(std::to_string(i)) == value_at(engine_->last_index())) << i;
 }
 
-// Record i sets the key and the position i. Each tenth begins a new copy, with a flush.
+// Record i sets the key and the source offset i. Each tenth begins a new copy, with a flush.
 TEST_P(EngineCrash, LeavesAnExternalReplicaWhoseDataAndPositionAgree) {
   Random random(seed());
   const auto phase_at = [](uint64_t i) {
@@ -163,7 +163,7 @@ TEST_P(EngineCrash, LeavesAnExternalReplicaWhoseDataAndPositionAgree) {
     return status;
   };
   const auto check = [&](Transaction* t) {
-    EXPECT_EQ(t->external_replica().position, std::to_string(at));
+    EXPECT_EQ(t->external_replica().offset, std::to_string(at));
     for (uint64_t i = 1; i < at + 40; ++i)
       EXPECT_EQ(t->Get(std::to_string(i), 0).has_value(), i <= at && i / 10 == at / 10) << i;
     return absl::OkStatus();

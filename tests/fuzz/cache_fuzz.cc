@@ -71,7 +71,7 @@ void TryOne(std::string_view bytes) {
 
 std::vector<std::string> Seeds() {
   const engine::CacheEntry entry{
-      .position = 7, .fresh_until = {8}, .expires_at = {9}, .tags = {1, 2}, .value = "v"};
+      .load_index = 7, .fresh_until = {8}, .expires_at = {9}, .tags = {1, 2}, .value = "v"};
   std::string bucket;
   for (uint64_t i = 0; i < 4; ++i)
     bucket = engine::WithMark({.value = bucket, .version = i}, {CacheScope::kEntry, i});

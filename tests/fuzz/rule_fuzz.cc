@@ -91,7 +91,7 @@ std::vector<std::string> CacheInputs() {
   };
   const std::string claim = engine::ClaimKey("a");
   const std::string entry =
-      engine::CacheEntry{.position = 1000, .tags = {1}, .value = "v"}.Encode();
+      engine::CacheEntry{.load_index = 1000, .tags = {1}, .value = "v"}.Encode();
   return {TupleOf(EntryKey("a"), "cache.invalidate", keys(engine::TagKey("t"), engine::ClearKey())),
           TupleOf(EntryKey("b"), "cache.set", keys(), 0) + entry,
           TupleOf(EntryKey("a"), "cache.fill", keys(claim), 0) + entry,

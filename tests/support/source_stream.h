@@ -79,7 +79,7 @@ class SourceStream {
 
   static bool Expires(uint64_t key) { return key % 2 == 1; }
   static uint64_t OffsetIn(Transaction& t) {
-    return std::stoull("0" + t.external_replica().position);
+    return std::stoull("0" + t.external_replica().offset);
   }
   static std::string ValueAt(uint64_t offset, uint64_t key) {
     std::string value;

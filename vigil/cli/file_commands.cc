@@ -73,10 +73,9 @@ std::string TextOf(const ElementChange& change) {
                                     "insert",        "remove",   "remove-range", "field-expiry",
                                     "field-expired", "group"};
   std::string text = absl::StrCat(kNames[static_cast<int>(change.kind)], " ");
-  if (change.kind == Kind::kRemoveRange)
-    return absl::StrCat(text, change.position, " ", change.count);
+  if (change.kind == Kind::kRemoveRange) return absl::StrCat(text, change.rank, " ", change.count);
   const bool puts = change.kind == Kind::kPut || change.kind == Kind::kInsert;
-  if (puts && change.type == ValueType::kList) return absl::StrCat(text, change.position, " ");
+  if (puts && change.type == ValueType::kList) return absl::StrCat(text, change.rank, " ");
   absl::StrAppend(&text, Printable(change.name), " ");
   if (puts && change.type == ValueType::kSortedSet) text += ScoreText(change.score);
   for (const auto& [field, value] : change.fields)

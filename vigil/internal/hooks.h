@@ -206,11 +206,11 @@ struct ExternalReplicaState {
   Phase phase = Phase::kOff;
   // How far the other system's data have been copied, such as a replication offset. The caller
   // chooses the format. At most 1 KiB.
-  std::string position = {};
+  std::string offset = {};
 };
 
 // These read and change the ExternalReplicaState. A new state goes into the same log record as the
-// transaction's writes, so after any crash or failover its `position` matches the data exactly.
+// transaction's writes, so after any crash or failover its `offset` matches the data exactly.
 // REQUIRES: `transaction` comes from UpdateFromSource.
 ExternalReplicaState GetExternalReplica(Transaction& transaction);
 absl::Status SetExternalReplica(Transaction& transaction, const ExternalReplicaState& state);

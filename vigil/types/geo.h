@@ -5,7 +5,7 @@
 //   auto near = shops.Search({.center = here, .radius = 500, .count = 10});
 //
 // The key is a sorted set whose scores are geohashes: SortedSet(key) removes, counts and scans
-// places. A position is stored to within half a meter. The earth counts as a sphere, so a distance
+// places. A point is stored to within half a meter. The earth counts as a sphere, so a distance
 // may be off by 0.5 %.
 #ifndef VIGIL_TYPES_GEO_H_
 #define VIGIL_TYPES_GEO_H_
@@ -62,7 +62,7 @@ struct GeoQuery {
 struct GeoMatch {
   std::string member;
   double distance = 0;
-  GeoPoint position;
+  GeoPoint point;
   double score = 0;  // The member's score in the underlying sorted set.
 };
 
@@ -91,7 +91,7 @@ class GeoHandle : public Handle {
   GeoHandle(Target& target, const KeyName& key) : Handle(target, key) {}
 
   // These add or move places (GEOADD).
-  WriteOf<Target, GeoAddResult> Add(std::string_view member, GeoPoint position,
+  WriteOf<Target, GeoAddResult> Add(std::string_view member, GeoPoint point,
                                     const GeoAddOptions& options = {}) const;
   WriteOf<Target, GeoAddResult> AddMany(Items<std::pair<std::string_view, GeoPoint>> places,
                                         const GeoAddOptions& options = {}) const;

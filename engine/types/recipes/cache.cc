@@ -1,7 +1,7 @@
 // The rules (commands) of caches (vigil/cache.h). Their keys are in kCacheDatabase.
 //
 // After a miss, the application *loads* the value from its own source, and stores it with the log
-// position at which the load began. An invalidation leaves a *mark*: its own log index. A value
+// index at which the load began. An invalidation leaves a *mark*: its own log index. A value
 // from before the mark is stale. Marks are hashed into buckets (record/cache_marks.h), and locking
 // a key also locks the bucket of its mark.
 #include <algorithm>
@@ -120,13 +120,14 @@ void CacheFill(Invocation& op) {
             "nothing could evict the entry, and the rest of max_memory is left to keys")));
   }
   CacheEntry present;
-  const bool invalidated = MarkOfKey(op, key) > fill->position;
+  const bool invalidated = MarkOfKey(op, key) > fill->load_index;
   const KeyState cell = op.Peek(key);
-  // If two overlapping loads began at the same position, the first to arrive wins. The other load
+  // If two overlapping loads began at the same log index, the first to arrive wins. The other load
   // may have hung for a long time.
-  const bool superseded = present.DecodeHeader(cell) &&
-                          (present.position > fill->position ||
-                           (present.position == fill->position && cell.version > fill->position));
+  const bool superseded =
+      present.DecodeHeader(cell) &&
+      (present.load_index > fill->load_index ||
+       (present.load_index == fill->load_index && cell.version > fill->load_index));
   op.out.Add(!invalidated && !superseded);
   if (!invalidated && !superseded) StoreEntry(op, key);
   if (op.key_count() > 1 && op.Peek(claim).exists) op.Delete(claim);
@@ -179,7 +180,7 @@ void CacheUpdateEntry(Invocation& op) {
   CacheEntry entry;
   const auto value = entry.DecodeHeader(op.Peek(key));
   const bool is_present = value && entry.kind == CacheEntry::Kind::kValue &&
-                          op.now() < entry.fresh_until && MarkOfKey(op, cache) <= entry.position;
+                          op.now() < entry.fresh_until && MarkOfKey(op, cache) <= entry.load_index;
   // Refuse an entry with tags. Whether a tag was invalidated cannot be checked here, because the
   // buckets with the tags' marks are not locked.
   if (is_present && !entry.tags.empty())
@@ -205,7 +206,7 @@ void CacheUpdateEntry(Invocation& op) {
              .expires_at = end,
              .value = std::string(kind == kAdd ? op.value() : *value)};
   }
-  entry.position = kOwnIndex;
+  entry.load_index = kOwnIndex;
   op.Set(key, entry.Encode(), entry.cell_expiry());
   LeaveMark(op, key);
 }

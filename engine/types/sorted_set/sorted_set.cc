@@ -120,7 +120,7 @@ bool SortedSet::Erase(std::string_view member) {
 void SortedSet::Erase(const Ranks& ranks) {
   if (ranks.size() == 0) return;
   collection_.Report(
-      {.kind = ElementChange::Kind::kRemoveRange, .position = ranks.begin, .count = ranks.size()});
+      {.kind = ElementChange::Kind::kRemoveRange, .rank = ranks.begin, .count = ranks.size()});
   if (!index_.empty()) Visit(ranks, [&](const Entry& entry) { return index_.Erase(entry.member); });
   order_.EraseRange(ranks.begin, ranks.end);
 }

@@ -38,7 +38,7 @@ class EngineCache : public EngineTest {
   // Fills in `value` as if its load had begun just now.
   bool Fill(std::string_view key, const std::string& value,
             const std::vector<std::string>& tags = {}) {
-    CacheEntry entry{.position = engine_->last_index(), .value = value};
+    CacheEntry entry{.load_index = engine_->last_index(), .value = value};
     for (const std::string& tag : tags) entry.tags.push_back(MarkId::Of(TagKey(tag)).hash);
     return Do(CacheWrite::Fill(key, entry));
   }

@@ -20,17 +20,17 @@ TEST(CacheEntry, RoundTrips) {
   CacheEntry read{.tags = {9}};
   EXPECT_EQ(read.DecodeHeader({.value = bytes, .version = 8, .expires_at = {5}}), "why");
   EXPECT_EQ(read.kind, entry.kind);
-  EXPECT_EQ(read.position, 3u);
+  EXPECT_EQ(read.load_index, 3u);
   EXPECT_EQ(read.fresh_until, entry.fresh_until);
   EXPECT_EQ(read.expires_at, entry.expires_at);
   EXPECT_EQ(read.tags, entry.tags);
 }
 
 TEST(CacheEntry, TakesItsOwnIndexAndItsExpiryFromTheCell) {
-  const std::string bytes = CacheEntry{.position = kOwnIndex}.Encode();
+  const std::string bytes = CacheEntry{.load_index = kOwnIndex}.Encode();
   CacheEntry read;
   ASSERT_EQ(read.DecodeHeader({.value = bytes, .version = 8}), "");
-  EXPECT_EQ(read.position, 8u);
+  EXPECT_EQ(read.load_index, 8u);
   EXPECT_EQ(read.expires_at, CacheEntry::kNever);
   EXPECT_EQ(read.cell_expiry(), WallTime{});
 }

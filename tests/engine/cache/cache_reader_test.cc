@@ -34,7 +34,7 @@ TEST_F(EngineCache, AMarkOfATagHidesOnlyEarlierLoadsWithThatTag) {
   EXPECT_EQ(engine_->caches().MarkOfTags({1, tag, 2}), mark);
   Fill("both", "new", {"a", "b"});
   EXPECT_EQ(Cached("both"), "new");
-  Do(CacheWrite::Fill("late", {.position = mark - 1, .tags = {tag}}));
+  Do(CacheWrite::Fill("late", {.load_index = mark - 1, .tags = {tag}}));
   EXPECT_EQ(Cached("late"), kNoEntry);
 }
 
@@ -52,7 +52,7 @@ TEST_F(EngineCache, AClearHidesOnlyEarlierLoadsOfThatCache) {
   EXPECT_EQ(Cached("k"), kNoEntry);
   Fill("k", "new");
   EXPECT_EQ(Cached("k"), "new");
-  Do(CacheWrite::Fill("late", {.position = mark - 1}));
+  Do(CacheWrite::Fill("late", {.load_index = mark - 1}));
   EXPECT_EQ(Cached("late"), kNoEntry);
 }
 

@@ -36,31 +36,31 @@ TEST_F(EngineCache, OneInvalidationMarksAllItsKeys) {
 
 TEST_F(EngineCache, AFillIsRefusedAfterALaterMark) {
   const uint64_t mark = Invalidate({EntryKey("k")});
-  EXPECT_FALSE(Do(CacheWrite::Fill("k", {.position = mark - 1, .value = "old"})));
+  EXPECT_FALSE(Do(CacheWrite::Fill("k", {.load_index = mark - 1, .value = "old"})));
   EXPECT_EQ(engine_->last_index(), mark);
-  EXPECT_TRUE(Do(CacheWrite::Fill("other", {.position = mark - 1})));
-  EXPECT_TRUE(Do(CacheWrite::Fill("k", {.position = mark, .value = "new"})));
+  EXPECT_TRUE(Do(CacheWrite::Fill("other", {.load_index = mark - 1})));
+  EXPECT_TRUE(Do(CacheWrite::Fill("k", {.load_index = mark, .value = "new"})));
   EXPECT_EQ(Cached("k"), "new");
 }
 
 TEST_F(EngineCache, AFillDoesNotReplaceTheEntryOfALaterOrOverlappingLoad) {
   Do(CacheWrite::Set("other", {}));
-  EXPECT_TRUE(Do(CacheWrite::Fill("k", {.position = 1, .value = "first"})));
-  EXPECT_FALSE(Do(CacheWrite::Fill("k", {.position = 0, .value = "earlier"})));
-  EXPECT_FALSE(Do(CacheWrite::Fill("k", {.position = 1, .value = "hung"})));
+  EXPECT_TRUE(Do(CacheWrite::Fill("k", {.load_index = 1, .value = "first"})));
+  EXPECT_FALSE(Do(CacheWrite::Fill("k", {.load_index = 0, .value = "earlier"})));
+  EXPECT_FALSE(Do(CacheWrite::Fill("k", {.load_index = 1, .value = "hung"})));
   EXPECT_EQ(Cached("k"), "first");
-  EXPECT_TRUE(Do(CacheWrite::Fill("k", {.position = 2, .value = "refresh"})));
+  EXPECT_TRUE(Do(CacheWrite::Fill("k", {.load_index = 2, .value = "refresh"})));
   EXPECT_EQ(Cached("k"), "refresh");
 }
 
 TEST_F(EngineCache, ASetRefusesEarlierLoadsEvenAfterItHasExpired) {
   Do(CacheWrite::Set("k", {.expires_at = {clock_.Wall().ms + 10}, .value = "v"}));
   ASSERT_EQ(Cached("k"), "v");
-  EXPECT_EQ(Find("k")->position, 1u);
+  EXPECT_EQ(Find("k")->load_index, 1u);
   clock_.Advance(absl::Milliseconds(11));
   EXPECT_EQ(Cached("k"), kNoEntry);
   EXPECT_EQ(engine_->DeleteExpired(), 1u);
-  EXPECT_FALSE(Do(CacheWrite::Fill("k", {.position = 0})));
+  EXPECT_FALSE(Do(CacheWrite::Fill("k", {.load_index = 0})));
 }
 
 TEST_F(EngineCache, AValueThatIsNoEntryIsRefused) {
@@ -136,7 +136,7 @@ TEST_F(EngineCache, AnInvalidationOrAFillEndsAClaim) {
   ASSERT_TRUE(Do(CacheWrite::Claim("k", 1, 0, kClaimMs)));
   const uint64_t mark = Invalidate({EntryKey("k")});
   ASSERT_TRUE(Do(CacheWrite::Claim("k", 2, mark, kClaimMs)));
-  ASSERT_TRUE(Do(CacheWrite::Fill("k", {.position = mark}, /*ends_claim=*/true)));
+  ASSERT_TRUE(Do(CacheWrite::Fill("k", {.load_index = mark}, /*ends_claim=*/true)));
   EXPECT_TRUE(Do(CacheWrite::Claim("k", 3, engine_->last_index(), kClaimMs)));
 }
 

@@ -37,12 +37,12 @@ class CacheWorkload {
       entries_.erase(target);
       return CacheWrite::Invalidate({target});
     }
-    CacheEntry entry{.position = index - 1 - random.Uniform(std::min<uint64_t>(index, 30)),
+    CacheEntry entry{.load_index = index - 1 - random.Uniform(std::min<uint64_t>(index, 30)),
                      .value = std::to_string(index)};
     if (random.Uniform(2) == 0) entry.tags = {MarkId::Of(TagKey("t")).hash};
     const bool fills =
-        kind < 17 && MarkOf(key) <= entry.position && entries_[key].position < entry.position;
-    if (!fills) entry.position = marks_[key] = index;
+        kind < 17 && MarkOf(key) <= entry.load_index && entries_[key].load_index < entry.load_index;
+    if (!fills) entry.load_index = marks_[key] = index;
     entries_[key] = entry;
     return fills ? CacheWrite::Fill(name, entry, /*ends_claim=*/true)
                  : CacheWrite::Set(name, entry);
@@ -53,7 +53,7 @@ class CacheWorkload {
     Content content;
     for (const auto& [key, entry] : entries_) {
       const uint64_t tag = entry.tags.empty() ? 0 : MarkOf(TagKey("t"));
-      if (std::max(tag, MarkOf(ClearKey())) <= entry.position) content[key] = TextOf(entry);
+      if (std::max(tag, MarkOf(ClearKey())) <= entry.load_index) content[key] = TextOf(entry);
     }
     for (const auto& [key, index] : marks_) content["mark of " + key] = std::to_string(index);
     return content;
@@ -73,7 +73,7 @@ class CacheWorkload {
   static std::string FindInvalidEntry(const Engine& engine) {
     for (const std::string& key : AllKeys()) {
       const auto entry = Find(engine, key);
-      if (entry && entry->position < engine.caches().Mark(MarkId::Of(ClearKey())))
+      if (entry && entry->load_index < engine.caches().Mark(MarkId::Of(ClearKey())))
         return "the entry " + TextOf(*entry) + " has survived a Clear";
     }
     return "";
@@ -90,11 +90,11 @@ class CacheWorkload {
     const std::string key = EntryKey(name);
     marks_[key] = index;
     CacheEntry& entry = entries_[key];
-    if (entry.fresh_until == WallTime{} || entry.position < MarkOf(ClearKey())) {
-      entry = {.position = index, .fresh_until = CacheEntry::kNever, .value = "1"};
+    if (entry.fresh_until == WallTime{} || entry.load_index < MarkOf(ClearKey())) {
+      entry = {.load_index = index, .fresh_until = CacheEntry::kNever, .value = "1"};
       return CacheWrite::Update(name, kAdd, kCenturyMs, entry.value);
     }
-    entry.position = index;
+    entry.load_index = index;
     if (choice == 0) return CacheWrite::Update(name, kTouch, kCenturyMs);
     entry.value = std::to_string(std::stoi(entry.value) + 2);
     if (choice == 2) return CacheWrite::Update(name, kIncrement, 2);
@@ -110,7 +110,7 @@ class CacheWorkload {
     return engine.caches().Find(key, MarkId::Of(ClearKey()).hash, {});
   }
   static std::string TextOf(const CacheEntry& entry) {
-    return absl::StrCat(entry.value, "@", entry.position);
+    return absl::StrCat(entry.value, "@", entry.load_index);
   }
   uint64_t MarkOf(const std::string& key) const {
     return marks_.contains(key) ? marks_.at(key) : 0;

@@ -38,7 +38,7 @@ struct CacheWrite {
     return write;
   }
   static CacheWrite Set(std::string_view key, CacheEntry entry) {
-    entry.position = kOwnIndex;
+    entry.load_index = kOwnIndex;
     return {"cache.set", EntryKey(key), TupleOf(entry.cell_expiry().ms), entry.Encode()};
   }
   static CacheWrite Fill(std::string_view key, const CacheEntry& entry, bool ends_claim = false) {

@@ -125,11 +125,11 @@ TEST_F(SnapshotIteratorTest, AnOlderChunkIsNotShared) {
 TEST_F(SnapshotIteratorTest, AnInvalidCursorMeansTheBeginning) {
   Fill(100);
   const SnapshotCursor no_shard{.shard = 4};
-  const SnapshotCursor no_position{.position = UINT64_MAX};
-  // A valid position, but not the beginning of a segment.
-  const SnapshotCursor between{.shard = 3, .position = (uint64_t{1} << 48) - 1};
-  const SnapshotResume bad[] = {{no_shard, {}},    {{}, no_shard}, {no_position, {}},
-                                {{}, no_position}, {between, {}},  {between, between}};
+  const SnapshotCursor no_cursor{.table_cursor = UINT64_MAX};
+  // A valid cursor, but not the beginning of a segment.
+  const SnapshotCursor between{.shard = 3, .table_cursor = (uint64_t{1} << 48) - 1};
+  const SnapshotResume bad[] = {{no_shard, {}},  {{}, no_shard}, {no_cursor, {}},
+                                {{}, no_cursor}, {between, {}},  {between, between}};
   for (const SnapshotResume& resume : bad) {
     Content content;
     TakeAll(*engine_->NewSnapshotIterator(resume), content);

@@ -347,8 +347,8 @@ TEST_F(NewReplica, SaysWhatItHasReadOfAFullSyncWithoutATick) {
 }
 
 TEST_F(DivergedReplica, ResumesAFullSyncWhoseStreamBroke) {
-  const engine::SnapshotCursor begin{.shard = 3, .position = 5};
-  const engine::SnapshotCursor at{.shard = 7, .position = 9};
+  const engine::SnapshotCursor begin{.shard = 3, .table_cursor = 5};
+  const engine::SnapshotCursor at{.shard = 7, .table_cursor = 9};
   Welcome welcome = Full();
   welcome.snapshot_begin = begin;
   Receive(welcome);

@@ -121,7 +121,7 @@ TEST_F(DroppedFilesTest, EntriesAndMarksOfCachesAreNoDroppedWrites) {
   engine_->OpenGate({});
   for (const CacheWrite& write :
        {CacheWrite::Claim("k", 1, 20, 60'000),
-        CacheWrite::Fill("k", {.position = 20, .expires_at = engine::CacheEntry::kNever}, true),
+        CacheWrite::Fill("k", {.load_index = 20, .expires_at = engine::CacheEntry::kNever}, true),
         CacheWrite::Invalidate({engine::EntryKey("k"), engine::ClearKey()})}) {
     internal::Outcome outcome;
     ASSERT_TRUE(engine_->Execute(write.command(), outcome).ok());

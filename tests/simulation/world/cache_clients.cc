@@ -275,7 +275,7 @@ void CacheClients::ChangeSource(Application& application) {
     engine::CacheEntry entry = *ref.service->MakeEntry(
         *ref.cache, ref.options, {absl::StrCat(version, kSetSuffix), {.tags = TagsOf(key)}},
         backend.clock().Wall());
-    entry.position = engine::kOwnIndex;
+    entry.load_index = engine::kOwnIndex;
     const std::string value = entry.Encode();
     command.rule = "cache.set";
     command.value = value;

@@ -15,23 +15,23 @@ bool ApplyElementChange(const ElementEffect& change, PlainValue& to) {
     case Kind::kPut:
       if (to.type == ValueType::kStream) element.value = ReadEntryFields(TupleReader(change.value));
       if (to.type != ValueType::kList) return to.Put(element) || to.type != ValueType::kStream;
-      if (change.position >= all.size()) return false;
-      *at(change.position) = element;
+      if (change.rank >= all.size()) return false;
+      *at(change.rank) = element;
       break;
     case Kind::kInsert:
-      if (change.position > all.size()) return false;
-      all.insert(at(change.position), element);
+      if (change.rank > all.size()) return false;
+      all.insert(at(change.rank), element);
       break;
     case Kind::kRemove:
     case Kind::kFieldExpired:
       return to.Erase(change.name);
     case Kind::kRemoveRange:
-      if (change.position + change.count > all.size()) return false;
-      all.erase(at(change.position), at(change.position + change.count));
+      if (change.rank + change.count > all.size()) return false;
+      all.erase(at(change.rank), at(change.rank + change.count));
       break;
     case Kind::kFieldExpiry:
       if (to.Find(change.name) == nullptr) return false;
-      to.Find(change.name)->expires_at = {static_cast<int64_t>(change.position)};
+      to.Find(change.name)->expires_at = {static_cast<int64_t>(change.rank)};
       break;
     case Kind::kCreated:
     case Kind::kReplaced:

@@ -34,7 +34,7 @@ TEST(GoldenBytes, OfQueriesAndTheirObservations) {
   EXPECT_EQ(EncodeQueries(DecodeQueries(queries).value()), queries);
 
   const engine::CacheEntry entry{
-      .position = 7, .fresh_until = {8}, .expires_at = {9}, .value = "v"};
+      .load_index = 7, .fresh_until = {8}, .expires_at = {9}, .value = "v"};
   internal::SmallBuffer<128> observations, again;
   EncodeObservation({kEnd, 5, 6, entry}, observations);
   EncodeObservation({kEnd}, observations);

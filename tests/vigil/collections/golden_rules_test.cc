@@ -327,7 +327,7 @@ void CallCaches(Recorder& store) {
   using engine::CacheWrite;
   const WallTime expiry{ManualClock().Wall().ms + 50'000};
   engine::CacheEntry entry{
-      .position = 1000, .fresh_until = {5}, .expires_at = expiry, .tags = {6}, .value = "v"};
+      .load_index = 1000, .fresh_until = {5}, .expires_at = expiry, .tags = {6}, .value = "v"};
   store.RunOnCache(CacheWrite::Claim("k", /*owner=*/7, /*seen=*/1000, 50'000));
   store.RunOnCache(CacheWrite::Claim("k", /*owner=*/7, /*seen=*/1000, 60'000,
                                      /*renews=*/true));

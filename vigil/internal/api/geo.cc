@@ -12,7 +12,7 @@ auto TupleMembers(MaybeConst<GeoQuery> auto& s) {
   return std::tie(s.unit_meters, s.center, s.member, s.radius, s.box, s.order, s.count, s.any);
 }
 auto TupleMembers(MaybeConst<GeoMatch> auto& s) {
-  return std::tie(s.member, s.distance, s.position, s.score);
+  return std::tie(s.member, s.distance, s.point, s.score);
 }
 auto TupleMembers(MaybeConst<GeoAddResult> auto& s) { return std::tie(s.added, s.moved); }
 
@@ -21,9 +21,9 @@ bool GeoPoint::valid() const {
 }
 
 template <typename Target>
-WriteOf<Target, GeoAddResult> GeoHandle<Target>::Add(std::string_view member, GeoPoint position,
+WriteOf<Target, GeoAddResult> GeoHandle<Target>::Add(std::string_view member, GeoPoint point,
                                                      const GeoAddOptions& options) const {
-  return AddMany({{member, position}}, options);
+  return AddMany({{member, point}}, options);
 }
 
 template <typename Target>

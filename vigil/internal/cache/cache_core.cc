@@ -195,7 +195,7 @@ void CacheCore::Finish(Load& load, absl::StatusOr<CacheEntry> loaded, const Cach
     return;
   }
   backoffs_.erase(hash);
-  loaded->position = load.stamp.end.index;
+  loaded->load_index = load.stamp.end.index;
   if (!limits.is_shared) {
     const WallTime last = After(now, kUnsharedTtlMax);
     loaded->fresh_until = std::min(loaded->fresh_until, last);
@@ -218,7 +218,7 @@ void CacheCore::AddFill(const Load& load, SharedEntry entry, const CacheLimits& 
     if (load.stale_until <= now && load.claim == 0) return;
     entry = std::make_shared<const CacheEntry>(
         CacheEntry{.kind = CacheEntry::Kind::kTombstone,
-                   .position = entry->position,
+                   .load_index = entry->load_index,
                    .expires_at = std::max(load.stale_until, After(now, absl::Seconds(1)))});
   }
   pending_.Add({&load.cache, load.key, load.stamp, std::move(entry), load.claim != 0},

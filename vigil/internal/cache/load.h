@@ -63,7 +63,7 @@ WallTime After(WallTime now, absl::Duration period);
 // Returns the time up to which a caller with these options may get `entry` as a stale value.
 WallTime StaleUntil(const engine::CacheEntry& entry, const CacheOptions& options);
 
-// Returns the entry for a loaded value or a kNotFound result, with `position` unset. Returns any
+// Returns the entry for a loaded value or a kNotFound result, with `load_index` unset. Returns any
 // other error of the loader unchanged. An entry that must not be cached expires at `now`. `random`
 // determines the TTL jitter, and must be uniform in [0, 1).
 absl::StatusOr<engine::CacheEntry> MakeEntry(const NamedCache& cache, const CacheOptions& options,

@@ -105,7 +105,7 @@ absl::StatusOr<SharedCommand> CacheHandle::SetCommand(const KeyName& key,
       ref->service->MakeEntry(*ref->cache, ref->options, std::move(loaded), now);
   if (!entry.ok()) return entry.status();
   if (entry->expires_at <= now) return InvalidateCommand(key);
-  entry->position = engine::kOwnIndex;
+  entry->load_index = engine::kOwnIndex;
   const std::string value = entry->Encode();
   return CopyCommand(internal::Request({.rule = "cache.set",
                                         .key = key,

@@ -107,9 +107,9 @@ void DecodeElement(ValueType type, std::string_view effect, bool with_value, Rep
         .count = from.count,
         .score = from.score};
   if (to.kind == ElementChange::Kind::kFieldExpiry) {
-    to.expires_at = ToTime({static_cast<int64_t>(from.position)});
+    to.expires_at = ToTime({static_cast<int64_t>(from.rank)});
   } else {
-    to.position = from.position;
+    to.rank = from.rank;
   }
   if (!with_value) return;
   if (to.type == ValueType::kStream) return internal::TupleReader(from.value).Read(to.fields);

@@ -153,14 +153,14 @@ void SetReadsTouch(Transaction& transaction, bool touch) {
 }
 
 ExternalReplicaState GetExternalReplica(Transaction& transaction) {
-  auto [phase, position] = static_cast<TransactionImpl&>(transaction).engine().external_replica();
-  return {static_cast<ExternalReplicaState::Phase>(phase), std::move(position)};
+  auto [phase, offset] = static_cast<TransactionImpl&>(transaction).engine().external_replica();
+  return {static_cast<ExternalReplicaState::Phase>(phase), std::move(offset)};
 }
 
 absl::Status SetExternalReplica(Transaction& transaction, const ExternalReplicaState& state) {
   return static_cast<TransactionImpl&>(transaction)
       .engine()
-      .SetExternalReplica({static_cast<engine::ExternalReplicaPhase>(state.phase), state.position});
+      .SetExternalReplica({static_cast<engine::ExternalReplicaPhase>(state.phase), state.offset});
 }
 
 }  // namespace vigil

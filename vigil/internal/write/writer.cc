@@ -243,7 +243,7 @@ absl::StatusOr<FillResult> Writer::FillOne(const EncodedFill& fill, const Admitt
   // would have lower indexes, and so would not invalidate the value.
   engine::CacheEntry header;
   if (!header.DecodeHeader({.value = fill.entry, .version = engine::kOwnIndex}) ||
-      header.position > engine_.last_index())
+      header.load_index > engine_.last_index())
     return FillResult::kRefused;
   internal::Request request = FillRequest(fill);
   Outcome outcome;

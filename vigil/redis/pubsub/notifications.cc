@@ -42,7 +42,7 @@ std::pair<EventClass, std::string_view> EventOfElement(const Change& change) {
     return {EventClass::kSortedSet, adds ? "zadd" : "zrem"};
   if (element.type == ValueType::kStream) return {EventClass::kStream, adds ? "xadd" : "xdel"};
   if (kind == Kind::kPut) return {EventClass::kList, "lset"};
-  if (element.position == 0) return {EventClass::kList, adds ? "lpush" : "lpop"};
+  if (element.rank == 0) return {EventClass::kList, adds ? "lpush" : "lpop"};
   return {EventClass::kList, adds ? "rpush" : "rpop"};
 }
 

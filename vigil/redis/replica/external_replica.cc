@@ -12,13 +12,13 @@ namespace vigil::redis {
 SourceOffset SourceOffset::In(Transaction& data) {
   const ExternalReplicaState state = GetExternalReplica(data);
   SourceOffset source_offset{state.phase};
-  if (state.phase != kOff) internal::TupleReader(state.position).Read(source_offset);
+  if (state.phase != kOff) internal::TupleReader(state.offset).Read(source_offset);
   return source_offset;
 }
 
 absl::Status SourceOffset::StoreIn(Transaction& data) const {
   ExternalReplicaState state{phase};
-  if (phase != kOff) internal::TupleWriter(state.position).Add(*this);
+  if (phase != kOff) internal::TupleWriter(state.offset).Add(*this);
   return SetExternalReplica(data, state);
 }
 

@@ -240,7 +240,7 @@ class GeoSearchCommand {
       call_.reply.Bulk(match.member);
       if (with_distance_) GeoReplyDistance(call_, match.distance);
       if (with_hash_) call_.reply.Integer(static_cast<int64_t>(match.score));
-      if (with_coordinates_) GeoReplyPoint(call_, match.position);
+      if (with_coordinates_) GeoReplyPoint(call_, match.point);
     }
   }
 

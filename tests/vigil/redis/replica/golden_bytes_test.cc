@@ -13,15 +13,15 @@ namespace {
 // Also expects that it is read back.
 std::string HexOfStored(const SourceOffset& offset) {
   const auto node = Node::Open({}).value();
-  std::string position;
+  std::string bytes;
   const auto store = [&](Transaction& data) {
     const absl::Status stored = offset.StoreIn(data);
-    position = GetExternalReplica(data).position;
+    bytes = GetExternalReplica(data).offset;
     return stored;
   };
   EXPECT_TRUE(Hooks(*node).UpdateFromSource(store, {}).ok());
   EXPECT_EQ(SourceOffset::Of(*node).value(), offset);
-  return absl::BytesToHexString(position);
+  return absl::BytesToHexString(bytes);
 }
 
 TEST(GoldenBytes, OfASourceOffset) {
