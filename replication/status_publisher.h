@@ -1,7 +1,11 @@
 // StatusPublisher: publishes the core's state to the rest of the node.
 //
-//   core ─▶ commit point ─▶ snapshot, waiting writers, FeedMarks, on_log
-//        └▶ status       ─▶ snapshot, on_role, on_log
+//   - PublishCommit() copies the commit point to the StatusSnapshot and to the FeedMarks, and wakes
+//     the writers that wait for the commit.
+//   - PublishStatus() copies the full status to the StatusSnapshot, and calls the callback
+//     `on_role` if the role or the result of the consistency check has changed.
+//
+// Both functions call the callback `on_log` if the log's readers may be able to continue.
 //
 // Thread-safety: snapshot() and waiters() are thread-safe. The rest is for the thread that runs the
 // core.

@@ -1,8 +1,10 @@
 // Monitor: the shell around the sentinel's core. One thread owns the core. It steps the core for
 // every event and whenever the core's timer is due, and executes the actions that the core returns.
 //
-//   Answer(question) ─▶ queue ─▶ thread: Sentinel::Step ─▶ transport, own member,
-//   transport's answers ─▶                              └▶ saved state, events
+//   questions to Answer() ──┬─▶ queue ─▶ Sentinel::Step ─▶ actions
+//   the transport's answers ┘
+//
+// An action sends a message, calls the local member, saves the state, or announces an event.
 //
 // Time: that of Ports::clock.
 // Thread-safety: all public methods may be called from any thread.

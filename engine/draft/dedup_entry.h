@@ -2,8 +2,13 @@
 // entry that is stored in the same record as the write. So memory, the log, the disk and every
 // replica have either both the write and its entry, or neither.
 //
-//   writer ─▶ lock the shards of the keys and of the entry ─▶ check(old entry)
-//          ─▶ decide ─▶ value(status) ─▶ one record: effects and entry
+// A write with a DedupEntry takes these steps:
+//
+//   1. The writer locks the shards of the write's keys and of the entry.
+//   2. The callback `check` examines the stored entry, and may reject the write.
+//   3. The write computes its changes and its status.
+//   4. The callback `value` builds the new entry from that status.
+//   5. The changes and the new entry are logged as one record.
 //
 // Writing a dedup entry is never refused for max_memory and evicts no key: a write that frees
 // memory must not need memory first. Dedup entries count towards max_memory and cannot be evicted,

@@ -2,8 +2,10 @@
 // request. It keeps the newest digest, and the newest result of the master's comparison, until
 // replication fetches them.
 //
-//   master   Ask ─▶ Run: begins the scans, appends the request ─┬─▶ Run, Run, ... ─▶ TakeDigest
-//   replica  OnNote: begins the scans ──────────────────────────┘
+//   1. On the master, Ask() requests a digest. The next Run() begins to scan the shards, and
+//      appends the request to the log. A replica begins its scans when OnNote() gets that record.
+//   2. Further calls of Run() continue the scans, one time slice per call.
+//   3. TakeDigest() returns the finished digest.
 //
 // Only one shard is locked at a time. A digest that is not urgent uses half a percent of a core. A
 // new request cancels the previous request.

@@ -1,7 +1,8 @@
 // Reclaimer: the LargeMemory of an engine. It returns the memory of large values to the system in
 // the background.
 //
-//   writer, eviction, reader's pin ─▶ Give, Free ─▶ idle in the BlockHeap ─▶ Drain
+// A writer, an eviction or the last reader of a value releases the value's memory with Give() or
+// Free(). The memory then stays in the BlockHeap until Drain() returns it to the system.
 //
 // Freed memory can be allocated again at once. The housekeeper calls Drain(). Writes wait in
 // AwaitCapacity() while kWaitingMax bytes or more are waiting to be drained.

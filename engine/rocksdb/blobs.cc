@@ -61,10 +61,11 @@ void BlobCursor::SeekToHolder(uint64_t index) {
   }
 }
 
-// After iterating, this function seeks again to check that it ended at the right blob. An iterator
-// of RocksDB 7.8 forgets the error if it cannot open the next table, and skips the rest of that
-// level (facebook/rocksdb#11782). The log would then seem to end early, or show an old tail that
-// was replaced after a failover.
+// This function works around a bug in RocksDB 7.8 (facebook/rocksdb#11782). If an iterator cannot
+// open the next table file, the iterator reports no error, and skips the remaining files of that
+// LSM level. The log would then seem to end early, or to end with old records that a failover has
+// replaced. To detect skipped files, this function looks up the last blob again with a fresh seek
+// after the loop, and returns an error if the seek finds a blob that the loop has missed.
 absl::Status BlobCursor::VisitFrom(uint64_t index, absl::FunctionRef<bool(const Blob&)> visit) {
   uint64_t last = index - 1;
   std::optional<uint64_t> generation;  // Generation of the blob that ends with `last`.

@@ -1,9 +1,12 @@
 // ConsistencyCheck: lets a master compare the data of all nodes in its group (protocol.md,
 // "Checks").
 //
-//   idle ── due, or asked ──▶ comparing ── all are equal ───────────▶ the result ─▶ idle
-//                                 └── some differ ──▶ locating ──────▶
-//                                                     └──◀── longer prefixes
+//   From       Event                                                           To
+//   idle       A check is due, or a caller asks for one.                       comparing
+//   comparing  All digests are equal. The result is reported.                  idle
+//   comparing  Some digests differ.                                            locating
+//   locating   A round narrows the difference to longer hash prefixes.         locating
+//   locating   The differing keys are found. The result is reported.           idle
 //
 // A check consists of rounds. In each round, all nodes answer one DigestRequest. The first round
 // decides which nodes differ. Later rounds only narrow down the differing keys.

@@ -1,9 +1,9 @@
 // DroppedFiles: keeps the records that this member had to drop because its group does not have
 // them, until they have been reported to the application.
 //
-//   Keep ─▶ 7.pending ── the switch records the file's name ──▶ dropped
-//                                                                  │
-//   reported ◀── <epoch>-<first>-<last>.log ◀── Settle ────────────┘
+//   1. Keep() saves the records in a pending file, such as 7.pending.
+//   2. The switch (see below) drops the records from the log, and stores the file's name.
+//   3. Settle() turns the pending file into <epoch>-<first>-<last>.log, and reports the records.
 //
 // "The switch" is the atomic write that replaces this member's data with the group's at the end of
 // a rewind or a full sync. The file is synced before the switch, and the switch adds the file's

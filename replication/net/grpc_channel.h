@@ -1,9 +1,9 @@
 // UnaryChannel: calls the unary methods of any node. It keeps one authenticated connection per
 // node, and retries a call whose session token was rejected.
 //
-//   Call ─ no token ─▶ Authenticate ─▶ Send ─▶ done
-//     └─ the connection's token ─────────▲ │
-//                      Authenticate ◀──────┘ the token is invalid
+//   1. If the connection has no session token, the channel authenticates to get one.
+//   2. The channel sends the request with the token.
+//   3. If the peer rejects the token, the channel authenticates again and resends the request.
 //
 // A session token becomes invalid when it expires, when the peer restarts, and when the credentials
 // or the connection change. A retry is safe, because the peer has not processed the request. If TLS

@@ -5,7 +5,7 @@
 //   an acknowledgement has come ──▶ Acknowledged ─┼─▶ the next message ─▶ link
 //   the replicator's thread ──────▶ Pace ─────────┘          │ would block
 //                                                            ▼
-//                                                        vigil-feed
+//                                           the feeder's own thread sends it
 //
 // A message costs both ends far more than a record in it, and waking a thread costs as much. So a
 // writer that waits for the replicas sends the log itself if no records are in flight. Otherwise

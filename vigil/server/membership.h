@@ -1,7 +1,8 @@
 // Membership: opens a server's node, and performs the I/O for Placement, which decides which group
 // the server is in. It implements PlacementDriver::Host.
 //
-//   Open ─▶ Attach ─▶ Tick, Tick, ... ─▶ wants_reopen ─▶ BeforeClose ─▶ Open
+// The server calls Open() and Attach(), and then calls Tick() regularly. When wants_reopen()
+// returns true, the server calls BeforeClose(), closes the node, and starts again with Open().
 //
 // Thread-safety: ReplicaOf() and Announce() may be called on any thread while the node is open. All
 // other methods must be called on one thread. A lock serializes the decisions. Answering other

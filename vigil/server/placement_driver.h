@@ -2,7 +2,9 @@
 // executes Placement's steps in a crash-safe order. All side effects go through a Host, so that the
 // simulation can run the same code.
 //
-//   BeforeOpen ─▶ Refresh ─▶ (Plan ─▶ Probe ─▶ Advance)... ─▶ wants_reopen ─▶ BeforeOpen
+// The caller calls BeforeOpen(), opens the node, and calls Refresh(). It then repeats Plan(),
+// Probe() and Advance(). When wants_reopen() returns true, the caller closes the node, and starts
+// again with BeforeOpen().
 //
 // Thread-safety: thread-compatible. Probe() is static, so the caller need not hold its lock while
 // probing.

@@ -120,8 +120,11 @@ void StreamRange(Invocation& op, Stream& stream) {
 }
 
 // Arguments: whether to return keys, count, a list with one id for each key.
-// Result: list of the entries after those ids, each preceded by its key if requested. The list has
-// no end marker, so without entries the result is empty, and a blocking caller waits.
+// Result: for each stream, the entries that follow the stream's id in the arguments. Each entry is
+// preceded by its stream's key if keys were requested.
+//
+// Unlike StreamRange, this rule writes no end marker after the list. If there are no entries, the
+// result therefore has zero bytes, which tells a blocking caller to keep waiting.
 void StreamRead(Invocation& op) {
   const bool with_keys = op.in.Bool();
   const uint64_t count = op.in.Unsigned();

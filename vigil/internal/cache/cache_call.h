@@ -4,13 +4,21 @@
 // Each key has its own state. To "observe" a key is to look it up in the stored data. To "claim" a
 // key is to ask the master for the exclusive right to load it.
 //
-//       ┌────── the load was abandoned, or its tags may have been invalidated ──────────┐
-//       ▼                                                                               │
-//  to observe ─▶ observing ─┬─ another caller is loading ─────────────────────────▶ waiting ─▶ done
-//       ▲                   ├─ nobody is ───────────────────────────▶ to load ──────────▲        ▲
-//       │                   ├─ nobody is, once_per_group ─▶ claiming ─┬──▲                       │
-//       │                   └─ a value, or a miss without a loader ───│──────────────────────────┘
-//       └──────────────── pausing ◀─ another process is loading ──────┘
+//   From        Event                                                              To
+//   kToObserve  The lookup begins.                                                 kObserving
+//   kObserving  The lookup finds a value, or finds none and there is no loader.    kDone
+//   kObserving  The lookup must be repeated, or its value cannot be parsed.        kToObserve
+//   kObserving  Another caller in this process is loading the key.                 kWaiting
+//   kObserving  The key must be loaded, and once_per_group is off.                 kToLoad
+//   kObserving  The key must be loaded, and once_per_group is on.                  kClaiming
+//   kClaiming   The master grants the claim, or does not answer in time.           kToLoad
+//   kClaiming   Another process is loading the key.                                kPausing
+//   kPausing    The pause ends.                                                    kToObserve
+//   kPausing    The call times out.                                                kDone
+//   kToLoad     This call runs the loader.                                         kWaiting
+//   kWaiting    The load ends, or the call times out.                              kDone
+//   kWaiting    Another caller's load was abandoned, or its tags may have been     kToObserve
+//               invalidated.
 //
 // Thread-safety: Advance() has one caller at a time. Cancel() is thread-safe.
 // Lifetime: owned by a shared_ptr. A call that ends abandons any of its loads whose loader has not

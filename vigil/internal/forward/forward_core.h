@@ -1,16 +1,39 @@
 // ForwardCore: decides how the writes of this node reach the master: which are sent, which wait,
 // and what to do when no answer comes.
 //
-//            Begin                        no slot
-//              │          ┌───────────────────────────────── waiting (bounded)
-//              ▼          ▼ a slot is free
-//          ┌─ idle ◀── its time comes ◀── back-off ◀─┐
-//          │   │  a master is known, and the         │ not master, no reply: in doubt,
-//          │   ▼  window has room for a batch        │ back-pressure, Ack not reached
-//          │ in flight ──────────────── reply ───────┼─ uncommitted ─▶ committing ─┐
-//          │   │                                     └─ done ◀─────────────────────┘
-//          │   └─ another master: in doubt, idle at once  └─▶ this node has it ─▶ Finish
-//          └──── the deadline ─▶ Finish: nothing was applied, or: the outcome is unknown
+// A write normally passes through these states. Only a reply that leaves this node to see the
+// commit in its own log leads through kCommitting.
+//
+//   kWaiting ─▶ kIdle ─▶ kInFlight ─┬─────────────────┬─▶ kCatchingUp ─▶ finished
+//                                   └─▶ kCommitting ──┘
+//
+// These are the transitions. The terms "slot" and "in doubt" are explained below.
+//
+//   From         Event                                                    To
+//   (none)       Begin() accepts the write.                               kWaiting
+//   kWaiting     A slot is free.                                          kIdle
+//   kIdle        A master is known, any back-off has ended, and the       kInFlight
+//                next batch may leave.
+//   kInFlight    The master replies that the write has succeeded.         kCatchingUp
+//   kInFlight    The master replies that the write is applied, but is     kCommitting
+//                not committed yet.
+//   kInFlight    The master replies with a final error.                   finished
+//   kInFlight    The connection breaks.                                   kIdle, with back-off
+//   kInFlight    The receiver replies that it is not the master, or that  kIdle, with back-off
+//                the write has not reached its Ack.
+//   kInFlight    The master refuses temporarily. Unless the write is in   kIdle, with back-off
+//                doubt, only back-pressure with `wait_if_full` counts
+//                as temporary.
+//   kInFlight    Another master becomes known.                            kIdle, in doubt
+//   kCommitting  Another master becomes known.                            kIdle, in doubt
+//   kCommitting  This node sees the commit.                               kCatchingUp
+//   kCommitting  This node cannot see the commit within commit_wait_max.  kIdle, with back-off
+//   kCatchingUp  This node's log has the write or will never have it, or  finished
+//                catch_up_max has passed.
+//   any state    The deadline passes, or the write is cancelled.          finished
+//
+// A write that times out or is cancelled in kCatchingUp still succeeds. In any other state, the
+// error says either that nothing was applied or that the outcome is unknown.
 //
 // A lone write is sent at once, and writes that begin meanwhile share the next batch. BatchWindow
 // decides when that batch leaves: on a quick network after the previous answer, on a slow network

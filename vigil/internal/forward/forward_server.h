@@ -1,8 +1,15 @@
 // ForwardServer: serves forwarded writes on the master. It adds locking, waiting and I/O to
 // ForwardedAttempt, which applies each write once, however often the write is resent.
 //
-//   Serve ─▶ ForwardedAttempt, for each write ─┬─▶ one answer ─▶ with the log; else `respond`
-//                                              └─▶ AckWaiter ─▶ later answers ─▶ `respond`
+// Serve() takes a batch of writes, and `respond`, a callback that sends an answer to the batch's
+// sender. An *answer* holds the *replies* to one or more writes of the batch.
+//
+//   1. A ForwardedAttempt executes each write.
+//   2. Serve() sends one answer with all replies that are ready. If the sender is a replica that
+//      needs the batch's log records, the answer travels with those records on the replication
+//      stream. Otherwise, or if the stream cannot take the answer, Serve() calls `respond`.
+//   3. The remaining writes wait in an AckWaiter until they are as durable as their Ack requires.
+//      Their replies follow in later answers, always through `respond`.
 //
 // The thread that receives a batch sends the batch's answer. The thread that receives an
 // acknowledgement sends the replies that the acknowledgement completes. The AckWaiter's thread only

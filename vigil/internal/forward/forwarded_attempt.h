@@ -2,10 +2,11 @@
 // the reply. A write is *decided* once its result is stored in a dedup entry (write_session.h). A
 // later copy finds that entry and returns the stored result.
 //
-//   Apply ─▶ master of that epoch? ─▶ Writer, with the entry ─ OK ─┬─▶ its Ack ─▶ Complete
-//                                       │ an error                 │
-//                                       ├ decided, now or before ──┘
-//                                       └ not decided: the reply is complete
+//   1. Apply() refuses the copy unless this node is the master of the copy's epoch.
+//   2. Apply() passes the write and its dedup entry to the Writer.
+//   3. If the write fails without being decided, the reply is complete.
+//   4. If the write succeeds, or is decided now or was decided earlier, the caller waits for the
+//      write's Ack. The caller then calls Complete(), which finishes the reply.
 //
 // A copy is applied only in the epoch for which it was sent, and only if the engine has accepted
 // writes without interruption since that epoch was checked. A late copy therefore does nothing. In

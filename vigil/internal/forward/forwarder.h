@@ -1,10 +1,11 @@
 // Forwarder: sends the writes of this node to its master. ForwardCore makes the decisions, and this
 // class adds the locking, the thread and the I/O.
 //
-//         CommandExecutor ─▶ Begin ─▶ ForwardCore ─▶ ForwardTransport ─▶ the master
-//                                        ▲  ▲  │                            │
-//        roles, vigil-forward: the time ─┘  └──│── the answer, and the log ◀┘
-//                                              └─▶ done
+//   CommandExecutor ─▶ Begin() ─▶ ForwardCore ─▶ ForwardTransport ─▶ the master
+//
+// The Forwarder also tells the core about the master's answers, the progress of this node's log,
+// changes of master, and the time. When the core finishes a write, the Forwarder calls the write's
+// `done` callback.
 //
 // One thread at a time executes the core's actions, in order. The writes of one thread therefore
 // reach the master in the order of the calls. If no thread is executing actions, the calling thread

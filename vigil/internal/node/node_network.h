@@ -1,8 +1,8 @@
 // NodeNetwork: all connections between a node and other nodes. The implementation uses gRPC, except
 // in a testing::Group.
 //
-//   Listen ─▶ replicator, monitor, forwarding ─▶ streams, to_sentinels, to_master
-//   calls from other nodes                       calls to other nodes
+// Calls from other nodes go to the Handlers that are passed to Listen(). Calls to other nodes use
+// the transports streams(), to_sentinels() and to_master().
 #ifndef VIGIL_INTERNAL_NODE_NODE_NETWORK_H_
 #define VIGIL_INTERNAL_NODE_NODE_NETWORK_H_
 

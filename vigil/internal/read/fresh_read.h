@@ -1,12 +1,14 @@
 // FreshRead: the state machine of one read from this node's memory that waits until the data is as
 // fresh as the caller asked for.
 //
-//   local            ───────────────────────────────────────────▶ read ─▶ done
-//   max staleness    recently confirmed, or ask the master ─────▶ read ─▶ done
-//   at least         the log has the record ────────────────────▶ read ─▶ done
-//   linearizable  ┌▶ ask the master, which asks a quorum ─▶ catch up ─▶ read
-//                 │    ─▶ what was seen is committed, in the same epoch ─▶ done
-//                 └────── no: the master has changed
+//   Freshness      Steps
+//   kLocal         Read at once.
+//   kMaxStaleness  Read at once if this node was confirmed as up to date recently enough.
+//                  Otherwise ask the master for its log position, catch up, and then read.
+//   kAtLeast       Wait until this node's log has the requested record, and then read.
+//   kLinearizable  Ask the master for its log position, which the master confirms with a quorum.
+//                  Catch up, read, and wait until the data that was read is committed in the same
+//                  epoch. Start over if the master has changed.
 //
 // A linearizable read first reads the data, and then waits until that data is committed. The wait
 // is needed because the master and the replicas apply writes to memory before they are committed.

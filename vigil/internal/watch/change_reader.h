@@ -1,9 +1,6 @@
 // ChangeReader: turns the log into the batches of one subscriber, a step at a time.
 //
-//   waits for its start ─┬──────────────────────────▶ follows the log
-//                        └─ initial ─▶ InitialKeys ─▶   │
-//                                          ▲            │ with initial: a gap, or a swap
-//                                          └────────────┘
+//   waits for its start ─▶ loads the keys (InitialKeys; only with `initial`) ─▶ follows the log
 //
 // With WatchOptions::initial, the first batch holds the current keys. The keys are loaded again
 // after a gap in the changes or a swap of databases.

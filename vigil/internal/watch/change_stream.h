@@ -1,8 +1,8 @@
 // ChangeStream: reads the log for the subscribers to changes, each of which has its own position.
 //
-//                  ┌───────── commit, log appended: Wake ─────────┐
-//   Engine::ReadLog ─▶ vigil-watch: read, filter, a batch per subscriber ─▶ Executor
-//                  └──────────── the call has ended: Wake ◀───────────────────┘
+// The thread "vigil-watch" reads the log (Engine::ReadLog), filters the changes, and posts one
+// batch per subscriber to the Executor, which runs the subscriber's callback. The thread wakes when
+// records are appended or committed, and when a callback has returned.
 //
 // Each subscriber has at most one batch of changes in flight. The next batch is read when the
 // callback has returned, so no changes pile up for a slow subscriber. The log is read and filtered

@@ -1,8 +1,11 @@
 // Decides when a write has "reached its Ack", that is, when it is as durable and as widely
 // replicated as its caller asked for. Used by blocking and asynchronous calls alike.
 //
-//   written ─▶ to_disk? ─durable >= index─▶ to_group? ─watermark >= index─▶ OK
-//                 └─ another epoch, a failed storage ─┴──▶ outcome unknown
+//   1. If PendingAck::to_disk is set, the write waits until this node has synced its record.
+//   2. If PendingAck::to_group requires replication, the write then waits until enough members have
+//      its record.
+//
+// If the epoch changes or the storage fails during either wait, the write's outcome is unknown.
 //
 // Pure: no thread, lock or clock.
 #ifndef VIGIL_INTERNAL_WRITE_ACK_H_

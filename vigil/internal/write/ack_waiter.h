@@ -2,10 +2,13 @@
 // batches on the executor. It also limits the number of outstanding operations: each operation must
 // acquire a *permit* first.
 //
-//   Await ─▶ AckQueue ─▶ Moved: the commit point has advanced
-//               │        thread vigil-acks: the disk has synced, or a deadline has passed
-//               │                │ the completed writes
-//   Cancel ─────┴────────────────┴─▶ answers ─▶ one task ─▶ Executor: done, done, ...
+// Await() puts a write into an AckQueue. The write leaves the queue in one of three ways:
+//
+//   - Moved() completes the write when the commit point has advanced.
+//   - The thread "vigil-acks" completes the write when the disk has synced, or at its deadline.
+//   - Cancel() ends the wait.
+//
+// A single task on the executor then runs the `done` callbacks of all writes that have left.
 //
 // Time: from `clock`.
 // Thread-safety: thread-safe. `done` runs on the executor's thread with no lock held, unless the

@@ -1,10 +1,11 @@
 // WaitLoop: runs a command that has a `wait`, such as a blocking pop, by repeating the non-blocking
 // form of the command.
 //
-//   attempt ─┬─ a result, or an error ─▶ the answer
-//      ▲     ├─ nothing yet ─▶ await its turn (TurnWaiter) ─▶ time is up: nothing
-//      │     └─ no master ───▶ pause                │
-//      └─────────────────────────┴──────────────────┘
+//   Outcome of an attempt  Next step
+//   a result or an error   Return the result or the error.
+//   nothing to return yet  Wait for the command's turn (TurnWaiter), and then try again. If the
+//                          time is up first, return an empty result.
+//   no master              Pause, and then try again.
 //
 // The wait can expire or be cancelled only between attempts, so that no popped element is lost.
 //

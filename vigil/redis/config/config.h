@@ -24,8 +24,8 @@
 
 namespace vigil::redis {
 
-// Returns the ACL users that `lines` declare. The default user gets the password `requirepass`,
-// unless `lines` declare the default user without the rule nopass.
+// Returns the ACL users that `lines` declare. The default user gets the password `requirepass` in
+// two cases: if `lines` do not declare that user, or if they declare it with the rule `nopass`.
 absl::StatusOr<acl::UserMap> ReadUsers(const ConfigLines& lines, std::string_view requirepass,
                                        const acl::Dialect& dialect);
 

@@ -49,8 +49,9 @@ enum CommandFlag : uint32_t {
   // command gets the node's status from Call::shown().
   kShowsNode = 1 << 30,
   // The command calls a recipe (lock, queue or rate limiter) or a cache on the node; see
-  // recipes/recipe_call.h. Unless the command is kNoMulti, EXEC runs it within the transaction. The
-  // command must then have a `cache_key`, or name a queue in its first argument.
+  // recipes/recipe_call.h. A kRecipe command without kNoMulti may be queued after MULTI, and EXEC
+  // runs it within the transaction. Every kRecipe command without kNoMulti must therefore have a
+  // `cache_key`, or name a queue in its first argument.
   kRecipe = 1 << 29,
   // Used with kRecipe. By default the command waits until a quorum has its write. A group that may
   // fail over without a majority then refuses the command, instead of weakening that guarantee.

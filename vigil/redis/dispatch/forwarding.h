@@ -1,8 +1,9 @@
 // Forwards the commands of a replica's clients to the master. The commands travel as a call of one
 // procedure (a named transaction), which every port registers on its node.
 //
-//   replica   commands, versions of watched keys ─▶ Async::Call ─▶ replies, effects
-//   master                       RunForwarded: CommandQueue::RunWithin
+//   1. The replica sends the commands and the versions of the watched keys with Async::Call.
+//   2. The master runs the commands in RunForwarded().
+//   3. The replica gets back the commands' replies and effects.
 //
 // The client's ACL permissions on the replica apply, and are sent with the commands. If the master
 // cannot run the commands, the replica falls back to RunWaiting (runner.h).

@@ -2,8 +2,9 @@
 // run finds no data (Call::Block), the command joins a wait queue for its keys on this node. The
 // command runs again when its turn comes.
 //
-//   its key changes ─▶ ReadyClients ─▶ any session's thread ─┬─ runs it ─▶ its session replies
-//                                                            └─ cannot ──▶ its session runs it
+// When one of the keys changes, the command is queued in ReadyClients. The thread of any session
+// may then run the command, and the command's own session sends the reply. If that thread cannot
+// run the command, the command's own session runs it.
 //
 // Thread-safety: the public methods are for the session's thread. The members that other threads
 // use are protected by the lock of ReadyClients.
