@@ -140,7 +140,8 @@ absl::Status Cluster::OnReport(int node, std::string_view line) {
       },
       [&](const WriteRefused& r) { ledger_.Refused(r.key); },
       [&](const Counters& r) { m.OnCounters(r, process::MonoNs()); },
-      [&](const Loaded& r) { m.loaded = r; }, [&](const LoadFailed& r) { m.load_failed = r; },
+      [&](const CacheServed& r) { cache_.Add(r); }, [&](const Loaded& r) { m.loaded = r; },
+      [&](const LoadFailed& r) { m.load_failed = r; },
       [&](const HandedOver& r) { m.handed_over = r; },
       [&](const RoleChanged& r) {
         screen_.Event(absl::StrFormat("%s  is %s of epoch %d: %s", name,

@@ -61,6 +61,8 @@ class Cluster : public process::Supervisor {
   int promotions() const { return promotions_; }
   const Ledger& ledger() const { return ledger_; }
   const GapMeter& gaps() const { return gaps_; }
+  // The sum over all processes, including those that were killed.
+  const CacheServed& cache() const { return cache_; }
   std::vector<NodeRow> Rows() const;
 
  private:
@@ -74,6 +76,7 @@ class Cluster : public process::Supervisor {
   std::vector<Member> members_;
   Ledger ledger_;
   GapMeter gaps_;
+  CacheServed cache_;
   int promotions_ = 0;
   uint64_t highest_master_epoch_ = 0;
   uint64_t explained_epoch_ = 0;

@@ -2,6 +2,7 @@
 #ifndef VIGIL_EXAMPLES_THREE_NODE_DEMO_MESSAGE_H_
 #define VIGIL_EXAMPLES_THREE_NODE_DEMO_MESSAGE_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -56,6 +57,23 @@ struct Counters {
   uint64_t writes = 0;         // acknowledged
   uint64_t get_ns_median = 0;  // of reads that found their key; 0: none yet
   auto Fields() { return std::tie(reads, writes, get_ns_median); }
+};
+
+// The requests that the cache has served since the previous report of this kind.
+struct CacheServed {
+  static constexpr std::string_view kVerb = "cached";
+  uint64_t requests = 0;
+  uint64_t loads = 0;           // requests that ran the loader
+  uint64_t failures = 0;        // requests that returned an error or a wrong value
+  int64_t longest_wait_ns = 0;  // the duration of the slowest request
+  auto Fields() { return std::tie(requests, loads, failures, longest_wait_ns); }
+
+  void Add(const CacheServed& more) {
+    requests += more.requests;
+    loads += more.loads;
+    failures += more.failures;
+    longest_wait_ns = std::max(longest_wait_ns, more.longest_wait_ns);
+  }
 };
 
 struct SentinelEvent {

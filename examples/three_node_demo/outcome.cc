@@ -15,6 +15,10 @@ std::string Joined(const std::vector<double>& values, const char* separator) {
   });
 }
 
+double LongestWaitMs(const CacheServed& cache) {
+  return static_cast<double>(cache.longest_wait_ns) / 1e6;
+}
+
 }  // namespace
 
 double Median(std::vector<double> values) {
@@ -42,6 +46,8 @@ std::string Summary(const Outcome& o) {
     absl::StrAppendFormat(&out, "Reads    median Get of 100 bytes under load: %d ns\n",
                           o.get_ns_median);
   }
+  absl::StrAppendFormat(&out, "Cache    %d requests, %d loads, %d failures; longest wait %.1f ms\n",
+                        o.cache.requests, o.cache.loads, o.cache.failures, LongestWaitMs(o.cache));
   if (o.unexpected > 0) {
     absl::StrAppendFormat(&out, "WRONG    %d values that no write explains\n", o.unexpected);
   }
@@ -57,10 +63,13 @@ std::string Json(const Outcome& o) {
       "{\"acknowledged\":%d,\"lost\":%d,\"unknown\":%d,\"refused\":%d,"
       "\"failovers\":%d,"
       "\"gap_ms\":[%s],\"gap_ms_median\":%.1f,\"epoch\":%d,\"keys\":%d,"
-      "\"data_equal\":%s,\"unexpected\":%d,\"get_ns_median\":%d,\"seed\":%d}",
+      "\"data_equal\":%s,\"unexpected\":%d,\"get_ns_median\":%d,"
+      "\"cache_requests\":%d,\"cache_loads\":%d,\"cache_failures\":%d,"
+      "\"cache_wait_ms_max\":%.1f,\"seed\":%d}",
       o.acknowledged, o.lost, o.unknown, o.refused, o.failovers, Joined(o.gaps_ms, ","),
       Median(o.gaps_ms), o.epoch, o.keys, o.data_equal ? "true" : "false", o.unexpected,
-      o.get_ns_median, o.seed);
+      o.get_ns_median, o.cache.requests, o.cache.loads, o.cache.failures, LongestWaitMs(o.cache),
+      o.seed);
 }
 
 }  // namespace vigil::demo

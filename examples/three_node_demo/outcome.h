@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "examples/three_node_demo/message.h"
+
 namespace vigil::demo {
 
 struct Outcome {
@@ -23,12 +25,13 @@ struct Outcome {
   bool data_equal = false;
   // The median of the nodes' medians; 0: no reads.
   uint64_t get_ns_median = 0;
+  CacheServed cache;
   uint64_t seed = 0;
   std::vector<std::string> details;  // examples of what is wrong
 
   bool passed() const {
     return lost == 0 && unexpected == 0 && data_equal && failovers >= failovers_expected &&
-           (errors_expected || unknown + refused == 0);
+           cache.failures == 0 && (errors_expected || unknown + refused == 0);
   }
 };
 

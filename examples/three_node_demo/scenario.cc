@@ -267,6 +267,7 @@ absl::StatusOr<Outcome> Scenario::Conclude() {
                   .errors_expected = options_.interactive || !IsPlanned(options_.fault),
                   .failovers = cluster_.promotions() - 1,
                   .gaps_ms = cluster_.gaps().gaps_ms(),
+                  .cache = cluster_.cache(),
                   .seed = options_.seed};
   if (!options_.interactive && StopsTheMaster(options_.fault)) {
     outcome.failovers_expected = options_.rounds;

@@ -28,6 +28,12 @@ constexpr int kHotSlots = 64;  // per writer
 constexpr int kReadsPerBurst = 100;
 constexpr auto kReadPeriod = std::chrono::milliseconds(5);
 
+// The pages of the cache expire so soon that some requests miss during each failover.
+constexpr int kPages = 200;
+constexpr absl::Duration kPageTtl = absl::Seconds(1);
+constexpr int kPagesPerBurst = 20;
+constexpr auto kPagePeriod = std::chrono::milliseconds(10);
+
 // The pause after a refusal: long enough not to spin, but much shorter than a failover.
 constexpr auto kRefusedPause = std::chrono::milliseconds(5);
 
@@ -71,6 +77,7 @@ void Workload::Start() {
     threads_.emplace_back([this, i](const std::stop_token& stop) { Write(stop, i); });
   }
   threads_.emplace_back([this](const std::stop_token& stop) { Read(stop); });
+  threads_.emplace_back([this](const std::stop_token& stop) { RequestPages(stop); });
 }
 
 void Workload::Stop() {
@@ -162,6 +169,29 @@ void Workload::Read(const std::stop_token& stop) {
     }
     reads_ += kReadsPerBurst;
     due = std::max(due + kReadPeriod, SteadyClock::now());
+  }
+}
+
+void Workload::RequestPages(const std::stop_token& stop) {
+  const Cache<std::string> pages(node_, "pages", {.ttl = kPageTtl, .jitter = 0.5});
+  std::mt19937_64 random(options_.seed + static_cast<uint64_t>(config_.index));
+  while (SleepUntil(stop, SteadyClock::now() + kPagePeriod)) {
+    CacheServed burst;
+    for (int i = 0; i < kPagesPerBurst; ++i) {
+      const std::string path = absl::StrCat("/page/", random() % kPages);
+      const std::string rendered = absl::StrCat("<h1>", path, "</h1>");
+      bool loaded = false;
+      const int64_t begin = process::MonoNs();
+      const absl::StatusOr<std::string> page = pages.Get(path, [&] {
+        loaded = true;
+        return rendered;
+      });
+      burst.Add({.requests = 1,
+                 .loads = loaded,
+                 .failures = !page.ok() || *page != rendered,
+                 .longest_wait_ns = process::MonoNs() - begin});
+    }
+    process::SendReport(burst);
   }
 }
 

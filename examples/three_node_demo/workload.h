@@ -1,5 +1,6 @@
-// Workload: the application in the process of a node. While it runs, one thread reads at a steady
-// pace, and several threads write: on the master, or on every node.
+// Workload: the application in the process of a node. While it runs, one thread reads keys at a
+// steady pace, and another thread requests pages from a cache. Several threads write, either on the
+// master or on every node.
 //
 // Each writer makes two kinds of writes in turn:
 //
@@ -80,6 +81,7 @@ class Workload : public process::Application {
  private:
   void Write(const std::stop_token& stop, int thread);
   void Read(const std::stop_token& stop);
+  void RequestPages(const std::stop_token& stop);
   // Returns false when it is time to stop.
   bool WaitUntilWriting(const std::stop_token& stop);
   bool SleepUntil(const std::stop_token& stop, std::chrono::steady_clock::time_point until);

@@ -236,6 +236,7 @@ Outcome Good() {
           .keys = 5,
           .data_equal = true,
           .get_ns_median = 210,
+          .cache = {.requests = 80, .loads = 7, .longest_wait_ns = 1'500'000},
           .seed = 1};
 }
 
@@ -245,7 +246,8 @@ TEST(Outcome, JsonHasTheFieldsInOrder) {
             "\"failovers\":3,"
             "\"gap_ms\":[700.0,650.2,800.0],\"gap_ms_median\":700.0,\"epoch\":4,"
             "\"keys\":5,\"data_equal\":true,\"unexpected\":0,\"get_ns_median\":210,"
-            "\"seed\":1}");
+            "\"cache_requests\":80,\"cache_loads\":7,\"cache_failures\":0,"
+            "\"cache_wait_ms_max\":1.5,\"seed\":1}");
 }
 
 TEST(Outcome, PassesOnlyWithoutLossWithEqualDataAndTheFailovers) {
@@ -261,6 +263,9 @@ TEST(Outcome, PassesOnlyWithoutLossWithEqualDataAndTheFailovers) {
   EXPECT_FALSE(bad.passed());
   bad = Good();
   bad.errors_expected = false;
+  EXPECT_FALSE(bad.passed());
+  bad = Good();
+  bad.cache.failures = 1;
   EXPECT_FALSE(bad.passed());
   bad = Good();
   bad.failovers = 2;

@@ -53,6 +53,9 @@ TEST_F(Demo, MasterKilledThreeTimes) {
   EXPECT_LT(run_->Number("gap_ms_median"), 1000);
   EXPECT_GT(run_->Number("acknowledged"), 1000);
   EXPECT_GT(run_->Number("get_ns_median"), 0);
+  EXPECT_GT(run_->Number("cache_loads"), 0);
+  EXPECT_GT(run_->Number("cache_requests"), run_->Number("cache_loads"));
+  EXPECT_EQ(run_->Field("cache_failures"), "0");
   EXPECT_NE(run_->Output().find("became master in place of"), std::string::npos);
 }
 
