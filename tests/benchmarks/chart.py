@@ -11,15 +11,27 @@ import sys
 
 # The row, its label, its unit. For a rate more is better, for a time or a cost less.
 FIGURES = {
-    "An application in the two processes that are not master": [
+    "A cache in the two processes that are not master": [
+        ("cache_1_thread", "1 thread, loopback", "k/s"),
+        ("cache_8_threads", "8 threads, loopback", "k/s"),
+        ("cache_1_thread_1ms", "1 thread, round trip of 1 ms", "k/s"),
+        ("cache_8_threads_1ms", "8 threads, round trip of 1 ms", "k/s"),
+    ],
+    "A store in the same processes, on loopback": [
         ("application_few_writes", "8 threads, one call in twenty writes", "k/s"),
         ("application_half_writes", "8 threads, half of the calls write", "k/s"),
         ("application_8_writers", "8 threads write", "k/s"),
         ("application_1_writer", "1 thread writes", "k/s"),
         ("application_8_quorum_writers", "8 threads write, and wait for a quorum", "k/s"),
-        ("application_1_quorum_writer", "1 thread does so", "k/s"),
+        ("application_1_quorum_writer", "1 thread writes, and waits for a quorum", "k/s"),
         ("recipe_jobs", "Jobs through a queue", "k/s"),
         ("recipe_locks", "Locks taken and released", "k/s"),
+    ],
+    "The same store, with a round trip of 1 ms": [
+        ("application_few_writes_1ms", "8 threads, one call in twenty writes", "k/s"),
+        ("application_half_writes_1ms", "8 threads, half of the calls write", "k/s"),
+        ("application_8_writers_1ms", "8 threads write", "k/s"),
+        ("application_8_quorum_writers_1ms", "8 threads write, and wait for a quorum", "k/s"),
     ],
     "In any process": [
         ("get_vs_redis_unix_median_latency", "One read", "ns"),

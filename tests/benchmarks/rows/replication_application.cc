@@ -45,6 +45,18 @@ constexpr ApplicationRow kApplicationRows[] = {
      6.5},
     {"application_async", "64 asynchronous writes at a time (a pipeline)", {.in_flight = 64}},
 };
+constexpr ApplicationRow kNearbyRows[] = {
+    {"application_8_writers_1ms", "8 threads write", {.threads = 8}},
+    {"application_8_quorum_writers_1ms",
+     "8 threads write with kQuorum (WAIT 1)",
+     {.threads = 8, .quorum = true}},
+    {"application_half_writes_1ms",
+     "8 threads; half of the calls write",
+     {.threads = 8, .write_percent = 50}},
+    {"application_few_writes_1ms",
+     "8 threads; one call in twenty writes",
+     {.threads = 8, .write_percent = 5}},
+};
 constexpr ApplicationRow kDistantRows[] = {
     {"application_8_writers_4ms", "8 threads write", {.threads = 8}, 0.8},
     {"application_8_quorum_writers_4ms",
@@ -183,6 +195,7 @@ Measurement Describe(decltype(MeasureStore) measure, Rows rows, absl::Duration r
 
 std::vector<Measurement> ApplicationRows() {
   return {Describe(MeasureStore, kApplicationRows),
+          Describe(MeasureStore, kNearbyRows, absl::Milliseconds(1)),
           Describe(MeasureStore, kDistantRows, absl::Milliseconds(4)),
           Describe(MeasureCache, kCacheRows),
           Describe(MeasureCache, kDistantCacheRows, absl::Milliseconds(1))};
