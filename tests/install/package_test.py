@@ -3,6 +3,7 @@
     package_test.py BUILD_DIRECTORY TEST_CLASS...
 """
 
+import itertools
 import json
 import os
 import pathlib
@@ -44,15 +45,24 @@ class PackageTest(programs.ProgramTest):
             *options)
         return build
 
-    def expect_three_shops_fill_one_cart(self, program):
-        shops = [self.start(program, name) for name in "abc"]
-        cart = ""
-        for shop, item in zip(shops, ["tea", "milk", "bread"]):
-            print(item, file=shop.stdin)
-            cart += item + ";"
-            self.assertEqual(shop.stdout.readline(), cart + "\n")
-        for shop in shops:
-            self.assertEqual(self.finish(shop), "")
+    def expect_three_shops_share_their_pages(self, program):
+        a, b, c = [self.start(program, name) for name in "abc"]
+
+        def page(shop, path):
+            print(path, file=shop.stdin)
+            return shop.stdout.readline()
+
+        # Each shop renders for itself until the group has formed.
+        for path in itertools.count():
+            rendered = page(a, path)
+            self.assertEqual(rendered, f"{path}, rendered by a\n")
+            time.sleep(0.1)
+            if page(c, path) == rendered:
+                break
+        a.kill()
+        b.kill()
+        self.assertEqual([page(c, path), page(c, "new")], [rendered, "new, rendered by c\n"])
+        self.assertEqual(self.finish(c), "")
 
     def expect_hello_builds_with_pkg_config(self, prefix):
         [package] = prefix.rglob("vigil.pc")
@@ -120,7 +130,7 @@ class Installed(PackageTest):
     def test_the_documents_compile_and_the_program_of_the_readme_runs(self):
         build = self.configure(prefix=self.prefix)
         run(CMAKE, "--build", build)
-        self.expect_three_shops_fill_one_cart(build / "shop")
+        self.expect_three_shops_share_their_pages(build / "shop")
         self.assertEqual(run(build / "failover"), "passed\n")
         run(build / "dump_key")
         if CACHE["VIGIL_BUILD_REDIS"] == "ON":
@@ -292,7 +302,7 @@ class Fetched(PackageTest):
         run(CMAKE, "--build", build)
         [library] = {path.resolve() for path in build.rglob("*.so")}
         self.expect_only_the_api_is_exported(library)
-        self.expect_three_shops_fill_one_cart(build / "shop")
+        self.expect_three_shops_share_their_pages(build / "shop")
 
 
 if __name__ == "__main__":

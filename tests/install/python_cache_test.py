@@ -9,14 +9,18 @@ import importlib
 import json
 import logging
 import os
+import re
 import signal
 import socket
 import sys
 import threading
+import types
 import unittest
 
 import redis
+from django.utils.module_loading import import_string
 
+import documents
 import programs
 from programs import until
 
@@ -258,6 +262,19 @@ class Django(CacheTest):
             until(lambda: "c" not in cache)
             cache.clear()
             self.assertEqual((cache.get("d"), cache.add("d", 1)), (None, True))
+
+    def test_three_sites_with_the_settings_of_the_readme_share_a_cache(self):
+        [code] = re.findall(r"```python\n(.*?)```", (documents.ROOT / "README.md").read_text(), re.S)
+        for number, address in enumerate(programs.free_addresses(3), 1):
+            code = code.replace(f"10.0.0.{number}:7000", address)
+        caches = []
+        for name in "abc":
+            settings = {"os": types.SimpleNamespace(environ={"NODE_ID": name, "SHOP_SECRET": "s" * 32})}
+            exec(code.replace("/var/lib/shop", str(self.directory / name)), settings)  # pylint: disable=exec-used
+            default = settings["CACHES"]["default"]
+            caches.append(import_string(default["BACKEND"])("", default))
+            self.addCleanup(caches[-1].node.close)
+        until(lambda: caches[0].set("k", "v") or caches[2].get("k") == "v")
 
     def test_add_and_incr_are_atomic(self):
         for cache in self.backend(), self.backend(backends.DurableCache):

@@ -6,7 +6,6 @@
 import asyncio
 import concurrent.futures
 import logging
-import os
 import pathlib
 import re
 import signal
@@ -242,11 +241,6 @@ class Others(NodeTest):
         limiter = vigil.RateLimiter(self.node, "logins", limit=2, window=3600)
         self.assertEqual([bool(limiter.take(user)) for user in "aaab"], [True, True, False, True])
         self.assertGreater(limiter.take("a").retry_after, 3000)
-
-    def test_the_example_of_the_readme_runs(self):
-        [code] = re.findall(r"```python\n(.*?)```", (ROOT / "README.md").read_text(), re.S)
-        prelude = "import threading, vigil\nstop = threading.Event()\nsend_mail = lambda data: (print(data), stop.set())\n"
-        self.assertEqual(self.finish(self.start(sys.executable, "-B", "-c", prelude + code)), "b'order:7'\n")
 
     def test_the_recipes_of_the_page_run(self):
         page = (ROOT / "docs/python.md").read_text().partition("## A cache")[2]
