@@ -55,6 +55,19 @@ void WriteCollectionsOfFormats(Node& node) {
   ASSERT_TRUE(node.Stream(kFormatsStream).Add({{"field", "value"}}).ok());
 }
 
+// Writes one entry that stays valid, and one for each kind of invalidation.
+void WriteCachesOfFormats(Node& node) {
+  const Cache<std::string> pages(node, "pages", {.ttl = absl::InfiniteDuration()});
+  const Cache<std::string> cleared(node, "cleared", {.ttl = absl::InfiniteDuration()});
+  ASSERT_TRUE(pages.Set("valid", "v", {.tags = {"kept"}}).ok());
+  ASSERT_TRUE(pages.Set("by key", "x").ok());
+  ASSERT_TRUE(pages.Set("by tag", "x", {.tags = {"invalidated"}}).ok());
+  ASSERT_TRUE(cleared.Set("by clear", "x").ok());
+  ASSERT_TRUE(pages.Invalidate("by key").ok());
+  ASSERT_TRUE(pages.InvalidateTag("invalidated").ok());
+  ASSERT_TRUE(cleared.Clear().ok());
+}
+
 // The pop does not end: one of the two replicas is down.
 void BeginPopOfFormats(Node& node, uint64_t jobs_left) {
   ASSERT_TRUE(node.async()
@@ -79,6 +92,7 @@ void WriteFormats(const std::string& folder) {
   Node& node = *group.live(kept);
   WriteStringsOfFormats(node);
   WriteCollectionsOfFormats(node);
+  WriteCachesOfFormats(node);
   group.Close(removed);
   BeginPopOfFormats(node, /*jobs_left=*/4);
   const uint64_t last = node.status().last_index;
@@ -119,8 +133,17 @@ void ExpectDataOfFormats(Node& node) {
   EXPECT_EQ(node.Stream(kFormatsStream).Range().value().size(), 1u);
 }
 
+void ExpectCachesOfFormats(Node& node) {
+  const Cache<std::string> pages(node, "pages"), cleared(node, "cleared");
+  EXPECT_EQ(pages.GetIfPresent("valid").value_or("missing"), "v");
+  EXPECT_TRUE(absl::IsNotFound(pages.GetIfPresent("by key").status()));
+  EXPECT_TRUE(absl::IsNotFound(pages.GetIfPresent("by tag").status()));
+  EXPECT_TRUE(absl::IsNotFound(cleared.GetIfPresent("by clear").status()));
+}
+
 void ExpectFormatsReadable(const std::filesystem::path& original) {
   SCOPED_TRACE(original.string());
+  const bool has_caches = original.filename() != "0.4";
   const TempDir copy;
   std::filesystem::copy(original, copy.path(), std::filesystem::copy_options::recursive);
   const size_t index = std::filesystem::exists(original / "a") ? 0 : 1;
@@ -130,6 +153,7 @@ void ExpectFormatsReadable(const std::filesystem::path& original) {
   LiveNode member(options);
   ASSERT_EQ(member.status(), absl::OkStatus());
   ExpectDataOfFormats(*member);
+  if (has_caches) ExpectCachesOfFormats(*member);
   EXPECT_EQ(member->status().kind, MemberKind::kMember);
   EXPECT_EQ(member->status().members.size(), 2u);
 
@@ -139,6 +163,7 @@ void ExpectFormatsReadable(const std::filesystem::path& original) {
   LiveNode restored(alone);
   ASSERT_EQ(restored.status(), absl::OkStatus());
   ExpectDataOfFormats(*restored);
+  if (has_caches) ExpectCachesOfFormats(*restored);
   EXPECT_TRUE(restored->Set("new", "v", {.ack = Ack::kDisk}).ok());
 }
 
