@@ -38,8 +38,8 @@ target_link_libraries(vigil_test_pch PRIVATE GTest::gmock)
 target_compile_options(vigil_test_pch PRIVATE ${test_optimization})
 
 # `tests/run LABEL` builds LABEL_tests.
-foreach(label IN ITEMS unit crash model simulation counts tidy cluster integration install server
-    upgrade seeded demo package newest smoke slow exhaustive standalone)
+foreach(label IN ITEMS unit crash model simulation counts tidy cluster sweeps integration install
+    server upgrade seeded demo package newest smoke slow exhaustive standalone)
   add_custom_target(${label}_tests)
 endforeach()
 
@@ -67,20 +67,23 @@ set(tests_without_threads
   "/tests/vigil/(config|metrics)/")
 
 # vigil_test(NAME LABELS SOURCES... LINK targets...
-#   [SLOW|EXHAUSTIVE|CRASH|MODEL|SIMULATION patterns...])
+#   [SLOW|EXHAUSTIVE|SWEEPS|CRASH|MODEL|SIMULATION patterns...])
 # A program of GoogleTest; SOURCES is that of vigil_sources(). A case that matches one of the
 # patterns gets the first such keyword as its label, in place of LABELS.
 # What needs an edge (gRPC, RocksDB) is a program of its own, so that the rest can run under
 # ThreadSanitizer. PRIVATE_STORE: the program links the edges, but starts neither, because it has
 # only private stores, or a testing::Group without directories.
 function(vigil_test name labels)
-  set(kinds SLOW EXHAUSTIVE CRASH MODEL SIMULATION)
+  set(kinds SLOW EXHAUSTIVE SWEEPS CRASH MODEL SIMULATION)
   cmake_parse_arguments(ARG "PRIVATE_STORE" "EXCEPT" "LINK;${kinds}" ${ARGN})
   if(VIGIL_SANITIZE STREQUAL "thread" AND NOT ARG_PRIVATE_STORE)
     vigil_links_edge(edge ${ARG_LINK})
     if(edge)
       return()
     endif()
+  endif()
+  if(VIGIL_SANITIZE)
+    set(ARG_SWEEPS "")  # the label only keeps the default of tests/run short
   endif()
   if(VIGIL_SANITIZE AND labels MATCHES "^(cluster|integration)$")
     set(ARG_SLOW "")  # not labelled "smoke": no case of it runs with a sanitizer

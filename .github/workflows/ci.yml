@@ -66,7 +66,7 @@ jobs:
         run: tests/fuzz/run --seconds 120
       # On a real processor, which reorders memory accesses as the emulator of `all` does not.
       - if: matrix.suite == 'arm64'
-        run: ./tests/run default integration server install
+        run: ./tests/run default sweeps integration server install
 
       - if: failure()
         uses: actions/upload-artifact@v4

@@ -32,6 +32,7 @@ vigil_test(engine_rocksdb_test unit
   SOURCES rocksdb/*.cc EXCEPT "_main.cc$"
   LINK vigil_engine_rocksdb vigil_collection_checks vigil_memory_storage vigil_process
   CRASH *Crash* *Kill* RocksDbDamage.*
+  SWEEPS */RocksDbCrashSweep.* */RocksDbCrash.*/1 */EngineKill.*/1 */EngineKill.*/2 *.OfAnyBit*
   EXHAUSTIVE ${second_seed} */RocksDbCrash.*/2 */RocksDbCrash.*/3)
 # The process that it kills.
 if(TARGET engine_rocksdb_test)

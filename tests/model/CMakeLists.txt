@@ -8,4 +8,5 @@ set(tests *_test.cc */*_test.cc)
 if(VIGIL_SANITIZE)
   set(tests faithful_test.cc)
 endif()
-vigil_test(model_test model SOURCES ${tests} LINK vigil_model vigil_sentinel)
+vigil_test(model_test model SOURCES ${tests} LINK vigil_model vigil_sentinel
+  SWEEPS */design_in_*_* */*_in_witnesses */design_in_four Branches.TheDesign*)

@@ -4,7 +4,7 @@ vigil_test(sentinel_test unit
   SOURCES *_test.cc */*.cc EXCEPT ${VIGIL_GRPC_FILES}
   TOGETHER failover+protocol+detection+witness
   LINK vigil_sentinel_sim
-  SIMULATION RandomFaults.*)
+  SWEEPS RandomFaults.Never* SIMULATION RandomFaults.*)
 
 vigil_test(sentinel_grpc_test unit
   SOURCES */*.cc ONLY ${VIGIL_GRPC_FILES}

@@ -14,16 +14,21 @@ endif()
 vigil_test(simulation_test simulation
   SOURCES simulation_test.cc checks/*_test.cc
   LINK vigil_simulation
+  SWEEPS Simulation.MembersComeAndGo Simulation.MembersMayHaveNoDisk Simulation.FullSyncsContinue*
+    Simulation.ASecondFault* */WithRogueLeaders.*
   EXHAUSTIVE Simulation.KeepsTheInvariantsWithMoreSeeds)
 cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
 set_tests_properties(simulation_test PROPERTIES PROCESSORS ${cores})  # each_seed.h
 if(VIGIL_SANITIZE)
   set_tests_properties(simulation_test PROPERTIES TIMEOUT 2400)
+else()
+  set_tests_properties(simulation_test.sweeps PROPERTIES PROCESSORS ${cores})
 endif()
 set_tests_properties(simulation_test.exhaustive PROPERTIES TIMEOUT 3600 PROCESSORS ${cores})
 
 if(TARGET vigil-server)
   vigil_test(deployment_test simulation SOURCES servers/*.cc LINK vigil_simulation vigil_server_cores
+    SWEEPS Restarts.Sampled* Seeds/*/2 Seeds/*/3 Seeds/*/4 Seeds/*/5 Seeds/*/6 Seeds/*/7
     EXHAUSTIVE Restarts.AllCombinationsEndWithOneMasterOrAnExplanation)
   set_tests_properties(deployment_test.exhaustive PROPERTIES TIMEOUT 3600 PROCESSORS ${cores})
   if(VIGIL_SANITIZE)  # all would take hours: a second sample
