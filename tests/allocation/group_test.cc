@@ -3,8 +3,12 @@
 
 #include <gtest/gtest.h>
 
+#include <atomic>
+#include <functional>
 #include <string>
+#include <thread>
 
+#include "engine/base/out_of_memory.h"
 #include "tests/allocation/failing_allocations.h"
 
 namespace vigil::test {
@@ -64,6 +68,34 @@ TEST_F(FailedAllocationInAGroup, FailsTheReplicaWhileTheOtherNodesContinue) {
     ASSERT_TRUE(Eventually(FailingAllocations::happened));
   }
   ExpectRecovery();
+}
+
+// Begins an asynchronous call again and again, each time on a new node, and lets one more allocation
+// succeed before one fails. The test hangs if a node cannot be destroyed afterwards.
+void ExpectNodeClosesAfterEachFailure(
+    const std::function<void(Node&, std::function<void()>)>& begin) {
+  for (int n = 0;; ++n) {
+    std::atomic<bool> ended{false};
+    const auto node = Node::Open({}).value();
+    const FailingAllocations failing({.after = n});
+    CatchBadAlloc([&] { begin(*node, [&] { ended = true; }); });
+    while (!ended && !FailingAllocations::happened()) std::this_thread::yield();
+    if (!FailingAllocations::happened()) return;
+  }
+}
+
+TEST(FailedAllocationInAnAsyncCall, OfAWriteDoesNotKeepTheNodeFromClosing) {
+  ExpectNodeClosesAfterEachFailure([](Node& node, std::function<void()> end) {
+    node.async().Set("k", "v").Then([end](const auto&) { end(); }).status().IgnoreError();
+  });
+}
+
+TEST(FailedAllocationInAnAsyncCall, OfACacheDoesNotKeepTheNodeFromClosing) {
+  ExpectNodeClosesAfterEachFailure([](Node& node, std::function<void()> end) {
+    const Cache<int> cache(node, "c");
+    const auto load = [](Done<int> loaded) { loaded(1); };
+    cache.async().Get("k", load).Then([end](const auto&) { end(); }).status().IgnoreError();
+  });
 }
 
 // Which allocation is the nth depends on the threads' timing.

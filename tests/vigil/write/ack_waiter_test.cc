@@ -22,9 +22,10 @@ class AckWaiterTest : public testing::Test {
  protected:
   void TearDown() override { waiter_.Stop(); }
 
+  AckWaiter::Permit Permit() { return waiter_.AcquirePermit().value(); }
   void Await(Ack ack, uint64_t index, MonoTime deadline, AckWaiter::Done done) {
-    ASSERT_TRUE(waiter_.AcquirePermit().ok());
-    number_ = waiter_.Await({.epoch = kEpoch,
+    number_ = waiter_.Await(Permit(),
+                            {.epoch = kEpoch,
                              .receipt = {{1, 9, index}, Ack::kMemory},
                              .to_disk = ack == Ack::kDisk,
                              .to_group = ack == Ack::kDisk ? Ack::kMemory : ack},
@@ -92,8 +93,8 @@ TEST_F(AckWaiterTest, TheCallbacksOfAGroupSendOnceWhenAllHaveRun) {
 }
 
 TEST_F(AckWaiterTest, AnInlineAnswerIsThereWhenTheCommitHasBeenReported) {
-  ASSERT_TRUE(waiter_.AcquirePermit().ok());
-  waiter_.Await({.epoch = kEpoch, .receipt = {{1, 9, 2}, Ack::kMemory}, .to_group = Ack::kQuorum},
+  waiter_.Await(Permit(),
+                {.epoch = kEpoch, .receipt = {{1, 9, 2}, Ack::kMemory}, .to_group = Ack::kQuorum},
                 MonoTime::InfiniteFuture(), answers_.For(1), AckDelivery::kInline);
   committed_ = 1;
   waiter_.Moved();
@@ -149,12 +150,11 @@ TEST_F(AckWaiterTest, CancellingEndsOneWaitAndOnlyOnce) {
 
 TEST_F(AckWaiterTest, WithoutAPermitACallIsRefusedAndAnAnswerReleasesOne) {
   for (int i = 0; i < 100; ++i) Await(Ack::kDisk, 5, i);
-  EXPECT_TRUE(absl::IsResourceExhausted(waiter_.AcquirePermit()));
+  EXPECT_TRUE(absl::IsResourceExhausted(waiter_.AcquirePermit().status()));
   durable_ = 5;
   disk_.Notify();
   EXPECT_EQ(answers_.Await(100).size(), 100u);
-  EXPECT_TRUE(waiter_.AcquirePermit().ok());
-  waiter_.Answer(answers_.For(100), Receipt{});
+  waiter_.Answer(Permit(), answers_.For(100), Receipt{});
   EXPECT_EQ(answers_.Await(101).size(), 101u);
 }
 
@@ -163,12 +163,12 @@ TEST_F(AckWaiterTest, RefusalsForLackOfPermitsDoNotGatherBehindABlockedCallback)
   std::promise<void> release;
   executor_.Post([&] { release.get_future().wait(); });
   for (int i = 0; i < 100; ++i) Await(Ack::kMemory, 1, i);
-  for (int i = 0; i < 100'000; ++i) EXPECT_TRUE(absl::IsResourceExhausted(waiter_.AcquirePermit()));
+  for (int i = 0; i < 100'000; ++i)
+    EXPECT_TRUE(absl::IsResourceExhausted(waiter_.AcquirePermit().status()));
   EXPECT_LE(executor_.waiting(), 2u);
   release.set_value();
   EXPECT_EQ(answers_.Await(100).size(), 100u);
-  EXPECT_TRUE(waiter_.AcquirePermit().ok());
-  waiter_.Answer(answers_.For(100), Receipt{});
+  waiter_.Answer(Permit(), answers_.For(100), Receipt{});
 }
 
 TEST_F(AckWaiterTest, AnOperationMayBeginTheNextOneInItsAnswer) {
@@ -189,7 +189,7 @@ TEST_F(AckWaiterTest, StopAnswersAllOnTheCallbackThreadAndAcceptsNothingMore) {
     on_its_thread = executor_.IsCurrentThread();
     EXPECT_TRUE(absl::IsCancelled(answer.status()));
     // Some callers retry after each failure.
-    EXPECT_TRUE(absl::IsCancelled(waiter_.AcquirePermit()));
+    EXPECT_TRUE(absl::IsCancelled(waiter_.AcquirePermit().status()));
   });
   Await(Ack::kQuorum, 5, 1);
   waiter_.Stop();
@@ -203,21 +203,20 @@ TEST_F(AckWaiterTest, StopAnswersAllOnTheCallbackThreadAndAcceptsNothingMore) {
 // A write that is in progress while the node is destroyed already has its permit. So its callback
 // is called, and the destructor waits for that.
 TEST_F(AckWaiterTest, AnOperationBegunBeforeStopIsAnsweredHoweverLateItArrives) {
-  ASSERT_TRUE(waiter_.AcquirePermit().ok());
-  ASSERT_TRUE(waiter_.AcquirePermit().ok());
-  ASSERT_TRUE(waiter_.AcquirePermit().ok());
+  AckWaiter::Permit permits[] = {Permit(), Permit(), Permit()};
   std::atomic<bool> stopped{false};
   std::thread end([&] {
     waiter_.Stop();
     stopped = true;
   });
-  while (waiter_.AcquirePermit().ok()) waiter_.Answer([](const auto&) {}, Receipt{});
+  while (waiter_.AcquirePermit().ok()) std::this_thread::yield();
   EXPECT_FALSE(stopped);
-  waiter_.Answer(answers_.For(1), absl::InternalError("refused"));
-  waiter_.Await({.epoch = kEpoch, .receipt = {{1, 9, 7}, Ack::kMemory}}, clock_.Mono(),
-                answers_.For(2));
+  waiter_.Answer(std::move(permits[0]), answers_.For(1), absl::InternalError("refused"));
+  waiter_.Await(std::move(permits[1]), {.epoch = kEpoch, .receipt = {{1, 9, 7}, Ack::kMemory}},
+                clock_.Mono(), answers_.For(2));
   EXPECT_FALSE(stopped);
-  waiter_.Await({.epoch = kEpoch, .receipt = {{1, 9, 8}, Ack::kMemory}, .to_disk = true},
+  waiter_.Await(std::move(permits[2]),
+                {.epoch = kEpoch, .receipt = {{1, 9, 8}, Ack::kMemory}, .to_disk = true},
                 MonoTime::InfiniteFuture(), answers_.For(3));
   end.join();
   const auto result = answers_.Now();
@@ -236,9 +235,11 @@ TEST_F(AckWaiterTest, EveryWaiterIsAnsweredUnderConcurrency) {
   for (int t = 0; t < 2; ++t) {
     threads.emplace_back([&, t] {
       for (int i = 0; i < kEach; ++i) {
-        while (!waiter_.AcquirePermit().ok()) std::this_thread::yield();
+        absl::StatusOr<AckWaiter::Permit> permit;
+        while (!(permit = waiter_.AcquirePermit()).ok()) std::this_thread::yield();
         const uint64_t number =
-            waiter_.Await({.epoch = kEpoch,
+            waiter_.Await(*std::move(permit),
+                          {.epoch = kEpoch,
                            .receipt = {{1, 9, ++last}, Ack::kMemory},
                            .to_disk = t == 0,
                            .to_group = i % 2 == 0 ? Ack::kQuorum : Ack::kMemory},

@@ -28,9 +28,10 @@ template <typename Result>
 AsyncOperation ClientAsync::Post(
     std::function<absl::StatusOr<Result>(const std::atomic<bool>&)> call, Done<Result> done,
     AckDelivery delivery) {
-  if (absl::Status s = answers_.AcquirePermit(delivery); !s.ok()) return OperationOf(s);
+  auto permit = answers_.AcquirePermit(delivery);
+  if (!permit.ok()) return OperationOf(permit.status());
   const auto state = std::make_shared<PooledCall>();
-  const auto answer = answers_.Answering(std::move(done), delivery);
+  const auto answer = answers_.Answering(*std::move(permit), std::move(done), delivery);
   const absl::Status posted = pool_.TryPost([=, call = std::move(call)]() mutable {
     absl::StatusOr<Result> result = WaitCancelled();
     if (!state->cancelled) result = call(state->cancelled);
@@ -48,17 +49,21 @@ AsyncOperation ClientAsync::Begin(const Command& command, Done<Outcome> done,
         [this, copy = CopyCommand(command)](const auto&) { return parts_.Read(*copy); },
         std::move(done), delivery);
   }
-  if (absl::Status s = answers_.AcquirePermit(delivery); !s.ok()) return OperationOf(s);
-  return parts_.BeginWrite(command, answers_.Answering(std::move(done), delivery));
+  auto permit = answers_.AcquirePermit(delivery);
+  if (!permit.ok()) return OperationOf(permit.status());
+  return parts_.BeginWrite(command,
+                           answers_.Answering(*std::move(permit), std::move(done), delivery));
 }
 
 std::shared_ptr<CacheService> ClientAsync::caches() const { return parts_.caches(); }
 
 AsyncOperation ClientAsync::BeginAwait(const CallStep& step, Done<bool> done,
                                        AckDelivery delivery) {
-  if (absl::Status s = answers_.AcquirePermit(delivery); !s.ok()) return OperationOf(s);
+  auto permit = answers_.AcquirePermit(delivery);
+  if (!permit.ok()) return OperationOf(permit.status());
   return OperationOf(parts_.waits(),
-                     parts_.waits()->Begin(step, answers_.Answering(std::move(done), delivery)));
+                     parts_.waits()->Begin(
+                         step, answers_.Answering(*std::move(permit), std::move(done), delivery)));
 }
 
 AsyncOperation ClientAsync::BeginUpdate(Items<KeyName> keys, Body body,

@@ -27,8 +27,9 @@ class ClientAsync final : public HookedAsync {
   AsyncOperation BeginUpdate(Items<KeyName> keys, Body body, const TransactOptions& options,
                              Done<Receipt> done) override;
   absl::StatusOr<Answer> Accept(absl::AnyInvocable<void(absl::Status)> done) override {
-    if (absl::Status s = answers_.AcquirePermit(); !s.ok()) return s;
-    return Answer(answers_.Answering(std::move(done)));
+    auto permit = answers_.AcquirePermit();
+    if (!permit.ok()) return permit.status();
+    return Answer(answers_.Answering(*std::move(permit), std::move(done)));
   }
   std::shared_ptr<CacheService> caches() const override;
   AsyncOperation BeginRead(const Freshness&, std::function<void()>, Duration,

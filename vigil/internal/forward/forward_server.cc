@@ -72,15 +72,15 @@ void ForwardServer::ServeOne(const ForwardRequest& request, bool completes_quoru
                          "only the group's nodes may forward Redis commands and scripts")},
                     request.time_left, served);
   }
-  if (absl::Status permit = AcquirePermit(served.from_client); !permit.ok()) {
-    const bool stopped = absl::IsCancelled(permit);
+  absl::StatusOr<AckWaiter::Permit> permit = AcquirePermit(served.from_client);
+  if (!permit.ok()) {
+    const bool stopped = absl::IsCancelled(permit.status());
     return AddReply(
         {.call = request.call,
          .kind = stopped ? ForwardReply::Kind::kNotMaster : ForwardReply::Kind::kBackPressure,
-         .status = std::move(permit)},
+         .status = permit.status()},
         request.time_left, served);
   }
-  absl::Cleanup unless_awaited = [&] { acks_.ReleasePermit(); };
   ForwardedAttempt attempt;
   std::optional<Written> written = attempt.Apply(request, writer_, clock_.Wall(), [&] {
     MutexLock lock(mu_);
@@ -96,19 +96,19 @@ void ForwardServer::ServeOne(const ForwardRequest& request, bool completes_quoru
   } else if (written) {
     if (attempt.reply.popped && !attempt.reply.duplicate)
       written->deadline = clock_.Mono() + std::min(request.time_left / 2, kPopReplyDelayMax);
-    Await(std::move(attempt), *written, served);
-    return std::move(unless_awaited).Cancel();
+    return Await(*std::move(permit), std::move(attempt), *written, served);
   }
   AddReply(std::move(attempt.reply), request.time_left, served);
 }
 
-absl::Status ForwardServer::AcquirePermit(bool for_client) {
+absl::StatusOr<AckWaiter::Permit> ForwardServer::AcquirePermit(bool for_client) {
   if (for_client && client_permits_ <= 0)
     return absl::ResourceExhaustedError("too many writes of clients are waiting for their Ack");
   return acks_.AcquirePermit();
 }
 
-void ForwardServer::Await(ForwardedAttempt attempt, const Written& written, Served& served) {
+void ForwardServer::Await(AckWaiter::Permit permit, ForwardedAttempt attempt,
+                          const Written& written, Served& served) {
   served.waits = true;
   served.waits_for_quorum |= written.ack.to_group == Ack::kQuorum;
   auto reached = [this, attempt = std::move(attempt), respond = served.respond,
@@ -119,7 +119,8 @@ void ForwardServer::Await(ForwardedAttempt attempt, const Written& written, Serv
     MutexLock lock(mu_);
     late_[std::move(respond)].replies.push_back(std::move(attempt.reply));
   };
-  acks_.Await(written.ack, written.deadline.at(), std::move(reached), AckDelivery::kInline);
+  acks_.Await(std::move(permit), written.ack, written.deadline.at(), std::move(reached),
+              AckDelivery::kInline);
   if (served.from_client) --client_permits_;
 }
 

@@ -83,8 +83,9 @@ class ForwardServer final : public ForwardHandler {
   };
 
   void ServeOne(const ForwardRequest& request, bool completes_quorum, Served& served);
-  absl::Status AcquirePermit(bool for_client);
-  void Await(ForwardedAttempt attempt, const Written& written, Served& served);
+  absl::StatusOr<AckWaiter::Permit> AcquirePermit(bool for_client);
+  void Await(AckWaiter::Permit permit, ForwardedAttempt attempt, const Written& written,
+             Served& served);
   void AddReply(ForwardReply reply, absl::Duration time_left, Served& served);
   MonoTime ReleaseHeldReplies();
   bool AnswerWithLog(const ForwardBatch& batch, Served& served);

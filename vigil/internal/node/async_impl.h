@@ -37,13 +37,13 @@ class AsyncImpl final : public HookedAsync {
 
   AsyncOperation BeginAwait(const CallStep& step, Done<bool> done, AckDelivery delivery) override {
     AckWaiter& acks = *commands_.acks();
-    if (absl::Status permit = acks.AcquirePermit(delivery); !permit.ok())
-      return OperationOf(std::move(permit));
+    auto permit = acks.AcquirePermit(delivery);
+    if (!permit.ok()) return OperationOf(permit.status());
     const bool is_pause = step.kind == CallStep::kPause;
     return OperationOf(commands_.turns(),
-                       commands_.turns()->Begin(is_pause ? Command{} : *step.command,
-                                                {step.since, step.until, is_pause},
-                                                acks.Answering(std::move(done), delivery)));
+                       commands_.turns()->Begin(
+                           is_pause ? Command{} : *step.command, {step.since, step.until, is_pause},
+                           acks.Answering(*std::move(permit), std::move(done), delivery)));
   }
 
   std::string name() const override { return name_; }
@@ -53,17 +53,19 @@ class AsyncImpl final : public HookedAsync {
   }
 
   absl::StatusOr<Answer> Accept(absl::AnyInvocable<void(absl::Status)> done) override {
-    if (absl::Status s = commands_.acks()->AcquirePermit(); !s.ok()) return s;
-    return Answer(commands_.acks()->Answering(std::move(done)));
+    auto permit = commands_.acks()->AcquirePermit();
+    if (!permit.ok()) return permit.status();
+    return Answer(commands_.acks()->Answering(*std::move(permit), std::move(done)));
   }
   std::shared_ptr<CacheService> caches() const override { return caches_; }
 
   AsyncOperation BeginRead(const Freshness& freshness, std::function<void()> read, Duration timeout,
                            Done<ReadPoint> done) override {
-    if (absl::Status permit = commands_.acks()->AcquirePermit(); !permit.ok())
-      return OperationOf(std::move(permit));
-    return OperationOf(reader_, reader_->Begin(freshness, std::move(read), timeout,
-                                               commands_.acks()->Answering(std::move(done))));
+    auto permit = commands_.acks()->AcquirePermit();
+    if (!permit.ok()) return OperationOf(permit.status());
+    return OperationOf(
+        reader_, reader_->Begin(freshness, std::move(read), timeout,
+                                commands_.acks()->Answering(*std::move(permit), std::move(done))));
   }
 
  private:

@@ -98,39 +98,40 @@ AsyncOperation CommandExecutor::Begin(const Command& command, Async::Done<Outcom
   if (forwarder_->draining()) {
     return OperationOf(absl::CancelledError("the node is being destroyed; nothing was applied"));
   }
-  if (absl::Status permit = acks_->AcquirePermit(delivery); !permit.ok())
-    return OperationOf(std::move(permit));
+  auto permit = acks_->AcquirePermit(delivery);
+  if (!permit.ok()) return OperationOf(permit.status());
   Outcome outcome;
   if (command.kind == Command::Kind::kRead) {
-    acks_->AnswerWith(std::move(done), OrStatus(Read(command, outcome), outcome), delivery);
+    acks_->AnswerWith(*std::move(permit), std::move(done),
+                      OrStatus(Read(command, outcome), outcome), delivery);
     return OperationOf(absl::OkStatus());
   }
   absl::StatusOr<Written> written =
       writer_.Apply(command, {.on_full = OnFull::kRefuse, .defer_send = true}, outcome);
   if (forwarder_->Takes(written.status(), command.timeout)) {
-    auto answer = [acks = acks_, delivery,
+    auto answer = [acks = acks_, delivery, permit = *std::move(permit),
                    done = std::move(done)](absl::StatusOr<Outcome> forwarded) mutable {
-      acks->AnswerWith(std::move(done), std::move(forwarded), delivery);
+      acks->AnswerWith(std::move(permit), std::move(done), std::move(forwarded), delivery);
     };
     const OnFull on_full = MayBeOvertaken(command) ? OnFull::kWait : OnFull::kRefuse;
     return OperationOf(forwarder_, forwarder_->Begin(command, on_full, std::move(answer)));
   }
   if (!written.ok()) {
-    acks_->AnswerWith(std::move(done), written.status(), delivery);
+    acks_->AnswerWith(*std::move(permit), std::move(done), written.status(), delivery);
     return OperationOf(absl::OkStatus());
   }
   auto answer = [done = std::move(done), command,
                  outcome = std::move(outcome)](absl::StatusOr<Receipt> receipt) mutable {
     if (done) done(OrStatus(Conclude(command, receipt, outcome), outcome));
   };
-  return AnswerAtAck(*written, std::move(answer), delivery);
+  return AnswerAtAck(*std::move(permit), *written, std::move(answer), delivery);
 }
 
-AsyncOperation CommandExecutor::AnswerAtAck(const Written& written, Async::Done<Receipt> done,
-                                            AckDelivery delivery) {
+AsyncOperation CommandExecutor::AnswerAtAck(AckWaiter::Permit permit, const Written& written,
+                                            Async::Done<Receipt> done, AckDelivery delivery) {
   if (written.ack.to_group == Ack::kQuorum) acks_->OncePerBatch([this] { port_.AskQuorum(); });
-  return OperationOf(acks_,
-                     acks_->Await(written.ack, written.deadline.at(), std::move(done), delivery));
+  return OperationOf(acks_, acks_->Await(std::move(permit), written.ack, written.deadline.at(),
+                                         std::move(done), delivery));
 }
 
 void CommandExecutor::Send(const Command& command, Forwarder::Done done) {

@@ -67,8 +67,9 @@ class CommandExecutor {
   void Send(const Command& command, Forwarder::Done done);
   // Calls `done` when a write that was applied on this node has reached its Ack. This is the last
   // step of Begin().
-  // REQUIRES: the caller holds a permit from acks().
-  AsyncOperation AnswerAtAck(const Written& written, Async::Done<Receipt> done,
+  // REQUIRES: `permit` is from acks().
+  AsyncOperation AnswerAtAck(AckWaiter::Permit permit, const Written& written,
+                             Async::Done<Receipt> done,
                              AckDelivery delivery = AckDelivery::kPosted);
 
   // Replaces the limits of the max_unreplicated_* options. Writes that a limit has blocked are

@@ -348,8 +348,8 @@ AsyncOperation Transactions::Begin(HookedAsync& async, absl::Span<const KeyName>
   CommandExecutor& commands = ports_.commands;
   const auto update =
       std::make_shared<AsyncUpdate>(*this, async, keys, std::move(body), options, std::move(done));
-  if (absl::Status permit = commands.acks()->AcquirePermit(); !permit.ok())
-    return OperationOf(std::move(permit));
+  auto permit = commands.acks()->AcquirePermit();
+  if (!permit.ok()) return OperationOf(permit.status());
   const auto finish = std::bind_front(&AsyncUpdate::Finish, update);
   Call& call = update->call();
   absl::StatusOr<Receipt> result = Receipt{};
@@ -359,14 +359,15 @@ AsyncOperation Transactions::Begin(HookedAsync& async, absl::Span<const KeyName>
     if (absl::Status s = RunReadOnly(call); !s.ok()) result = s;
   } else if (auto written = RunOnMaster(call, options.timeout, OnFull::kRefuse); written.ok()) {
     if (!call.result_status.ok()) written->ack.result_status = call.result_status;
-    return commands.AnswerAtAck(*written, finish);
+    return commands.AnswerAtAck(*std::move(permit), *written, finish);
   } else if (commands.forwarder().Takes(written.status(), options.timeout)) {
-    commands.acks()->Answer([update](const auto&) { update->Attempt(); }, result);
+    commands.acks()->Answer(
+        *std::move(permit), [update](const auto&) { update->Attempt(); }, result);
     return OperationOf(update, 0);
   } else {
     result = written.status();
   }
-  commands.acks()->Answer(finish, std::move(result));
+  commands.acks()->Answer(*std::move(permit), finish, std::move(result));
   return {};
 }
 

@@ -20,7 +20,7 @@ AckWaiter::AckWaiter(Progress progress, Signal& disk, Executor* executor, const 
       permits_(permits),
       worker_("vigil-acks", [this] { return Run(); }) {}
 
-absl::Status AckWaiter::AcquirePermit(AckDelivery delivery) {
+absl::StatusOr<AckWaiter::Permit> AckWaiter::AcquirePermit(AckDelivery delivery) {
   if (forked()) return OpenedBeforeFork();
   if (RunningTransaction::RefusesCall()) return RunningTransaction::CalledFromBody();
   MutexLock lock(mu_);
@@ -37,23 +37,31 @@ absl::Status AckWaiter::AcquirePermit(AckDelivery delivery) {
   }
   ++outstanding_;
   ++beginning_;
-  return absl::OkStatus();
+  return Permit(this);
 }
 
-void AckWaiter::Began() {
+void AckWaiter::ReleasePermit() {
+  Answer(
+      Permit(this), [](const auto&) {}, Receipt{}, AckDelivery::kInline);
+}
+
+void AckWaiter::Began(Permit& permit) {
+  static_cast<void>(permit.release());
   if (--beginning_ == 0) settled_.NotifyAll();
 }
 
-void AckWaiter::Answer(Done done, absl::StatusOr<Receipt> result, AckDelivery delivery) {
+void AckWaiter::Answer(Permit permit, Done done, absl::StatusOr<Receipt> result,
+                       AckDelivery delivery) {
   AckQueue::Answer answer{std::move(done), std::move(result), delivery};
   MutexLock lock(mu_);
   Add(answer);
-  Began();
+  Began(permit);
 }
 
-uint64_t AckWaiter::Await(PendingAck ack, MonoTime deadline, Done done, AckDelivery delivery) {
+uint64_t AckWaiter::Await(Permit permit, PendingAck ack, MonoTime deadline, Done done,
+                          AckDelivery delivery) {
   if (ack.reached()) {
-    Answer(std::move(done), AnswerOf(ack), delivery);
+    Answer(std::move(permit), std::move(done), AnswerOf(ack), delivery);
     return 0;
   }
   uint64_t number = 0;
@@ -63,11 +71,11 @@ uint64_t AckWaiter::Await(PendingAck ack, MonoTime deadline, Done done, AckDeliv
     if (stopped_) {
       AckQueue::Answer answer{std::move(done), Cancelled(ack), delivery};
       Add(answer);
-      Began();
+      Began(permit);
       return 0;
     }
     number = queue_.Add(ack, deadline, std::move(done), delivery);
-    Began();
+    Began(permit);
     waited_for_ = true;
     wake = deadline < sleeps_until_ || (ack.to_disk && !sleeps_on_disk_);
   }

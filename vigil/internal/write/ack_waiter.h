@@ -15,7 +15,7 @@
 // operation uses AckDelivery::kInline.
 // Lifetime: `disk`, `executor`, `clock` and what `progress` uses must live until Stop() has
 // returned. Cancel() may be called even later.
-// Invariant: an operation that got a permit is answered exactly once, even if Stop() is called
+// Invariant: an operation that uses its permit is answered exactly once, even if Stop() is called
 // meanwhile. An operation that was refused a permit is never answered.
 #ifndef VIGIL_INTERNAL_WRITE_ACK_WAITER_H_
 #define VIGIL_INTERNAL_WRITE_ACK_WAITER_H_
@@ -45,6 +45,13 @@ namespace vigil {
 class AckWaiter final : public Cancellable {
  public:
   using Done = AckQueue::Done;
+
+  // The right to one answer. Destroying a permit that was not used releases it. So an operation that
+  // ends in an exception, such as std::bad_alloc, does not make Stop() wait for ever.
+  struct PermitReleaser {
+    void operator()(AckWaiter* waiter) const { waiter->ReleasePermit(); }
+  };
+  using Permit = std::unique_ptr<AckWaiter, PermitReleaser>;
   // Returns how far the log has been synced and replicated. May be called from any thread, and must
   // not block.
   using Progress = std::function<AckProgress()>;
@@ -61,35 +68,34 @@ class AckWaiter final : public Cancellable {
   //   kCancelled          Stop() was called
   //   kFailedPrecondition in a forked child, or in the body of a transaction
   // A kInline operation is exempt from the limit, so that slow callbacks cannot block it.
-  absl::Status AcquirePermit(AckDelivery delivery = AckDelivery::kPosted);
-  // Call exactly one of these for each permit: Answer() with the result, or Await() with the Ack
+  absl::StatusOr<Permit> AcquirePermit(AckDelivery delivery = AckDelivery::kPosted);
+  // Each of these uses up a permit. Answer() takes the operation's result, and Await() takes the Ack
   // that the operation waits for. Await() returns the number for Cancel().
-  void Answer(Done done, absl::StatusOr<Receipt> result,
+  void Answer(Permit permit, Done done, absl::StatusOr<Receipt> result,
               AckDelivery delivery = AckDelivery::kPosted);
-  uint64_t Await(PendingAck ack, MonoTime deadline, Done done,
+  uint64_t Await(Permit permit, PendingAck ack, MonoTime deadline, Done done,
                  AckDelivery delivery = AckDelivery::kPosted);
-  // Releases a permit without Answer() or Await(). Use this if the operation is answered in another
-  // way, or has thrown an exception.
-  void ReleasePermit() {
-    Answer([](const auto&) {}, Receipt{}, AckDelivery::kInline);
-  }
   // Like Answer(), but for a result of any type. `done` may be empty.
   template <typename Callback, typename Result>
-  void AnswerWith(Callback done, Result result, AckDelivery delivery = AckDelivery::kPosted) {
+  void AnswerWith(Permit permit, Callback done, Result result,
+                  AckDelivery delivery = AckDelivery::kPosted) {
     Answer(
+        std::move(permit),
         [done = std::move(done),
          result = std::move(result)](const absl::StatusOr<Receipt>&) mutable {
           if (done) done(std::move(result));
         },
         Receipt{}, delivery);
   }
-  // Returns a copyable function that takes a result and calls AnswerWith(done, result).
+  // Returns a copyable function that takes a result and calls AnswerWith(permit, done, result). Only
+  // one of the copies may be called, and only once.
   template <typename Result>
-  auto Answering(absl::AnyInvocable<void(Result)> done,
+  auto Answering(Permit permit, absl::AnyInvocable<void(Result)> done,
                  AckDelivery delivery = AckDelivery::kPosted) {
-    return [this, delivery, shared = std::make_shared<decltype(done)>(std::move(done))](
-               std::type_identity_t<Result> result) {
-      AnswerWith(std::move(*shared), std::move(result), delivery);
+    const auto shared =
+        std::make_shared<std::pair<Permit, decltype(done)>>(std::move(permit), std::move(done));
+    return [this, delivery, shared](std::type_identity_t<Result> result) {
+      AnswerWith(std::move(shared->first), std::move(shared->second), std::move(result), delivery);
     };
   }
 
@@ -129,13 +135,14 @@ class AckWaiter final : public Cancellable {
   uint64_t polls() const { return polls_; }
 
  private:
+  void ReleasePermit();
   MonoTime Run();
   void PostDeliver();
   // Moves the writes that have ended to answers_, or answers them inline.
   void Poll() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Returns true if the caller must call PostDeliver().
   bool BeginDelivering() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void Began() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Began(Permit& permit) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Add(AckQueue::Answer& answer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Deliver();
   void Call(AckQueue::Answer& answer);
