@@ -507,6 +507,21 @@ TEST_F(CacheInVirtualTime, ACallContinuesEvenIfTheAnswerToItsLookupRunsOutOfMemo
   EXPECT_EQ(loads_.size(), 1u);
 }
 
+TEST_F(CacheInVirtualTime, ACallLoadsByItselfIfItsLookupIsNeverAnswered) {
+  node_.observes_late = true;
+  BeginGet();
+  node_.Pass(CacheBackend::kObserveTimeout);
+  EXPECT_EQ(loads_.size(), 1u);
+}
+
+TEST_F(CacheInVirtualTime, StoppingEndsACallEvenIfItsWakeUpRunsOutOfMemory) {
+  const Result result = BeginGet();
+  node_.next_post_fails = true;
+  service_->Stop();
+  node_.Pass({});
+  EXPECT_EQ(*result, "CANCELLED");
+}
+
 // --- Times to live
 
 TEST_F(CacheInVirtualTime, OneCallerRevalidatesWhileTheOthersGetTheStaleValue) {

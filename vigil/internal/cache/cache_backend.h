@@ -5,8 +5,8 @@
 // load a key (CacheOptions::once_per_group).
 //
 // Thread-safety: thread-safe. No method waits for a message or for the disk, unless its comment
-// says so. Each `done` is called exactly once, with no lock held, possibly before the method
-// returns.
+// says so. Each `done` except that of Observe() is called exactly once. A `done` is called with no
+// lock held, possibly before the method returns.
 #ifndef VIGIL_INTERNAL_CACHE_CACHE_BACKEND_H_
 #define VIGIL_INTERNAL_CACHE_CACHE_BACKEND_H_
 
@@ -31,6 +31,10 @@ class CacheBackend {
  public:
   using Observed = absl::AnyInvocable<void(std::vector<Observation>)>;
 
+  // How long a client waits for the master's answer to a lookup, as documented in cache.h. It is
+  // also the pause after a lookup that got no answer.
+  static constexpr absl::Duration kObserveTimeout = absl::Seconds(1);
+
   virtual ~CacheBackend() = default;
 
   virtual const Clock& clock() const = 0;
@@ -50,10 +54,13 @@ class CacheBackend {
   // data. A node passes this on to clients that cache its entries themselves.
   virtual void NoteLocalInvalidation(std::string_view /*key*/) {}
   // Calls `done` with one observation for each query, on any thread. A node reads data()
-  // immediately. A client asks the master, and waits for the answer if `may_block` is true. Never
-  // fails: if the master does not answer, the observations have no log position and no information
-  // about invalidations.
+  // immediately. A client asks the master, and waits for the answer if `may_block` is true. If the
+  // master does not answer, each observation is WithoutMaster(). A client that may not block can
+  // call `done` late or never, so the caller must stop waiting after kObserveTimeout.
   virtual void Observe(absl::Span<const CacheQuery> queries, bool may_block, Observed done);
+  // Returns the observation that stands in for a missing answer. It has no log position and no
+  // information about invalidations.
+  virtual Observation WithoutMaster() const { return {}; }
 
   // --- The group.
   // Returns true if the master seems reachable, so that fills and claims are worth sending.

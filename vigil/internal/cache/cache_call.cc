@@ -14,9 +14,6 @@ namespace {
 
 // The interval at which a process polls for a value that another process is loading.
 constexpr absl::Duration kClaimPause = absl::Milliseconds(20);
-// The interval at which a call checks whether its lookup was answered. The answer also wakes the
-// call, but that wake-up is lost if memory runs out.
-constexpr absl::Duration kObservationPollPeriod = absl::Seconds(1);
 
 absl::Status StoreIsClosing() { return absl::CancelledError("the store is closing"); }
 
@@ -136,14 +133,17 @@ bool CacheCall::Step(CacheBackend& backend) {
   time_.wall = backend.clock().Wall();
   time_.wake_at = MonoTime::InfiniteFuture();
   if (observations_ != nullptr) {
-    if (!observations_->is_ready) {
-      time_.wake_at = time_.now + kObservationPollPeriod;
+    const bool is_answered = observations_->is_ready;
+    if (!is_answered && time_.now < time_.observe_until) {
+      time_.wake_at = time_.observe_until;
       return false;
     }
     const auto observed = std::exchange(observations_, nullptr);
-    auto seen = observed->value.begin();
+    size_t next = 0;
     for (Key& key : keys_) {
-      if (key.state == State::kObserving) Decide(key, std::move(*seen++), backend);
+      if (key.state != State::kObserving) continue;
+      Decide(key, is_answered ? std::move(observed->value[next++]) : backend.WithoutMaster(),
+             backend);
     }
     return true;
   }
@@ -182,6 +182,7 @@ void CacheCall::Observe(CacheBackend& backend) {
     }
   });
   observations_ = std::make_shared<Reply<std::vector<Observation>>>();
+  time_.observe_until = backend.clock().Mono() + CacheBackend::kObserveTimeout;
   backend.Observe(queries, /*may_block=*/!done_,
                   [reply = observations_, service = ref_->service,
                    call = number_](std::vector<Observation> seen) {

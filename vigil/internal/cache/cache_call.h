@@ -131,6 +131,7 @@ class CacheCall final : public Cancellable, public std::enable_shared_from_this<
     WallTime wall;
     std::optional<MonoTime> deadline;
     MonoTime wake_at;
+    MonoTime observe_until;  // The call continues without the lookup's answer at this time.
   } time_;
 };
 

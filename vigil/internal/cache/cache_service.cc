@@ -20,7 +20,7 @@ constexpr absl::Duration kBackgroundTimeout = absl::Seconds(1);
 // lost renewals.
 constexpr absl::Duration kClaimLength = absl::Seconds(2);
 constexpr absl::Duration kRenewalPeriod = absl::Milliseconds(500);
-// The pause before the timer repeats a failed allocation. Other threads may free memory meanwhile.
+// The pause before a failed allocation is repeated. Other threads may free memory meanwhile.
 constexpr absl::Duration kAllocationPause = absl::Milliseconds(10);
 
 KeyName InCacheDatabase(std::string_view key) { return {key, {engine::kCacheDatabase}}; }
@@ -32,8 +32,10 @@ void CacheService::Stop() {
     const MutexLock lock(mu_);
     stopped_ = true;
   }
-  for (uint64_t call = NextCallAfter(0); call != 0; call = NextCallAfter(call))
-    CatchBadAlloc([&] { Wake(call); });
+  // A call that is not woken never ends, and the store would wait for it for ever.
+  for (uint64_t call = NextCallAfter(0); call != 0; call = NextCallAfter(call)) {
+    while (!CatchBadAlloc([&] { Wake(call); })) absl::SleepFor(kAllocationPause);
+  }
   gate_.Close();
 }
 

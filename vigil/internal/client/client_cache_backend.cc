@@ -11,9 +11,6 @@
 namespace vigil {
 namespace {
 
-// The timeout of a cache read from the master, as documented in cache.h. It is also the pause after
-// a read that got no answer.
-constexpr absl::Duration kObserveTimeout = absl::Seconds(1);
 // The approximate limit on the total size of the queries in one request.
 constexpr size_t kQueriesBytesMax = 256 << 10;
 
@@ -40,27 +37,13 @@ void ClientCacheBackend::Observe(absl::Span<const CacheQuery> queries, bool may_
                                  Observed done) {
   if (!MayAsk()) return done({queries.size(), WithoutMaster()});
   if (may_block) return done(AskMaster(queries));
-  struct Task {
-    void Answer(std::vector<Observation> seen) {
-      if (!is_answered.exchange(true)) std::exchange(done, nullptr)(std::move(seen));
-    }
-
-    std::vector<CacheQuery> queries;
-    Observed done;
-    std::atomic<bool> is_answered{false};
+  auto lookup = [this, copy = std::vector(queries.begin(), queries.end()),
+                 answer = std::make_shared<Observed>(std::move(done)),
+                 deadline = clock_.Mono() + kObserveTimeout] {
+    // Other reads may have kept the thread pool busy until the caller stopped waiting.
+    if (clock_.Mono() < deadline) CatchBadAlloc([&] { (*answer)(AskMaster(copy)); });
   };
-  const auto task = std::make_shared<Task>();
-  task->queries.assign(queries.begin(), queries.end());
-  task->done = std::move(done);
-  // Enforce the timeout with a timer, because other reads may keep the thread pool busy for longer.
-  Post(kObserveTimeout, [this, task] {
-    CatchBadAlloc([&] { task->Answer({task->queries.size(), WithoutMaster()}); });
-  });
-  parts_.async()
-      .RunOnPool([this, task] {
-        if (!task->is_answered) CatchBadAlloc([&] { task->Answer(AskMaster(task->queries)); });
-      })
-      .IgnoreError();
+  parts_.async().RunOnPool(std::move(lookup)).IgnoreError();
 }
 
 std::vector<Observation> ClientCacheBackend::AskMaster(absl::Span<const CacheQuery> queries) {

@@ -31,6 +31,7 @@ class ClientCacheBackend final : public CacheBackend {
   std::optional<LogEnd> log_end() const override { return std::nullopt; }
   void NoteHit(std::string_view) override {}
   void Observe(absl::Span<const CacheQuery> queries, bool may_block, Observed done) override;
+  Observation WithoutMaster() const override { return {.end = {.index = contacts_}}; }
 
   bool reaches_master() const override { return !is_cut_off_; }
   absl::Status CheckDeliverable() const override;
@@ -49,7 +50,6 @@ class ClientCacheBackend final : public CacheBackend {
   // Returns true if this call may contact the master. While the client is cut off, only one call
   // per retry interval may do so.
   bool MayAsk();
-  Observation WithoutMaster() const { return {.end = {.index = contacts_}}; }
 
   ClientParts& parts_;
   const SystemClock clock_;
