@@ -69,7 +69,7 @@ SecurityOptions SecretChange::Load(const std::filesystem::path& file, SecurityOp
   file_ = file;
   wanted_ = std::move(wanted);
   saved_ = ReadWholeFile(file).value_or("");
-  shared_ = SplitWords(saved_).value_or(std::vector<std::string>{});
+  shared_ = SplitWords(*saved_).value_or(std::vector<std::string>{});
   return InForce(wanted_);
 }
 
@@ -187,7 +187,8 @@ absl::Status SecretChange::Remember(const NodeStatus& status) {
   for (const std::string& secret : shared_) text += Quoted(secret) + " ";
   if (text == saved_ || file_.empty()) return absl::OkStatus();
   const absl::Status written = ReplaceFile(file_, text);
-  if (written.ok()) saved_ = text;
+  // After an error the file may hold either text, so the next call must write it again.
+  saved_ = written.ok() ? std::optional(text) : std::nullopt;
   return written;
 }
 

@@ -12,6 +12,7 @@
 
 #include <filesystem>
 #include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -76,7 +77,7 @@ class SecretChange {
   SecurityOptions wanted_ ABSL_GUARDED_BY(mutex_);
   // The secrets that other voters may be using, newest first. Empty if there are no such voters.
   std::vector<std::string> shared_ ABSL_GUARDED_BY(mutex_);
-  std::string saved_ ABSL_GUARDED_BY(mutex_);  // The contents of file_.
+  std::optional<std::string> saved_ ABSL_GUARDED_BY(mutex_);  // The contents of file_, if known.
 };
 
 }  // namespace vigil::redis
