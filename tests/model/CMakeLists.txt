@@ -9,4 +9,6 @@ if(VIGIL_SANITIZE)
   set(tests faithful_test.cc)
 endif()
 vigil_test(model_test model SOURCES ${tests} LINK vigil_model vigil_sentinel
-  SWEEPS */design_in_*_* */*_in_witnesses */design_in_four Branches.TheDesign*)
+  SWEEPS Branches.TheDesign* */design_in_replica_power */design_in_two_changes
+    */design_in_witnesses */design_in_four */design_in_bootstrap */design_in_replace
+    */design_in_three_power */design_in_unclean */design_in_grow_pair* */design_in_shrink_three)

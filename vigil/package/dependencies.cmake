@@ -26,7 +26,8 @@ if((RocksDB_VERSION VERSION_LESS 7.8 OR RocksDB_VERSION VERSION_GREATER_EQUAL 11
     "Vigil needs RocksDB 7.8 to 11.8, but ${RocksDB_DIR} has ${RocksDB_VERSION}. Vigil reads "
     "RocksDB's write-ahead log after a crash, and might lose data with a format that it does not "
     "know. Point RocksDB_DIR or CMAKE_PREFIX_PATH to a version in that range. Or set "
-    "-DVIGIL_TESTED_ROCKSDB=${RocksDB_VERSION}, and make sure that `ctest -L crash` passes.")
+    "-DVIGIL_TESTED_ROCKSDB=${RocksDB_VERSION}, and make sure that "
+    "`ctest -L 'crash|sweeps'` passes.")
 endif()
 if(TARGET RocksDB::rocksdb-shared)
   set(VIGIL_ROCKSDB RocksDB::rocksdb-shared)
