@@ -216,6 +216,21 @@ os._exit(0)
         self.assertEqual([*map(cache.get_if_present, ["a key", "tagged", "kept"]), other.get_if_present("k")],
                          [None, None, b"v", None])
 
+    def test_a_new_host_applies_the_kept_invalidations_before_it_serves(self):
+        vigil.Cache(self.node, "c", ack="disk", ttl=3600).set("999", "old")
+        programs.pause_host_in(self.directory)
+        self.run_python("""
+import contextlib, logging
+logging.disable()
+cache = vigil.Cache(vigil.Node(data_dir="data", shared=True, host_timeout=0.05, open_timeout=0), "c")
+for key in range(1000):
+    with contextlib.suppress(vigil.OutcomeUnknownError):
+        cache.invalidate(str(key))
+os._exit(0)
+""")
+        programs.kill_hosts_in(self.directory)
+        self.assertIsNone(self.open().redis().execute_command("CACHE.GETIFPRESENT", "c", "999"))
+
     def test_a_load_ends_with_its_process_although_a_child_lives_on(self):
         self.start_python("""
 def die():

@@ -139,9 +139,8 @@ absl::StatusOr<std::unique_ptr<Owner>> OpenAsHost(NodeConfig config, bool foregr
 
 // Waits until the host should close, and returns the reason.
 std::string AwaitEnd(Owner& owner, const NodeConfig& config, bool foreground) {
-  OrphanedJournals journals(owner.node(), config.dir);
   for (MonoTime used_at = SystemClock().Mono();; absl::SleepFor(kHostTick)) {
-    journals.Deliver();
+    owner.journals().Deliver();
     if (is_terminated || owner.is_asked_to_stop()) return "it was asked to";
     if (!owner.IsReachable()) return "its socket or its directory was removed";
     if (absl::Status s = Hooks(owner.node()).ReasonToRestart(); !s.ok())

@@ -137,6 +137,7 @@ absl::Status Owner::Open(const TaskOptions& task) {
   auto node = Node::Open(config_.options, task);
   if (!node.ok()) return node.status();
   node_ = *std::move(node);
+  if (rank_) journals_.emplace(*node_, config_.dir).Deliver();
   return OpenPort();
 }
 

@@ -21,6 +21,7 @@
 
 #include "absl/status/statusor.h"
 #include "vigil/c/option_lines.h"
+#include "vigil/c/orphaned_journals.h"
 #include "vigil/c/owner_lock.h"
 #include "vigil/node.h"
 #include "vigil/redis.h"
@@ -58,10 +59,14 @@ class Owner {
   // Returns null if another process is the owner. `rank` is set if this process is a host.
   static absl::StatusOr<std::unique_ptr<Owner>> TryListen(const NodeConfig& config,
                                                           std::optional<HostRank> rank = {});
-  // Loads the data and starts serving. Returns the errors of Node::Open and RedisServer::Start.
+  // Loads the data and starts serving. Before it serves, a host applies the cache invalidations that
+  // attached processes could not deliver to its predecessor (orphaned_journals.h). Returns the
+  // errors of Node::Open and RedisServer::Start.
   absl::Status Open(const TaskOptions& task = {});
 
   Node& node() { return *node_; }
+  // REQUIRES: this process is a host.
+  OrphanedJournals& journals() { return *journals_; }
   absl::StatusOr<int> Connect() { return port_->Connect(); }
   // Whether a client is connected, or has been since the last call.
   bool WasUsed();
@@ -87,6 +92,7 @@ class Owner {
   SocketPath socket_{"", Descriptor(-1)};
   std::shared_ptr<redis::PortSockets> listening_;
   std::unique_ptr<Node> node_;
+  std::optional<OrphanedJournals> journals_;
   std::unique_ptr<RedisServer> port_;
   redis::Service* service_ = nullptr;  // The service behind port_. Valid until the node closes.
 };
