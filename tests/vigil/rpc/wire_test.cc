@@ -54,22 +54,23 @@ struct EveryField {
   template <typename T>
   T Next() {
     const std::string word = std::to_string(++number);
-    if constexpr (std::is_same_v<T, Reason>)
+    if constexpr (std::is_same_v<T, Reason>) {
       return Reason::kWrongSecret;
-    else if constexpr (std::is_enum_v<T>)
+    } else if constexpr (std::is_enum_v<T>) {
       return static_cast<T>(1);
-    else if constexpr (std::is_arithmetic_v<T>)
+    } else if constexpr (std::is_arithmetic_v<T>) {
       return static_cast<T>(number);
-    else if constexpr (std::is_base_of_v<absl::Duration, T>)
+    } else if constexpr (std::is_base_of_v<absl::Duration, T>) {
       return absl::Milliseconds(1001) * number;
-    else if constexpr (std::is_same_v<T, absl::Time>)
+    } else if constexpr (std::is_same_v<T, absl::Time>) {
       return absl::FromUnixMillis(1001 * number);
-    else if constexpr (std::is_same_v<T, absl::Status>)
+    } else if constexpr (std::is_same_v<T, absl::Status>) {
       return absl::InternalError(word);
-    else if constexpr (std::is_same_v<T, std::string>)
+    } else if constexpr (std::is_same_v<T, std::string>) {
       return word;
-    else
+    } else {
       return T{{word, word}};  // a map
+    }
   }
 
   bool fill = false;
