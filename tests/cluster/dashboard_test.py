@@ -56,7 +56,8 @@ class Operator(Test):
         master = self.server().start().ready()
         replicas = [self.replica(master, *more).start().ready()
                     for more in ([], ["--metrics-port", self.metrics])]
-        self.sentinel(master, "sentinel down-after-milliseconds m 5000").start().ready()
+        for _ in range(2):  # With fewer sentinels than their quorum, the group needs attention.
+            self.sentinel(master, "sentinel down-after-milliseconds m 5000").start().ready()
         until(lambda: all(map(votes, replicas)) and cli(master, "status").stdout.count(" ok ") == 3)
         return master, *replicas
 
