@@ -37,6 +37,7 @@ double StatusMiB(std::string_view name) {
 // Runs `scenario` in a new process: in this one, malloc has free memory from other tests, in which
 // growth could hide.
 void InANewProcess(const std::function<void()>& scenario) {
+  if (std::getenv("LLVM_PROFILE_FILE")) GTEST_SKIP() << "the counters of coverage take memory";
   GTEST_FLAG_SET(death_test_style, "threadsafe");
   const auto run = [&] {
     scenario();
