@@ -29,12 +29,8 @@ absl::Status FileError(const std::string& path, const char* what, int error) {
 DurableFile::DurableFile(const std::string& path) : path_(path) {
   const std::string folder = FolderOf(path);
   if (mkdir(folder.c_str(), 0700) == 0) {
-    status_ = SyncNameOf(folder);
-    if (!status_.ok()) {
-      // Remove the new directory, because the next attempt would not sync a directory that exists.
-      rmdir(folder.c_str());
-      return;
-    }
+    status_ = SyncNewDirectory(folder);
+    if (!status_.ok()) return;
   } else if (errno != EEXIST) {
     RecordError("its directory cannot be created", errno);
     return;
@@ -73,6 +69,12 @@ absl::Status SyncDirectory(const std::string& dir) {
 }
 
 absl::Status SyncNameOf(const std::string& path) { return SyncDirectory(FolderOf(path)); }
+
+absl::Status SyncNewDirectory(const std::string& dir) {
+  absl::Status synced = SyncNameOf(dir);
+  if (!synced.ok()) rmdir(dir.c_str());
+  return synced;
+}
 
 absl::Status ReplaceFile(const std::string& path, std::string_view bytes) {
   const std::string next = path + ".tmp";

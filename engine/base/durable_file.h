@@ -32,12 +32,15 @@ class DurableFile {
   absl::Status status_;
 };
 
-// The four functions below report every error as kInternal.
+// The functions below report every error as kInternal.
 //
 // Syncs the directory entries of `dir`.
 absl::Status SyncDirectory(const std::string& dir);
 // Makes the name of a new file or directory durable, by syncing its parent directory.
 absl::Status SyncNameOf(const std::string& path);
+// Makes the name of an empty directory durable, which the caller has just created. If that fails,
+// removes the directory. The next attempt would otherwise find the directory, and skip the sync.
+absl::Status SyncNewDirectory(const std::string& dir);
 // Durably renames a synced file or directory to `path`, replacing whatever is at `path`.
 absl::Status RenameDurably(const std::string& from, const std::string& path);
 // Replaces the contents of a file atomically. After a crash the file has either its old contents or

@@ -30,7 +30,7 @@ absl::Status DataDirError(const std::string& dir, const char* what, int error) {
 
 absl::StatusOr<std::string> MakeDataDir(const std::string& dir) {
   if (mkdir(dir.c_str(), 0700) == 0) {
-    if (absl::Status s = SyncNameOf(dir); !s.ok()) return s;
+    if (absl::Status s = SyncNewDirectory(dir); !s.ok()) return s;
   } else if (errno != EEXIST) {
     return DataDirError(dir, "created", errno);
   }

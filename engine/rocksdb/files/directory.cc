@@ -65,7 +65,7 @@ absl::Status CheckNoneHeldAtFork() {
 absl::StatusOr<DirectoryLock> DirectoryLock::Acquire(const std::string& dir) {
   if (absl::Status s = CheckNoneHeldAtFork(); !s.ok()) return s;
   if (mkdir(dir.c_str(), 0700) == 0) {
-    if (absl::Status s = SyncNameOf(dir); !s.ok()) {
+    if (absl::Status s = SyncNewDirectory(dir); !s.ok()) {
       return absl::PermissionDeniedError(
           absl::StrCat("data_dir '", dir, "' cannot be made durable: ", s.message()));
     }

@@ -208,27 +208,39 @@ TEST(RocksDbDirectory, FromBeforeVersion04IsRefusedAndLeftAlone) {
   ExpectRefusedAndLeftAlone("6", "Finish the upgrade with 0.4 first");
 }
 
-// Returns true if each write to a new folder fails until the folder's parent can be synced.
+// Creates the directory `dir`, or uses it if it exists.
+using CreatesDirectory = absl::Status (*)(const std::string& dir);
+
+// Returns true if each call of `create` fails until the new directory's parent can be synced.
 // REQUIRES: the process is not root, because root may open any directory.
-bool WritesFailUntilTheParentCanBeSynced() {
+bool FailsUntilTheParentCanBeSynced(CreatesDirectory create) {
   const TempDir parent(TempDir::FastParent());
-  const auto writes = [&] { return ReplaceFile(parent.path() + "/new/file", "bytes").ok(); };
-  // Without the permission to read, the parent can get a new folder, but cannot be synced.
+  const auto succeeds = [&] { return create(parent.path() + "/new").ok(); };
+  // Without the permission to read, the parent can get a new directory, but cannot be synced.
   if (chmod(parent.path().c_str(), 0300) != 0) return false;
-  const bool first = writes();
-  const bool second = writes();
-  return chmod(parent.path().c_str(), 0700) == 0 && !first && !second && writes();
+  const bool first = succeeds();
+  const bool second = succeeds();
+  return chmod(parent.path().c_str(), 0700) == 0 && !first && !second && succeeds();
 }
 
-TEST(DurableFile, AFailedSyncOfANewFolderIsRepeatedByTheNextWrite) {
+void ExpectFailedSyncIsRepeated(CreatesDirectory create) {
   if (std::getenv("VIGIL_EMULATOR")) GTEST_SKIP() << "emulated: cannot exec";
   GTEST_FLAG_SET(death_test_style, "threadsafe");
   EXPECT_EXIT(
       {
         if (geteuid() == 0 && setuid(65534) != 0) std::_Exit(2);
-        std::_Exit(WritesFailUntilTheParentCanBeSynced() ? 0 : 1);
+        std::_Exit(FailsUntilTheParentCanBeSynced(create) ? 0 : 1);
       },
       ::testing::ExitedWithCode(0), "");
+}
+
+TEST(DurableFile, AFailedSyncOfANewFolderIsRepeatedByTheNextWrite) {
+  ExpectFailedSyncIsRepeated(
+      [](const std::string& dir) { return ReplaceFile(dir + "/file", "bytes"); });
+}
+
+TEST(RocksDbDirectory, AFailedSyncOfItsNameIsRepeatedByTheNextOpen) {
+  ExpectFailedSyncIsRepeated(Open);
 }
 
 }  // namespace
