@@ -132,6 +132,14 @@ if(VIGIL_SANITIZE STREQUAL "thread")
     vigil_dashboard vigil_server_parts)
 endif()
 
+# g++ compiles a third sooner with -Og than with -O1. These targets spend most of their time in gRPC
+# or in the kernel, so the type Dev hardly gains from optimizing them.
+if(CMAKE_BUILD_TYPE STREQUAL "Dev" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU"
+    AND VIGIL_DEV_FLAGS MATCHES "-O1")
+  set(VIGIL_LESS_OPTIMIZED vigil_proto vigil_replication_grpc vigil_sentinel_grpc vigil_front_grpc
+    vigil_process vigil_node_process vigil_demo three_node_demo)
+endif()
+
 # The files that include gRPC or protobuf, in whichever folder.
 set(VIGIL_GRPC_FILES "/(grpc_[a-z_]+|wire(_test)?)\\.cc$")
 
@@ -169,6 +177,9 @@ function(vigil_sources target)
   # A precompiled header is valid only with the options that it was made with.
   get_target_property(options ${ARG_PCH} COMPILE_OPTIONS)
   target_compile_options(${target} PRIVATE ${options})
+  if(target IN_LIST VIGIL_LESS_OPTIMIZED)
+    target_compile_options(${target} PRIVATE -Og)
+  endif()
 endfunction()
 
 # vigil_layer(NAME SOURCES... [PUBLIC targets...] [PRIVATE targets...])

@@ -37,6 +37,8 @@ target_include_directories(vigil_proto SYSTEM PUBLIC ${include})
 target_compile_definitions(vigil_proto PRIVATE NDEBUG)
 if(VIGIL_SANITIZE)
   target_compile_options(vigil_proto PRIVATE -O0)  # Compiles faster.
+elseif(vigil_proto IN_LIST VIGIL_LESS_OPTIMIZED)
+  target_compile_options(vigil_proto PRIVATE -Og)
 endif()
 target_link_libraries(vigil_proto PUBLIC protobuf::libprotobuf gRPC::grpc++)
 set_property(GLOBAL APPEND PROPERTY VIGIL_LAYERS vigil_proto)

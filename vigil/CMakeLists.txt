@@ -5,7 +5,7 @@ string(APPEND node_files "|/vigil/internal/rpc/(admin_server|node_calls)\\.cc$")
 # The parts of the API's implementation that need neither gRPC nor RocksDB.
 vigil_layer(vigil_front
   SOURCES internal/*/*.cc EXCEPT "${VIGIL_GRPC_FILES}|${node_files}|/internal/(dashboard|recipes)/"
-  TOGETHER write+tasks+forward+read+watch node+config+metrics+control
+  TOGETHER write+tasks+forward+read+watch node+config+metrics+control+rpc cache+client
   PUBLIC vigil_replication vigil_sentinel)
 
 # The recipes, which are built on top of the API.
@@ -18,7 +18,7 @@ vigil_layer(vigil_front_grpc
 
 # The node itself, which links all parts, including gRPC and RocksDB.
 vigil_layer(vigil_node
-  SOURCES internal/*/*.cc ONLY ${node_files} TOGETHER node+client
+  SOURCES internal/*/*.cc ONLY ${node_files} TOGETHER node+client+rpc
   PRIVATE vigil_front_grpc vigil_sentinel_grpc vigil_engine_rocksdb)
 target_compile_definitions(vigil_node PRIVATE VIGIL_VERSION="${PROJECT_VERSION}")
 
