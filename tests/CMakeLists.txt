@@ -67,15 +67,16 @@ set(tests_without_threads
   "/tests/vigil/(config|metrics)/")
 
 # vigil_test(NAME LABELS SOURCES... LINK targets...
-#   [SLOW|EXHAUSTIVE|SWEEPS|CRASH|MODEL|SIMULATION patterns...])
+#   [SLOW|EXHAUSTIVE|SWEEPS|CRASH|MODEL|SIMULATION patterns...] [SPLIT patterns...])
 # A program of GoogleTest; SOURCES is that of vigil_sources(). A case that matches one of the
-# patterns gets the first such keyword as its label, in place of LABELS.
+# patterns gets the first such keyword as its label, in place of LABELS. The cases of SPLIT keep
+# LABELS, but form a second entry of ctest, which can run at the same time as the first.
 # What needs an edge (gRPC, RocksDB) is a program of its own, so that the rest can run under
 # ThreadSanitizer. PRIVATE_STORE: the program links the edges, but starts neither, because it has
 # only private stores, or a testing::Group without directories.
 function(vigil_test name labels)
   set(kinds SLOW EXHAUSTIVE SWEEPS CRASH MODEL SIMULATION)
-  cmake_parse_arguments(ARG "PRIVATE_STORE" "EXCEPT" "LINK;${kinds}" ${ARGN})
+  cmake_parse_arguments(ARG "PRIVATE_STORE" "EXCEPT" "LINK;SPLIT;${kinds}" ${ARGN})
   if(VIGIL_SANITIZE STREQUAL "thread" AND NOT ARG_PRIVATE_STORE)
     vigil_links_edge(edge ${ARG_LINK})
     if(edge)
@@ -105,11 +106,18 @@ function(vigil_test name labels)
       string(APPEND taken "${patterns}:")
     endif()
   endforeach()
+  set(main_entries ${name})
+  if(ARG_SPLIT)
+    list(JOIN ARG_SPLIT ":" patterns)
+    vigil_run(${name}.split "${labels}" ${name} --gtest_filter=${patterns}-${taken})
+    list(APPEND main_entries ${name}.split)
+    string(APPEND taken "${patterns}:")
+  endif()
   vigil_run(${name} "${labels}" ${name} --gtest_filter=-${taken})
   if(labels MATCHES "cluster|integration")
     # The slow cases fill disks and memory, and measure them.
     set_tests_properties(${entries} PROPERTIES RUN_SERIAL TRUE)
-    set_tests_properties(${name} PROPERTIES RUN_SERIAL FALSE RESOURCE_GROUPS ports:1)
+    set_tests_properties(${main_entries} PROPERTIES RUN_SERIAL FALSE RESOURCE_GROUPS ports:1)
   endif()
 endfunction()
 

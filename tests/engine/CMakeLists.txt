@@ -11,8 +11,9 @@ if(VIGIL_SANITIZE STREQUAL "thread")
 elseif(VIGIL_SANITIZE)
   set(second_seed */RocksDbCrash.*/1)
 endif()
+set(later_seeds Seeds/EngineCrash.*/??)  # all but the first ten
 if(VIGIL_SANITIZE)
-  list(APPEND long_cases Seeds/EngineCrash.*/??)  # all but the first ten seeds
+  list(APPEND long_cases ${later_seeds})
 else()
   set(all_seeds Seeds/EngineCrash.*)
 endif()
@@ -23,7 +24,7 @@ vigil_test(engine_test unit
   TOGETHER keyspace+base+concurrency+memory+record+stats log+storage+snapshot+draft+tree+types+cache
   LINK vigil_engine_model vigil_memory_storage
   MODEL EngineModel.* ExternalReplicaModel.* CollectionModel.* CRASH ${all_seeds}
-  EXHAUSTIVE ${long_cases})
+  SWEEPS ${later_seeds} EXHAUSTIVE ${long_cases})
 if(VIGIL_SANITIZE)
   set_property(TEST engine_test.model APPEND PROPERTY ENVIRONMENT VIGIL_SEEDS=8)
 endif()

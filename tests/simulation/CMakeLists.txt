@@ -15,8 +15,9 @@ vigil_test(simulation_test simulation
   SOURCES simulation_test.cc checks/*_test.cc
   LINK vigil_simulation
   SWEEPS Simulation.MembersComeAndGo Simulation.MembersMayHaveNoDisk Simulation.FullSyncsContinue*
-    Simulation.ASecondFault* */WithRogueLeaders.*
-  EXHAUSTIVE Simulation.KeepsTheInvariantsWithMoreSeeds)
+    Simulation.ASecondFault* */WithRogueLeaders.* Simulation.KeepsTheInvariantsWithMoreSeeds
+    Simulation.MastersHandOver Simulation.AGroupOutlivesTheLoss*
+  EXHAUSTIVE Simulation.KeepsTheInvariantsWithManyMoreSeeds)
 cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
 set_tests_properties(simulation_test PROPERTIES PROCESSORS ${cores})  # each_seed.h
 if(VIGIL_SANITIZE)

@@ -19,7 +19,6 @@ inline constexpr bool kSlow = false;
 inline constexpr bool kSlow = false;
 #endif
 
-inline constexpr uint64_t kSeeds = kSlow ? 50 : 250;
 // Each seeded bug must be found within this many seeds. Every change of timing reshuffles the
 // seeds, so this is far more than any bug needs.
 inline constexpr uint64_t kSeedsOfBugMax = 2000;

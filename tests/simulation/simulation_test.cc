@@ -34,6 +34,9 @@ uint64_t Count(const Outcome& outcome, const std::string& fault) {
   return it == outcome.faults.end() ? 0 : it->second;
 }
 
+// The number of seeds of the next test. The two tests after it continue with the following seeds.
+constexpr uint64_t kSeeds = 50;
+
 TEST(Simulation, KeepsTheInvariantsAndHeals) {
   uint64_t promotions = 0;
   uint64_t acknowledged = 0;
@@ -71,8 +74,12 @@ TEST(Simulation, KeepsTheInvariantsAndHeals) {
 
 TEST(Simulation, KeepsTheInvariantsWithMoreSeeds) {
   RunSeeds(
-      kSlow ? kSeeds : 3 * kSeeds, {}, [](const Outcome&) {},
-      /*first=*/kSeeds + 1);
+      kSlow ? 25 : 200, {}, [](const Outcome&) {}, /*first=*/kSeeds + 1);
+}
+
+TEST(Simulation, KeepsTheInvariantsWithManyMoreSeeds) {
+  RunSeeds(
+      kSlow ? 25 : 750, {}, [](const Outcome&) {}, /*first=*/kSeeds + 201);
 }
 
 // Resumed full syncs are rare with other fault profiles.
