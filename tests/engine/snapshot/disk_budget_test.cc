@@ -242,8 +242,10 @@ TEST_F(EngineDiskBudget, DuringASnapshotWritersGetRoomInStepWithIt) {
 TEST_F(EngineDiskBudget, SnapshotsWriteAboutAsManyBytesAsTheLog) {
   constexpr int kKeys = 200, kRounds = 10;
   OpenTight();
+  // Each record gets a blob of its own. A blob that spans the start of a snapshot is replayed whole,
+  // and with so little data a large blob would make the next snapshot due much sooner.
   for (int i = 0; i < kKeys * (1 + kRounds); ++i)
-    Set(absl::StrCat(i % kKeys), std::string(1000, 'v'));
+    AwaitPersisted(Set(absl::StrCat(i % kKeys), std::string(1000, 'v')));
   EXPECT_LE(storage_->snapshots, kRounds + 1);
   EXPECT_GE(storage_->snapshots, kRounds / 2);
 }
