@@ -206,7 +206,7 @@ void SendProof(UnaryCaller& caller, const std::string& nonce, const v1::Challeng
   out.set_challenge(proof.challenge);
   out.set_address(proof.address);
   out.set_proof(ProofOfDialler(secrets, proof));
-  caller.Call(kProvePath, out.SerializeAsString(), /*pass=*/{},
+  caller.Call(kProvePath, out.SerializeAsString(), /*session_token=*/{},
               [&connection, &secrets, proof, done](const UnaryResult& result) {
                 const auto in = ParseAs<v1::ProveReply>(result.reply);
                 if (!in.ok()) return done(in.status());
@@ -229,7 +229,7 @@ void RequestSessionToken(UnaryCaller& caller, SessionTokenReceived done) {
   const std::string nonce = RandomBytes(kNonceBytes);
   v1::ChallengeRequest out;
   out.set_nonce(nonce);
-  caller.Call(kChallengePath, out.SerializeAsString(), /*pass=*/{},
+  caller.Call(kChallengePath, out.SerializeAsString(), /*session_token=*/{},
               [&caller, nonce, done = std::move(done)](const UnaryResult& result) {
                 const auto in = ParseAs<v1::ChallengeReply>(result.reply);
                 if (in.ok()) {
