@@ -110,7 +110,10 @@ absl::Status Group::DamageDisk(int node, LogPosition whole) {
   absl::Status status = WriteOff(node, whole);
   std::error_code none;
   for (const auto& file : std::filesystem::directory_iterator(DataDir(node), none)) {
-    if (file.path().extension() == ".log") status.Update(RemovePath(file));
+    // A node notices a missing log only if part of that log was synced. It always notices that
+    // CURRENT is missing.
+    if (file.path().extension() == ".log" || file.path().filename() == "CURRENT")
+      status.Update(RemovePath(file));
   }
   return status;
 }

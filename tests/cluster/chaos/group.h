@@ -64,8 +64,9 @@ class Group : public process::Supervisor {
   absl::Status Restart(const std::vector<int>& nodes, absl::Duration down);
   // Drops all packets between the node and the others.
   absl::Status Isolate(int node);
-  // These remove the node's whole directory, and only the files of its log. `whole` was committed
-  // when Whole() last held. REQUIRES: the node is down.
+  // EraseDisk removes the node's whole directory. DamageDisk removes only its log files and
+  // RocksDB's file CURRENT. `whole` was committed when Whole() last held.
+  // REQUIRES: the node is down.
   absl::Status EraseDisk(int node, LogPosition whole);
   absl::Status DamageDisk(int node, LogPosition whole);
 
