@@ -20,7 +20,8 @@
 // `done` is destroyed without being called. If it was, `done` is called exactly once, with the
 // result or with any error, on the node's callback thread. The node holds no lock then, and the
 // caller may hold one that `done` takes. Results may arrive in another order than the calls, and
-// even before Then has returned. `done` may be empty, or move-only.
+// even before Then has returned. `done` may be empty, or move-only. There is one exception to
+// "exactly once": if an allocation fails while the result is delivered, `done` may never be called.
 //
 // Arguments, options, results and errors are those of the method of the same name in
 // write_commands.h or node.h, with one more error:
