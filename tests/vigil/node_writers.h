@@ -33,8 +33,7 @@ class NodeWriters final : public WriteCommands {
                   [] { return absl::FailedPreconditionError("not the master"); }, presence},
                  {.writer = options,
                   .forwarder = {.enabled = forwarding != nullptr,
-                                .session = {1, static_cast<uint64_t>(node.name[0])},
-                                .pipelining = [this] { return pipelining_.load(); }},
+                                .session = {1, static_cast<uint64_t>(node.name[0])}},
                   .max_async_operations = 1000}),
         reader(std::make_shared<FreshReader>(*node.engine, *node.replicator, executor_, clock_)),
         transactions({*node.engine, commands, *reader, clock_, presence}),
@@ -59,7 +58,6 @@ class NodeWriters final : public WriteCommands {
     executor_.Stop();
   }
 
-  void set_pipelining(bool on) { pipelining_ = on; }
   Forwarder& forwarder() { return commands.forwarder(); }
   ForwardServer& server() { return commands.server(); }
   // Hands a request to this node, past the network.
@@ -84,7 +82,6 @@ class NodeWriters final : public WriteCommands {
   }
 
   replication::EngineGroup::Node& node_;
-  std::atomic<bool> pipelining_{true};
   InProcessForwarding nowhere_;
   InProcessForwarding& network_;
   const std::unique_ptr<ForwardTransport> transport_;

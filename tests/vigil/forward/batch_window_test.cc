@@ -205,13 +205,6 @@ TEST_F(BatchWindowTest, TheDistanceToANewMasterIsMeasuredAnew) {
   EXPECT_LE(slowest_, Milliseconds(12));
 }
 
-TEST_F(BatchWindowTest, WithoutPipeliningASlowNetworkHasOneBatchInFlight) {
-  core_.set_pipelining(false);
-  StartWriters(8);
-  Run(Milliseconds(100));
-  EXPECT_EQ(in_flight_max_, 1u);
-}
-
 TEST_F(BatchWindowTest, AFrozenMasterIsSentOnlyAWindowOfBatches) {
   StartWriters(1);
   Run(Milliseconds(15));

@@ -519,15 +519,6 @@ TEST_F(ForwardCoreTest, AnAckThatIsNotReachedIsAskedForAgainAndReturnedAtTheEnd)
 }
 
 // The write may be lost with the old master, and be applied by the new one.
-TEST_F(ForwardCoreTest, AReceiptWithoutALeaderGetsThatOfTheMaster) {
-  Begin();
-  ForwardReply reply = DoneAt(7);
-  reply.receipt.leader = 0;
-  Answer(TheSend(), reply);
-  Sends();
-  EXPECT_EQ(catch_up_.value().receipt, DoneAt(7).receipt);
-}
-
 TEST_F(ForwardCoreTest, AnOldMastersReceiptIsNotReturnedOnceAnotherIsAsked) {
   Begin();
   Answer(TheSend(), UnknownAt(8));

@@ -105,9 +105,12 @@ TEST_F(Calls, ThatNeedACombinedAckAreRefusedUntilTheUpgradeIsFinished) {
 }
 
 TEST_F(Calls, ThatChangeNothingHaveNoReceiptIfTheyMissACombinedAck) {
-  const Ack ack = internal::AckForBoth(Ack::kQuorum, Ack::Replicas(3));
+  const Ack ack = internal::AckForBoth(Ack::kQuorum, Ack::Replicas(2));
+  nodes_[2].reset();
+  group_.Close(group_[2]);
+  const absl::Duration soon = absl::Milliseconds(300);
   const absl::Status missed =
-      nodes_[1]->Call("take", {"empty"}, "", {.ack = ack, .timeout = kLong}).status();
+      nodes_[1]->Call("take", {"empty"}, "", {.ack = ack, .timeout = soon}).status();
   EXPECT_EQ(missed.code(), absl::StatusCode::kDeadlineExceeded);
   EXPECT_FALSE(ReceiptOf(missed).has_value());
 }

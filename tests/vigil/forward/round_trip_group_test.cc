@@ -101,23 +101,20 @@ TEST_P(RoundTrip, ALoneWriteTakesTwoMessagesAndOnlyTheNetworksThreads) {
   EXPECT_EQ(net_.messages(), 100) << "no answer is a message of its own";
 }
 
-TEST_P(RoundTrip, EightWritersCauseLessThanOneMessageForEachWrite) {
-  constexpr int kWrites = 8 * 50;
+TEST_P(RoundTrip, WritesThatWaitForAnAnswerShareTheirMessages) {
+  constexpr int kWrites = 64;
   StopThePace();
-  // The delay stands for a busy master on a quick network.
-  nodes_[1]->set_pipelining(false);
-  group_.network().Delay(group_[0].address, group_[1].address, absl::Milliseconds(1));
+  ASSERT_TRUE(test::EventuallyEnds("vigil-feed"));
+  // The answer to the first write is held up, as by a busy master.
+  group_.network().Freeze(group_[1].address, true);
   const int before = group_.network().messages();
-  std::atomic<int> begun{0};
-  {
-    std::vector<std::jthread> writers;
-    for (int i = 0; i < 8; ++i) {
-      writers.emplace_back([&] {
-        while (++begun <= kWrites) EXPECT_EQ(Increment().status(), absl::OkStatus());
-      });
-    }
-  }
-  EXPECT_LT(net_.messages() + group_.network().messages() - before, kWrites);
+  const WriteOptions options{.ack = GetParam(), .timeout = kLong};
+  std::array<Promised<IncrementResult>, kWrites> results;
+  for (auto& result : results)
+    EXPECT_TRUE(nodes_[1]->async.Increment("n", 1, options).Then(result.done()).accepted());
+  group_.network().Freeze(group_[1].address, false);
+  for (auto& result : results) EXPECT_EQ(result.Get().status(), absl::OkStatus());
+  EXPECT_LT(net_.messages() + group_.network().messages() - before, kWrites / 2);
 }
 
 TEST_P(RoundTrip, TheMasterLearnsOfTheCommitThoughNoFurtherWriteComes) {

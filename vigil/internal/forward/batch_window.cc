@@ -41,7 +41,7 @@ void BatchWindow::MinRoundTrip::Add(absl::Duration sample, MonoTime now) {
 
 MonoTime BatchWindow::opens_at() const {
   if (in_flight_.empty()) return MonoTime{INT64_MIN};
-  if (!pipelining_ || !min_round_trip_ || min_round_trip_->value < kSlowRoundTrip)
+  if (!min_round_trip_ || min_round_trip_->value < kSlowRoundTrip)
     return MonoTime::InfiniteFuture();
   size_t bytes = 0;
   for (const InFlight& each : in_flight_) bytes += each.bytes;

@@ -31,9 +31,6 @@ namespace vigil {
 
 class BatchWindow {
  public:
-  // While pipelining is off, only one batch is in flight on any network. It is on at first.
-  void set_pipelining(bool on) { pipelining_ = on; }
-
   // Returns the time from which the next batch may be sent. That is the infinite future if an
   // answer must come first.
   MonoTime opens_at() const;
@@ -73,7 +70,6 @@ class BatchWindow {
     MonoTime period_ends;
   };
 
-  bool pipelining_ = true;
   uint64_t batches_ = 0;
   std::vector<InFlight> in_flight_;  // Ordered from oldest to newest.
   std::optional<MinRoundTrip> min_round_trip_;

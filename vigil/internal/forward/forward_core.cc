@@ -186,10 +186,6 @@ void ForwardCore::TakeUnknown(Write& write, ForwardReply reply) {
 
 void ForwardCore::TakeReply(uint64_t number, Write& write, ForwardReply reply, MonoTime now) {
   if (reply.duplicate) ++counters_.deduplicated;
-  // Fill in the leader of the receipt's epoch if it is missing. A master of version 0.4 omits it in
-  // replies to lease commands.
-  if (reply.receipt.leader == 0 && reply.receipt.epoch == write.epoch.number)
-    reply.receipt.leader = write.epoch.leader.value;
   if (reply.kind == Kind::kDone || reply.kind == Kind::kUnknown ||
       reply.kind == Kind::kUncommitted) {
     write.popped.reset();

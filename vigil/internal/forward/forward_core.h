@@ -181,9 +181,6 @@ class ForwardCore {
   // Gives `slot` to the next write that begins. Returns false if the slot is in use.
   bool Prefer(uint32_t slot);
   void OnRoute(const std::optional<ForwardRoute>& route, MonoTime now);
-  // Sets whether several batches may be in flight. The default is true. A replica may use this only
-  // from the protocol version kProtocolWithBatchWindow on.
-  void set_pipelining(bool on) { window_.set_pipelining(on); }
   // OnAnswer() and OnBroken() receive the events of ForwardTransport::Listener.
   void OnAnswer(ForwardAnswer answer, MonoTime now);
   void OnBroken(uint64_t batch, const absl::Status& why, MonoTime now);

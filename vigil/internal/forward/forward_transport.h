@@ -26,10 +26,6 @@ namespace vigil {
 // A sender has at most this many batches in flight, counted from its oldest unanswered batch. A
 // master keeps this many of its last answers to each replica, and resends one on request.
 inline constexpr uint32_t kWindowBatches = 16;
-// The first protocol version in which a replica may have several batches in flight. Older masters
-// (version 0.4) can resend only their last answer. The restriction does not apply to clients, which
-// never ask for an answer to be resent.
-inline constexpr uint32_t kProtocolWithBatchWindow = 8;
 
 struct ForwardRequest {
   uint64_t call = 0;  // Identifies this copy, and is returned in its reply. Never 0.

@@ -10,9 +10,7 @@
 #include "engine/base/reason.h"
 #include "engine/command/requests.h"
 #include "vigil/internal/forward/answer_coding.h"
-#include "vigil/internal/write/ack.h"
 #include "vigil/internal/write/log_position.h"
-#include "vigil/internal/write/write_errors.h"
 
 namespace vigil {
 namespace {
@@ -81,13 +79,7 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
   }
   absl::StatusOr<uint64_t> number =
       absl::CancelledError("the node is being destroyed; nothing was applied");
-  Command sent = command;
-  std::unique_ptr<CombinedWait> combined;
-  if (internal::IsCombined(command.ack)) {
-    sent.ack = command.ack.level();
-    combined = std::make_unique<CombinedWait>(CombinedWait{command.ack, {}});
-  }
-  std::shared_ptr<const Command> copy = CopyCommand(sent);
+  std::shared_ptr<const Command> copy = CopyCommand(command);
   Step([&](MonoTime now) ABSL_NO_THREAD_SAFETY_ANALYSIS {
     if (stopped_ || draining_ || (slot && !core_.Prefer(*slot))) return;
     if (absl::Status held = worker_.Hold(); !held.ok()) {
@@ -100,8 +92,7 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
         core_.Begin(now + command.timeout, on_full == OnFull::kWait, bytes, now, pops);
     if (begun.ok()) {
       Pending& pending = pending_[*begun];
-      if (combined) combined->deadline = now + command.timeout;
-      pending = {std::move(copy), std::move(done), std::move(combined)};
+      pending = {std::move(copy), std::move(done)};
     } else {
       worker_.Release();
     }
@@ -113,16 +104,7 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
 }
 
 void Forwarder::Cancel(uint64_t write) {
-  Step([&](MonoTime) ABSL_NO_THREAD_SAFETY_ANALYSIS {
-    if (const auto it = pending_.find(write); it != pending_.end()) {
-      if (it->second.combined) it->second.combined->cancelled = true;
-      return core_.Cancel(write);
-    }
-    for (const auto& [number, pending] : pending_) {
-      if (pending.combined && pending.combined->write && pending.combined->number == write)
-        core_.Cancel(number);
-    }
-  });
+  Step([&](MonoTime) ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.Cancel(write); });
 }
 
 void Forwarder::OnAttachment(std::string_view attachment) {
@@ -186,7 +168,6 @@ void Forwarder::Step(absl::FunctionRef<void(MonoTime now)> change, Then then) {
 bool Forwarder::TakeActions() {
   std::vector<ForwardCore::Action> taken = core_.TakeActions();
   if (taken.empty() && !stopped_) {
-    core_.set_pipelining(options_.pipelining());
     core_.Flush(clock_.Mono());
     if (core_.next_time() < sleeps_until_) worker_.Wake();
     taken = core_.TakeActions();
@@ -319,7 +300,6 @@ void Forwarder::Execute(ForwardCore::Finish& finish) {
   Pending ended;
   {
     MutexLock lock(mu_);
-    if (BeginCombinedWait(finish)) return;
     const auto it = pending_.find(finish.write);
     ended = std::move(it->second);
     pending_.erase(it);
@@ -327,67 +307,8 @@ void Forwarder::Execute(ForwardCore::Finish& finish) {
     if (draining_) changed_.NotifyAll();
   }
   absl::StatusOr<Outcome> outcome = out_of_memory_;
-  CatchBadAlloc([&] {
-    if (ended.combined && ended.combined->write) {
-      ended.command = ended.combined->write;
-      finish.result = std::move(*ended.combined).Conclude(finish.result);
-    }
-    outcome = OutcomeOf(*ended.command, finish.result);
-  });
+  CatchBadAlloc([&] { outcome = OutcomeOf(*ended.command, finish.result); });
   ended.done(std::move(outcome));
-}
-
-bool Forwarder::BeginCombinedWait(ForwardCore::Finish& finish) {
-  Pending& pending = pending_.at(finish.write);
-  CombinedWait* const combined = pending.combined.get();
-  if (combined == nullptr || combined->write != nullptr || !finish.result.ok() ||
-      !finish.result->status.ok())
-    return false;
-  combined->number = finish.write;
-  combined->write = pending.command;
-  combined->reply = *std::move(finish.result);
-  if (combined->cancelled || stopped_) {
-    finish.result = absl::CancelledError("");
-    return false;
-  }
-  const MonoTime now = clock_.Mono();
-  pending.command = CopyCommand(internal::WaitRequest(combined->reply.receipt,
-                                                      Ack::Replicas(combined->ack.replicas()),
-                                                      combined->deadline - now)
-                                    .command());
-  const absl::StatusOr<uint64_t> wait = core_.Begin(combined->deadline, /*wait_if_full=*/true,
-                                                    BytesOf(*pending.command), now, /*pops=*/false);
-  if (!wait.ok()) {
-    finish.result = wait.status();
-    return false;
-  }
-  auto entry = pending_.extract(finish.write);
-  entry.key() = *wait;
-  pending_.insert(std::move(entry));
-  return true;
-}
-
-ForwardReply Forwarder::CombinedWait::Conclude(const absl::StatusOr<ForwardReply>& waited) && {
-  if (waited.ok()) {
-    // Merge `ack` into the Ack that the master reported instead of overwriting it, because a
-    // procedure may have asked for a stronger Ack than its caller did.
-    reply.receipt.reached = internal::AckForBoth(reply.receipt.reached, ack);
-    return std::move(reply);
-  }
-  // Build a new error. The error of the wait for replicas may say that nothing was applied,
-  // although the write itself has succeeded.
-  const absl::StatusCode code = waited.status().code();
-  const absl::Status missed(
-      code == absl::StatusCode::kCancelled ? code : absl::StatusCode::kDeadlineExceeded,
-      absl::StrCat("the write has reached '", ToString(reply.receipt.reached),
-                   "', but the wait for '", ToString(Ack::Replicas(ack.replicas())),
-                   "' has ended with ", absl::StatusCodeToString(code)));
-  // An error may carry a receipt only if the write has certainly changed data. The master's reply
-  // shows that only for a pop that returned elements. For any other write, report the outcome as
-  // unknown.
-  reply.status =
-      reply.popped ? WithReceipt(missed, reply.receipt) : engine::WithUnknownOutcome(missed);
-  return std::move(reply);
 }
 
 void Forwarder::Execute(ForwardCore::KeepOnly& keep) { transport_.KeepOnly(keep.address); }

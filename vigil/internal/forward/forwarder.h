@@ -54,9 +54,6 @@ struct ForwarderOptions {
   uint64_t seed = 0;
   // Returns the size limit for a forwarded command. Called for each write, on any thread.
   std::function<size_t()> command_bytes_max = [] { return size_t{32} << 20; };
-  // Returns true if several batches may be in flight (kProtocolWithBatchWindow). Called before each
-  // batch, with a lock held.
-  std::function<bool()> pipelining = [] { return true; };
   ForwardCoreOptions core;
   // Called once if an allocation fails. All writes then end with an unknown outcome. Must not
   // throw.
@@ -110,25 +107,9 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
   size_t bytes() const;
 
  private:
-  // The state of a write with a combined Ack (a level plus a number of replicas). A master of
-  // version 0.4 would ignore the number of replicas. The write is therefore sent with only the
-  // level, and is followed by a Wait command for the replicas.
-  struct CombinedWait {
-    // Returns the result of the write, given the result of the Wait.
-    ForwardReply Conclude(const absl::StatusOr<ForwardReply>& waited) &&;
-
-    Ack ack;
-    MonoTime deadline;
-    bool cancelled = false;
-    // The following fields are set when the write itself has succeeded, before the Wait begins.
-    uint64_t number = 0;  // The number that Begin() returned for the write.
-    std::shared_ptr<const Command> write = {};
-    ForwardReply reply = {};
-  };
   struct Pending {
     std::shared_ptr<const Command> command;
     Done done;
-    std::unique_ptr<CombinedWait> combined = {};
   };
 
   // --- Listener
@@ -149,10 +130,6 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
   void Execute(ForwardCore::CatchUp& wait);
   void Execute(ForwardCore::Finish& finish);
   void Execute(ForwardCore::KeepOnly& keep);
-  // Handles a finished write that has a combined Ack (see CombinedWait). If the write has reached
-  // the Ack's level, begins the Wait for its replicas. Returns true if the Wait has begun. If the
-  // Wait cannot begin, stores the error in `finish`.
-  bool BeginCombinedWait(ForwardCore::Finish& finish) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void ApplyRoute(MonoTime now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool TakeLeftActions();
   MonoTime Run();

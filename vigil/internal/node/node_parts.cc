@@ -40,20 +40,18 @@ CommandExecutor::Options MakeCommandOptions(const Options& options, const engine
   // forwarder also counts blocking calls, which a low max_async_operations must not limit.
   const size_t forwarded_max = std::max<size_t>(options.max_async_operations, kSessionSlots);
   const bool forwards = options.forward_writes && !options.is_private();
-  return {.writer = {.sync_all = options.fsync == Fsync::kAlways,
-                     .bounds = BoundsIn(options),
-                     .forwards = forwards,
-                     .refuses_when_isolated = options.refuse_writes_when_isolated},
-          .forwarder = {
-              .enabled = forwards,
-              .session = {RandomFromSystem(), RandomFromSystem()},
-              .seed = RandomFromSystem(),
-              .command_bytes_max = [&engine] { return CommandBytesMax(engine.limits()); },
-              .pipelining =
-                  [&engine] { return engine.limits().formats.Allows(kProtocolWithBatchWindow); },
-              .core = {.writes_max = forwarded_max, .bytes_max = ForwardedBytesMax(options)}},
-          .max_async_operations = options.max_async_operations,
-          .default_ack = options.default_ack};
+  return {
+      .writer = {.sync_all = options.fsync == Fsync::kAlways,
+                 .bounds = BoundsIn(options),
+                 .forwards = forwards,
+                 .refuses_when_isolated = options.refuse_writes_when_isolated},
+      .forwarder = {.enabled = forwards,
+                    .session = {RandomFromSystem(), RandomFromSystem()},
+                    .seed = RandomFromSystem(),
+                    .command_bytes_max = [&engine] { return CommandBytesMax(engine.limits()); },
+                    .core = {.writes_max = forwarded_max, .bytes_max = ForwardedBytesMax(options)}},
+      .max_async_operations = options.max_async_operations,
+      .default_ack = options.default_ack};
 }
 
 // Returns the route to the master, or nullopt if no master is ready. The route may lead to this
