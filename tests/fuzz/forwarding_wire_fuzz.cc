@@ -81,7 +81,8 @@ std::vector<std::string> Seeds() {
                             .epoch = {5, {6}},
                             .in_doubt = true,
                             .command = CopyCommand(request.command()),
-                            .time_left = absl::Seconds(1)});
+                            .time_left = absl::Seconds(1),
+                            .predecessor = WriteId{2, 9}});
     seeds.push_back(Bytes<v1::ForwardRequest>(all.requests.back()));
   }
   seeds.push_back(Bytes<v1::ForwardRequest>(all));

@@ -34,7 +34,19 @@ class AppliedOnce {
     }
     copy.invoked = write.sent;
     write.copies.push_back(&copy);
-    return write.refused ? Refused(copy) : "";
+    return write.refused && !write.refusal_recorded ? Refused(copy) : "";
+  }
+
+  // A master has recorded that its memory is too full for the write. The application may then be
+  // told that nothing was applied, provided that every applied copy is in a log that gets lost.
+  void OnRefusalRecorded(const std::string& value) { writes_[value].refusal_recorded = true; }
+  std::string CheckRecordedRefusals(const Branch& last) const {
+    for (const auto& [value, write] : writes_) {
+      for (const Operation* copy : write.copies) {
+        if (write.refused && last.Holds(copy->at)) return Refused(*copy);
+      }
+    }
+    return {};
   }
 
   // A later master may answer for a copy. Then Ack::kDisk speaks of its own disk.
@@ -59,7 +71,8 @@ class AppliedOnce {
                       const std::optional<Receipt>& receipt) {
     Write& write = writes_[value];
     write.refused = !MayBeApplied(why);
-    if (write.refused && !write.copies.empty()) return Refused(*write.copies.back());
+    if (write.refused && !write.refusal_recorded && !write.copies.empty())
+      return Refused(*write.copies.back());
     if (receipt && Find(value, *receipt) == nullptr) return Unfounded(*receipt);
     return {};
   }
@@ -69,6 +82,7 @@ class AppliedOnce {
     MonoTime sent;
     std::vector<Operation*> copies;  // that were applied
     bool refused = false;            // told as not applied
+    bool refusal_recorded = false;
   };
 
   Operation* Find(const std::string& value, const Receipt& receipt) {

@@ -3,7 +3,7 @@
 //   1 OneMaster         2 LogTree            3 QuorumSurvival, HeldBy, FencedFirst
 //   4 LinearOrder       5 Convergence        6 FormedPromoted
 //   7 AccountedWrites   8 WholeBatches       9 PersistedFirst
-//   3 also ConsentGiven
+//   3 also ConsentGiven                        order: SenderOrder
 //   changes: DeliveredChanges                  once: AppliedOnce
 //   messages: DeliveredMessages                serial: SerialTransactions
 //   jobs: DeliveredJobs, WaitPath, RecipeClients  lock: RecipeClients
@@ -34,6 +34,7 @@
 #include "tests/simulation/checks/one_master.h"
 #include "tests/simulation/checks/persisted_first.h"
 #include "tests/simulation/checks/quorum_survival.h"
+#include "tests/simulation/checks/sender_order.h"
 #include "tests/simulation/checks/serial_transactions.h"
 #include "tests/simulation/checks/whole_batches.h"
 #include "tests/simulation/world/operation.h"
@@ -224,6 +225,7 @@ class Checks {
     Fail(transactions.Check(tree, branch, epochs_lost));
     Fail(jobs.Check(applied, tree, branch, epochs_lost,
                     [this](const Position& at) { return Excused(at); }));
+    if (!epochs_lost) Fail(once.CheckRecordedRefusals(branch));
     Fail(writes.Check(applied, branch, epochs_lost));
     Fail(writes.CheckRecords(applied, tree, branch));
   }
@@ -231,6 +233,7 @@ class Checks {
   LogTree tree;
   AccountedWrites writes;
   AppliedOnce once;
+  SenderOrder order;
   FencedFirst fences;
   ConsentGiven consent;
   HeldBy held;

@@ -123,6 +123,7 @@ class LinearOrder {
       case Kind::kTransfer:
         return before.version == op.version ? "" : "the version did not fit";
       case Kind::kCollection:   // LogMirror checks it
+      case Kind::kOrdered:      // SenderOrder this
       case Kind::kPublish:      // DeliveredMessages this
       case Kind::kTransaction:  // and SerialTransactions this
         break;

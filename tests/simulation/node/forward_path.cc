@@ -32,7 +32,7 @@ absl::StatusOr<internal::Outcome> ForwardedOutcome(const Command& command,
 ForwardPath::ForwardPath(const Surroundings& surroundings)
     : with_(surroundings),
       session_{with_.world.random.Next(), with_.world.random.Next()},
-      core_({.slots = with_.world.profile.collections ? 6u : 2u}, with_.world.random.Next()) {
+      core_({.slots = with_.world.profile.collections ? 8u : 2u}, with_.world.random.Next()) {
   with_.member.on_attachment = [this](const std::string& bytes) {
     Step([this, answer = DecodeAttachment(session_, bytes).value()](MonoTime now) {
       core_.OnAnswer(answer, now);
@@ -61,10 +61,15 @@ void ForwardPath::Step(std::function<void(MonoTime now)> change) {
   });
 }
 
-void ForwardPath::Write(const Command& command, Done done) {
+std::optional<uint64_t> ForwardPath::GateFor(uint64_t thread, const Writer& writer) const {
+  const std::optional<WriteId> predecessor = core_.PredecessorFor(thread);
+  return predecessor ? GateAfter(writer, session_, *predecessor) : 0;
+}
+
+void ForwardPath::Write(const Command& command, Done done, const WriteOrder& order) {
   const MonoTime now = with_.clock.Mono();
   const auto number = core_.Begin(now + command.timeout, /*wait_if_full=*/true, BytesOf(command),
-                                  now, IsPop(command));
+                                  now, IsPop(command), order);
   if (!number.ok()) return done(number.status());
   pending_[*number] = {CopyCommand(command), std::move(done)};
   CarryOut();

@@ -18,6 +18,7 @@
 #include "tests/simulation/world/node_clock.h"
 #include "tests/simulation/world/world.h"
 #include "vigil/internal/forward/forward_core.h"
+#include "vigil/internal/forward/write_order.h"
 
 namespace vigil::simulation {
 
@@ -43,7 +44,9 @@ class ForwardPath {
   explicit ForwardPath(const Surroundings& surroundings);
 
   void OnRoleChanged();
-  void Write(const Command& command, Done done);
+  void Write(const Command& command, Done done, const WriteOrder& order = {});
+  // As CommandExecutor::GateForThisThread.
+  std::optional<uint64_t> GateFor(uint64_t thread, const Writer& writer) const;
 
  private:
   struct Pending {

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "engine/base/reason.h"
 #include "vigil/internal/forward/answer_coding.h"
 
 namespace vigil::simulation {
@@ -38,7 +39,10 @@ Operation Described(const Command& command) {
     op.value = by.value;
   };
   constexpr internal::RuleId kPublish = "publish", kAppend = "string.append";
-  if (command.rule == internal::kBatchRule) {
+  if (command.key.name.starts_with(kOrderedPrefix)) {
+    op.kind = Kind::kOrdered;
+    op.value = absl::StrCat(kOrderedPrefix, command.seed);
+  } else if (command.rule == internal::kBatchRule) {
     for (engine::TupleReader in(command.value); !in.done();) {
       if (const auto each = in.Read<Command>(); each.rule == kPublish) is(Kind::kTransaction, each);
     }
@@ -49,6 +53,16 @@ Operation Described(const Command& command) {
     op.value = NameOf(command);
   }
   return op;
+}
+
+// The status in the dedup entry of `request`, if there is such an entry.
+std::optional<absl::Status> RecordedResult(const engine::Engine& engine,
+                                           const ForwardRequest& request) {
+  const auto stored = engine.ReadDedupEntry(SessionKey(request.session, request.slot));
+  if (!stored) return std::nullopt;
+  const auto entry = DecodeSessionEntry(stored->value);
+  if (!entry.ok() || entry->sequence != request.sequence) return std::nullopt;
+  return entry->result_status;
 }
 
 }  // namespace
@@ -83,19 +97,24 @@ void ServePath::Apply(const ForwardBatch& batch, const Respond& respond) {
 
 std::optional<ForwardReply> ServePath::Apply(const ForwardRequest& request, bool completes_quorum,
                                              const Respond& respond) {
-  const uint64_t last = with_.engine.last_index();
+  const bool was_decided = RecordedResult(with_.engine, request).has_value();
   ForwardedAttempt attempt;
   const std::optional<Written> written =
       attempt.Apply(request, with_.writes.writer(), with_.clock.Wall(), [] { return true; });
   Operation op = Described(*request.command);
+  Checks& checks = with_.world.checks;
+  if (op.kind == Operation::Kind::kOrdered && written && !attempt.reply.duplicate) {
+    checks.Fail(checks.order.OnExecuted(request.command->seed, written->ack.applied,
+                                        with_.member.branch()));
+  }
   if (!op.value.empty() && written && written->ack.applied && !attempt.reply.duplicate) {
     if (op.kind == Operation::Kind::kAppend)
       op.size = AppendedSize(request.command->kind, attempt.reply.outcome);
     OnApplied(std::move(op), *written);
-  } else if ((op.kind == Operation::Kind::kTransaction ||
-              op.kind == Operation::Kind::kCollection) &&
-             with_.engine.last_index() > last) {
-    with_.world.checks.writes.OnRefusalRecorded(op.value);
+  } else if (const auto result = RecordedResult(with_.engine, request);
+             result && !was_decided && !op.value.empty()) {
+    checks.writes.OnRefusalRecorded(op.value);
+    if (engine::ReasonIn(*result) == Reason::kOutOfMemory) checks.once.OnRefusalRecorded(op.value);
   }
   if (!written) return attempt.reply;
   if (completes_quorum && attempt.LeaveAckToSender(request, written->ack)) {

@@ -233,7 +233,8 @@ void Clients::Update(Process& process) {
 void Clients::WriteAnywhere() {
   Process& process = *processes_[world_.random.Uniform(processes_.size())];
   if (!process.alive() || process.paused()) return;
-  const uint64_t kind = world_.random.Uniform(8);
+  const uint64_t kind = world_.random.Uniform(9);
+  if (kind == 8) return WriteInOrder(process, /*thread=*/++written_, /*writes=*/4);
   if (kind < 3) return Update(process);
   const bool publishes = kind == 3;
   const std::string key =
@@ -256,6 +257,56 @@ void Clients::WriteAnywhere() {
     const uint64_t size = AppendedSize(sent, reply->outcome);
     checks.Fail(checks.once.OnDone(value, reply->receipt, size, world_.scheduler.now()));
   });
+}
+
+void Clients::WriteInOrder(Process& process, uint64_t thread, int writes) {
+  if (writes == 0 || stopped_) return;
+  BeginOrderedWrite(process, thread);
+  // Some writes share a batch, and others have a change of master between them.
+  const absl::Duration pause = absl::Milliseconds(world_.random.Uniform(2) == 0 ? 1 : 200);
+  process.Post(world_.random.Between({}, pause),
+               [=, this, &process] { WriteInOrder(process, thread, writes - 1); });
+}
+
+// No two of these writes commute. Depending on the key, the last three change nothing or fail.
+internal::Request Clients::AnyOrderedWrite(std::string_view key) {
+  const uint64_t kind = world_.random.Uniform(4);
+  if (kind == 0) return internal::AppendRequest(key, "text", {});
+  if (kind == 1) return internal::SetRequest(key, "1", {.when = When::kIfAbsent});
+  if (kind == 2) return internal::IncrementRequest(key, 1, {});
+  return internal::DeleteRequest(key, {});
+}
+
+// As CommandExecutor::Begin.
+void Clients::BeginOrderedWrite(Process& process, uint64_t thread) {
+  Checks& checks = world_.checks;
+  const std::string key = absl::StrCat(kOrderedPrefix, thread % 2);
+  internal::Request request = AnyOrderedWrite(key);
+  Command& command = request.command();
+  const uint64_t number = command.seed = checks.order.OnBegun(thread);
+  command.ack = AnyAck();
+  command.timeout = kLongTimeout;
+
+  Writer& writer = process.writes().writer();
+  absl::StatusOr<Written> written = absl::FailedPreconditionError("it must be forwarded");
+  internal::Outcome outcome;
+  if (const auto gate = process.forwards().GateFor(thread, writer))
+    written = writer.Apply(command, {.gate = *gate}, outcome);
+  if (absl::IsFailedPrecondition(written.status())) {
+    const auto done = [&checks, number](const absl::StatusOr<ForwardReply>& reply) {
+      if (MayBeApplied(reply.status())) checks.order.OnOutcomeUnknown(number);
+    };
+    return process.forwards().Write(command, done, {thread, MayBeOvertaken(command)});
+  }
+  if (!written.ok()) return;
+  const PendingAck& ack = written->ack;
+  checks.Fail(checks.order.OnExecuted(number, ack.applied, process.member().branch()));
+  if (ack.applied) {
+    checks.operations.push_back({.kind = Kind::kOrdered,
+                                 .machine = process.machine(),
+                                 .at = {ack.epoch, ack.receipt.index}});
+  }
+  process.writes().Await(*written, [](const auto&) {});
 }
 
 void Clients::CompareAndEnd(Process& process) {

@@ -48,6 +48,10 @@ class Clients {
   bool IsLull();
   void Attempt(int client);
   void WriteAnywhere();
+  // A thread on `process` begins `writes` asynchronous writes, without waiting for their results.
+  void WriteInOrder(Process& process, uint64_t thread, int writes);
+  internal::Request AnyOrderedWrite(std::string_view key);
+  void BeginOrderedWrite(Process& process, uint64_t thread);
   void Update(Process& process);
   void ReadAnywhere(int client);
   void ReadLinearizably(Process& process);

@@ -24,6 +24,7 @@ struct Operation {
     kIncrement,
     kTransfer,
     kCollection,  // any write of CollectionClients; `value` names it
+    kOrdered,     // any write whose order is checked; `value` names it
     kPublish,     // `value` on the channel `key`
     kTransaction  // which publishes likewise
   };

@@ -58,6 +58,10 @@ class ForwardCoreTest : public ::testing::Test {
     core_.Flush(now_);
     return number.value_or(0);
   }
+  uint64_t BeginOnThread(uint64_t thread) {
+    return core_.Begin(now_ + kTimeout, true, 1, now_, false, {thread, /*may_be_overtaken=*/false})
+        .value();
+  }
   uint64_t BeginPop() {
     const uint64_t pop = core_.Begin(now_ + kTimeout, true, 1, now_, /*pops=*/true).value();
     core_.Flush(now_);
@@ -260,6 +264,38 @@ TEST_F(ForwardCoreTest, ALostWriteIsNotOvertaken) {
   ASSERT_EQ(sends.size(), 2u);
   EXPECT_EQ(sends[0].write, older.write);
   EXPECT_FALSE(sends[1].in_doubt);
+}
+
+TEST_F(ForwardCoreTest, ARefusedWriteHoldsBackOnlyTheLaterWritesOfItsThread) {
+  options_.slots = 3;
+  Restart(kA);
+  BeginOnThread(1);
+  const Sent first = TheSend();
+  Answer(first, Refused(absl::ResourceExhaustedError("full"), Kind::kBackPressure));
+  BeginOnThread(1);
+  const uint64_t unrelated = BeginOnThread(2);
+  const Sent other = TheSend();
+  EXPECT_EQ(other.write, unrelated);
+  EXPECT_FALSE(other.predecessor);
+  Receive(other);
+  Wait();
+  const auto resent = Sends();
+  ASSERT_EQ(resent.size(), 2u);
+  EXPECT_EQ(resent[1].predecessor, (WriteId{first.slot, first.sequence}));
+}
+
+TEST_F(ForwardCoreTest, AWriteThatCameOutOfOrderIsResentWhenItsPredecessorHasFailed) {
+  BeginOnThread(1);
+  BeginOnThread(1);
+  const auto sent = Sends();
+  ASSERT_EQ(sent.size(), 2u);
+  Answer(sent[0], Refused(absl::InvalidArgumentError("bad")));
+  Answer(sent[1], Refused(absl::ResourceExhaustedError("early"), Kind::kOutOfOrder));
+  Wait();
+  const Sent again = TheSend();
+  EXPECT_EQ(again.write, sent[1].write);
+  EXPECT_FALSE(again.predecessor);
+  EXPECT_FALSE(again.in_doubt);
 }
 
 TEST_F(ForwardCoreTest, WritesGatherUntilTheMasterHasAnsweredTheLastBatch) {

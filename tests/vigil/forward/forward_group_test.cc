@@ -450,6 +450,88 @@ TEST_F(Forwarding, OnlyTheExistenceOfALargePreviousValueIsRemembered) {
   EXPECT_EQ(On(0, "k"), "2");
 }
 
+class OrderOfWrites : public Forwarding {
+ protected:
+  // Begins `first` and `second` on a replica. Both reach the master in one batch, whose answer is
+  // lost. Returns the status of `first`.
+  template <typename First, typename Second>
+  absl::Status WithALostAnswer(Deferred<First> first, Deferred<Second> second) {
+    Promised<First> earlier;
+    Promised<Second> later;
+    group_[1].on_role = nullptr;
+    nodes_[1]->forwarder().SetRoute(std::nullopt);
+    EXPECT_TRUE(std::move(first).Then(earlier.done()).accepted());
+    EXPECT_TRUE(std::move(second).Then(later.done()).accepted());
+    net_.LoseAnswers(1);
+    nodes_[1]->forwarder().SetRoute(ForwardRoute{kFirst, group_[0].address});
+    EXPECT_EQ(later.Get().status(), absl::OkStatus());
+    return earlier.Get().status();
+  }
+
+  Async& async_ = nodes_[1]->async;
+};
+
+TEST_F(OrderOfWrites, AWriteThatChangedNothingIsNotExecutedAgainAfterALaterOne) {
+  EXPECT_TRUE(
+      WithALostAnswer(async_.Delete("k"), async_.Set("k", "new", {.ack = Ack::kQuorum})).ok());
+  EXPECT_EQ(On(0, "k"), "new");
+}
+
+TEST_F(OrderOfWrites, AWriteThatFailedIsNotExecutedAgainAfterALaterOne) {
+  EXPECT_TRUE(absl::IsNotFound(WithALostAnswer(async_.Rename("k", "l"), async_.Set("k", "new"))));
+  EXPECT_EQ(On(0, "k"), "new");
+}
+
+TEST_F(OrderOfWrites, AWriteAtTheMemoryLimitDoesNotUseTheMemoryThatALaterOneFrees) {
+  const std::string large(600 << 10, 'x');
+  group_[0].Set("old", large);
+  engine::EngineOptions limited;
+  limited.max_memory = group_[0].engine->status().memory.used_bytes + large.size() / 2;
+  group_[0].engine->SetOptions(limited);
+  const absl::Status first =
+      WithALostAnswer(async_.Set("k", large), async_.DeleteMany({"old", "k"}));
+  EXPECT_EQ(ReasonOf(first), Reason::kOutOfMemory) << first;
+  EXPECT_FALSE(group_[0].engine->Get("k"));
+}
+
+TEST_F(OrderOfWrites, AMasterRefusesAWriteUntilItHasExecutedItsPredecessor) {
+  ForwardRequest second = AnIncrement(1);
+  second.slot = 2;
+  second.predecessor = WriteId{.slot = 1, .sequence = 1};
+  EXPECT_EQ(Serve(0, second).kind, ForwardReply::Kind::kOutOfOrder);
+  EXPECT_EQ(On(0, "n"), "(none)");
+  Serve(0, AnIncrement(1));
+  EXPECT_EQ(Serve(0, second).kind, ForwardReply::Kind::kDone);
+  EXPECT_EQ(On(0, "n"), "2");
+}
+
+TEST_F(OrderOfWrites, ANewMasterExecutesAThreadsForwardedWritesBeforeItsNewOnes) {
+  constexpr Epoch kThird{3, NodeId{9}};
+  // Any node may win the failover, so each has a write that waits for a master.
+  for (size_t i = 0; i < 3; ++i) {
+    group_[i].on_role = nullptr;
+    group_.Fence(group_[i], {2, NodeId{9}});
+    nodes_[i]->forwarder().SetRoute(std::nullopt);
+    ASSERT_TRUE(nodes_[i]->async.Append("k", "1", Quorum()).Then(nullptr).accepted());
+  }
+  const size_t winner = group_.FailOver(kThird, {0, 1, 2});
+  NodeWriters& master = *nodes_[winner];
+  ASSERT_TRUE(group_.Eventually([&] { return master.commands.writer().master_epoch() == kThird; }));
+
+  const auto append = [](Transaction& t) { return t.Append("k", "3").status(); };
+  ASSERT_TRUE(master.async.Append("k", "2", Quorum()).Then(nullptr).accepted());
+  EXPECT_FALSE(master.transactions.Transact({"k"}, append, {}).ok());
+  EXPECT_FALSE(master.Append("k", "!", {.timeout = absl::Milliseconds(1)}).ok());
+  std::thread([&] { EXPECT_TRUE(master.Append("k", "0").ok()) << "of another thread"; }).join();
+
+  // Once the writes are executed, the thread does not wait for their answers.
+  net_.HoldAnswers(true);
+  master.forwarder().SetRoute(ForwardRoute{kThird, group_[winner].address});
+  ASSERT_TRUE(group_.Eventually([&] { return On(winner, "k").size() >= 3; }));
+  EXPECT_EQ(master.transactions.Transact({"k"}, append, {}).status(), absl::OkStatus());
+  EXPECT_EQ(On(winner, "k"), "0123");
+}
+
 class ForwardingToABoundedMaster : public Forwarding {
  protected:
   ForwardingToABoundedMaster() : Forwarding({.bounds = {.bytes = 1}}) {}

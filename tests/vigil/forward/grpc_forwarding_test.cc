@@ -121,6 +121,16 @@ TEST_F(GrpcForwarding, TheWritesOfABatchShareAMessage) {
   EXPECT_EQ(sender_.Next()->call, 2u);
 }
 
+TEST(ForwardWire, AWriteCarriesItsPredecessor) {
+  for (const auto& predecessor : {std::optional<WriteId>(), std::optional(WriteId{3, 7})}) {
+    ForwardRequest request = ASet(1);
+    request.predecessor = predecessor;
+    v1::ForwardRequest sent;
+    ToProto(request, &sent);
+    EXPECT_EQ(FromProto(std::move(sent))->predecessor, predecessor);
+  }
+}
+
 TEST_F(GrpcForwarding, ABadWriteIsRefusedAndHarmsNoOtherOfItsBatch) {
   Connect();
   ForwardRequest bad = ASet(3);

@@ -42,7 +42,7 @@ ReplyCodes ReplyCodes::Of(const ForwardReply& reply) {
 
 bool ReplyCodes::ReadInto(ForwardReply& reply, std::string_view message) const {
   using enum ForwardReply::Kind;
-  if (kind == 0 || kind > static_cast<uint32_t>(kUncommitted) ||
+  if (kind == 0 || kind > static_cast<uint32_t>(kOutOfOrder) ||
       code > static_cast<uint32_t>(absl::StatusCode::kUnauthenticated) ||
       level > static_cast<uint32_t>(Ack::kQuorumDurable))
     return false;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cassert>
+#include <iterator>
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
@@ -14,6 +15,10 @@ using Kind = ForwardReply::Kind;
 
 // The pause before a retry is doubled at most this many times.
 constexpr int kDoublingsMax = 10;
+
+// The pause before a write that came out of order is resent. It does not grow, because the write is
+// held back during the back-off of its predecessor anyway.
+constexpr absl::Duration kOutOfOrderPause = absl::Milliseconds(1);
 
 // A call ID identifies one copy (transmission) of a write. Its low kCopyBits bits hold the number
 // of the copy, and its high bits hold the number of the write.
@@ -66,7 +71,7 @@ ForwardCore::ForwardCore(const ForwardCoreOptions& options, uint64_t seed)
 }
 
 absl::StatusOr<uint64_t> ForwardCore::Begin(MonoTime deadline, bool wait_if_full, size_t bytes,
-                                            MonoTime now, bool pops) {
+                                            MonoTime now, bool pops, const WriteOrder& order) {
   const bool much = bytes_ != 0 && bytes_ + bytes > options_.bytes_max;
   if (much || writes_.size() >= options_.writes_max) {
     ++counters_.refused;
@@ -79,11 +84,34 @@ absl::StatusOr<uint64_t> ForwardCore::Begin(MonoTime deadline, bool wait_if_full
   write.wait_if_full = wait_if_full;
   write.pops = pops;
   write.bytes = bytes;
+  write.thread = order.thread;
+  if (!order.may_be_overtaken) predecessors_.insert({order.thread, number});
   bytes_ += bytes;
   SetDeadline(number, write, deadline);
   waiting_.insert(number);
   TakeSlots(now);
   return number;
+}
+
+std::optional<WriteId> ForwardCore::PredecessorFor(uint64_t thread) const {
+  return IdOf(FindPredecessor(thread, numbers_ + 1));
+}
+
+const ForwardCore::Write* ForwardCore::FindPredecessor(uint64_t thread, uint64_t number) const {
+  const auto later = predecessors_.lower_bound({thread, number});
+  if (later == predecessors_.begin()) return nullptr;
+  const auto [its_thread, its_number] = *std::prev(later);
+  return its_thread == thread ? &writes_.at(its_number) : nullptr;
+}
+
+std::optional<WriteId> ForwardCore::IdOf(const Write* write) {
+  if (write == nullptr) return std::nullopt;
+  return WriteId{write->slot, write->sequence};
+}
+
+bool ForwardCore::IsHeldBack(uint64_t number, const Write& write) const {
+  const Write* const predecessor = FindPredecessor(write.thread, number);
+  return predecessor != nullptr && predecessor->state == State::kIdle;
 }
 
 bool ForwardCore::Prefer(uint32_t slot) {
@@ -209,6 +237,9 @@ void ForwardCore::TakeReply(uint64_t number, Write& write, ForwardReply reply, M
       write.last =
           absl::UnavailableError("no master accepted the write in time; nothing was applied");
       return Retry(number, write, now);
+    case Kind::kOutOfOrder:
+      write.last = std::move(reply.status);
+      return RetryAt(number, write, now + kOutOfOrderPause);
     case Kind::kBackPressure:
       write.last = std::move(reply.status);
       if (write.in_doubt || write.wait_if_full) return Retry(number, write, now);
@@ -285,6 +316,7 @@ MonoTime ForwardCore::next_time() const {
   for (const uint64_t number : idle_) {
     if (next <= opens_at) break;  // No write can be sent before the window opens.
     const Write& write = writes_.at(number);
+    if (IsHeldBack(number, write)) continue;
     next = std::min(next, std::max(write.retry_at, opens_at));
     // Later writes cannot be due sooner, because Flush() holds them back until a write that was
     // lost on a broken connection has been resent.
@@ -303,8 +335,7 @@ ForwardingStatus ForwardCore::counters() const {
 }
 
 // Gives free slots to waiting writes, and sends the writes that are due. A write that was lost on a
-// broken connection blocks all later writes. If they overtook it, an older value could replace a
-// newer value.
+// broken connection blocks all later writes. They would fail for the same reason.
 void ForwardCore::Flush(MonoTime now) {
   assert(deadlines_.size() == writes_.size());
   TakeSlots(now);
@@ -314,7 +345,9 @@ void ForwardCore::Flush(MonoTime now) {
   for (auto it = idle_.begin(); it != idle_.end();) {
     const uint64_t number = *it;
     Write& write = writes_.at(number);
-    if (write.retry_at > now) {
+    if (IsHeldBack(number, write)) {
+      ++it;
+    } else if (write.retry_at > now) {
       if (write.lost) break;
       ++it;
     } else if (IsTooLate(write, now)) {
@@ -376,14 +409,19 @@ ForwardCore::Copy ForwardCore::MakeCopy(uint64_t number, Write& write, MonoTime 
           .slot = write.slot,
           .sequence = write.sequence,
           .in_doubt = write.in_doubt,
-          .time_left = TimeoutForMaster(write.caller_deadline - now)};
+          .time_left = TimeoutForMaster(write.caller_deadline - now),
+          .predecessor = IdOf(FindPredecessor(write.thread, number))};
 }
 
 void ForwardCore::Retry(uint64_t number, Write& write, MonoTime now) {
-  assert(write.state == State::kInFlight || write.state == State::kCommitting);
   const int doublings = std::min(write.tries++, kDoublingsMax);
   const absl::Duration pause = std::min(options_.retry_min * (1 << doublings), options_.retry_max);
-  write.retry_at = now + random_.Between(pause / 2, pause);
+  RetryAt(number, write, now + random_.Between(pause / 2, pause));
+}
+
+void ForwardCore::RetryAt(uint64_t number, Write& write, MonoTime at) {
+  assert(write.state == State::kInFlight || write.state == State::kCommitting);
+  write.retry_at = at;
   write.state = State::kIdle;
   idle_.insert(number);
   if (write.cancelled && !write.lacks_popped()) EndCancelled(number, write);
@@ -397,6 +435,7 @@ void ForwardCore::Done(uint64_t number, Write& write, ForwardReply reply, MonoTi
   }
   // The slot is free: the write is answered, and will not be sent again.
   FreeSlot(write);
+  predecessors_.erase({write.thread, number});
   write.state = State::kCatchingUp;
   write.done = std::move(reply);
   SetDeadline(number, write, std::min(write.caller_deadline, now + options_.catch_up_max));
@@ -439,6 +478,7 @@ void ForwardCore::End(uint64_t number, absl::StatusOr<ForwardReply> result) {
   counters_.refused +=
       !status.ok() && !absl::IsDeadlineExceeded(status) && !absl::IsCancelled(status);
   FreeSlot(write);
+  predecessors_.erase({write.thread, number});
   waiting_.erase(number);
   idle_.erase(number);
   deadlines_.erase({write.deadline, number});

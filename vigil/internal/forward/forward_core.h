@@ -24,6 +24,7 @@
 //   kInFlight    The master refuses temporarily. Unless the write is in   kIdle, with back-off
 //                doubt, only back-pressure with `wait_if_full` counts
 //                as temporary.
+//   kInFlight    The master has not executed the write's predecessor.     kIdle, with a pause
 //   kInFlight    Another master becomes known.                            kIdle, in doubt
 //   kCommitting  Another master becomes known.                            kIdle, in doubt
 //   kCommitting  This node sees the commit.                               kCatchingUp
@@ -54,8 +55,8 @@
 // that answer. The pop continues until the answer arrives or its deadline passes.
 //
 // Writes are sent in the order in which they began. When the connection breaks, later writes wait
-// until the lost writes have been resent. Only a write that the master refuses temporarily may be
-// overtaken.
+// until the lost writes have been resent. Each copy names its predecessor (write_order.h), and is
+// held back while the predecessor waits to be resent, because the master would only refuse it.
 //
 // Pure: no thread, lock or clock. Time: passed by the caller. Random numbers come from a seed.
 // Thread-safety: thread-compatible.
@@ -118,6 +119,12 @@ struct ForwardCoreOptions {
   absl::Duration repeat_after = absl::Milliseconds(100);
 };
 
+// The place of a write among the other writes of its thread (write_order.h).
+struct WriteOrder {
+  uint64_t thread = 0;           // Identifies the thread.
+  bool may_be_overtaken = true;  // If false, the thread's later writes wait for this one.
+};
+
 class ForwardCore {
  public:
   struct Copy {
@@ -127,10 +134,12 @@ class ForwardCore {
     uint64_t sequence = 0;
     bool in_doubt = false;
     absl::Duration time_left;
+    std::optional<WriteId> predecessor;
 
     ForwardRequest Request(const SessionId& session, const ForwardRoute& route,
                            std::shared_ptr<const Command> command) const {
-      return {call, session, slot, sequence, route.epoch, in_doubt, std::move(command), time_left};
+      return {call,      session,    slot, sequence, route.epoch, in_doubt, std::move(command),
+              time_left, predecessor};
     }
   };
   struct Send {
@@ -177,7 +186,11 @@ class ForwardCore {
   // are being forwarded. If `wait_if_full` is true, a write that meets back-pressure at the master
   // is retried until the deadline. `pops` is IsPop() of the command.
   absl::StatusOr<uint64_t> Begin(MonoTime deadline, bool wait_if_full, size_t bytes, MonoTime now,
-                                 bool pops = false);
+                                 bool pops = false, const WriteOrder& order = {});
+  // Returns the predecessor that the next write of `thread` would have.
+  std::optional<WriteId> PredecessorFor(uint64_t thread) const;
+  // Returns false if PredecessorFor() is nullopt for every thread.
+  bool has_predecessors() const { return !predecessors_.empty(); }
   // Gives `slot` to the next write that begins. Returns false if the slot is in use.
   bool Prefer(uint32_t slot);
   void OnRoute(const std::optional<ForwardRoute>& route, MonoTime now);
@@ -217,6 +230,7 @@ class ForwardCore {
     bool lost = false;
     bool not_sent = false;  // True if the last copy was not sent for lack of a connection.
     size_t bytes = 0;
+    uint64_t thread = 0;
     bool holds_slot = false;
     uint32_t slot = 0;
     uint64_t sequence = 0;
@@ -246,6 +260,10 @@ class ForwardCore {
   // Returns the write whose last copy has the ID `call`, if that write is in `state`. Otherwise
   // returns null.
   Write* Find(uint64_t call, State state);
+  // Returns the predecessor of the write `number` of `thread`, or null if it has none.
+  const Write* FindPredecessor(uint64_t thread, uint64_t number) const;
+  bool IsHeldBack(uint64_t number, const Write& write) const;
+  static std::optional<WriteId> IdOf(const Write* write);
   void TakeReply(uint64_t number, Write& write, ForwardReply reply, MonoTime now);
   void TakeUnknown(Write& write, ForwardReply reply);
   void Lose(uint64_t number, Write& write, const absl::Status& why, MonoTime now);
@@ -253,6 +271,7 @@ class ForwardCore {
   static bool IsTooLate(const Write& write, MonoTime now);
   Copy MakeCopy(uint64_t number, Write& write, MonoTime now);
   void Retry(uint64_t number, Write& write, MonoTime now);
+  void RetryAt(uint64_t number, Write& write, MonoTime at);
   void Done(uint64_t number, Write& write, ForwardReply reply, MonoTime now);
   void End(uint64_t number, absl::StatusOr<ForwardReply> result);
   void EndUnknown(uint64_t number, const Write& write, absl::Status why);
@@ -270,6 +289,8 @@ class ForwardCore {
   std::set<uint64_t> waiting_;  // The writes that wait for a slot, in the order of Begin().
   std::set<uint64_t> idle_;     // The writes that have a slot, but no copy in flight.
   std::set<std::pair<MonoTime, uint64_t>> deadlines_;
+  // The thread and number of each write that may still be sent, and must not be overtaken.
+  std::set<std::pair<uint64_t, uint64_t>> predecessors_;
   size_t bytes_ = 0;
   uint64_t numbers_ = 0;
   BatchWindow window_;

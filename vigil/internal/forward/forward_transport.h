@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -41,6 +42,8 @@ struct ForwardRequest {
   // command's own timeout and uses `time_left`.
   std::shared_ptr<const Command> command;
   absl::Duration time_left;
+  // The write that the master must have executed before this one (write_order.h).
+  std::optional<WriteId> predecessor = {};
 };
 
 struct ForwardBatch {
@@ -71,6 +74,7 @@ struct ForwardReply {
     kRefused = 4,       // This copy did nothing, because of `status`.
     kBackPressure = 5,  // Like kRefused, but the cause is temporary. The sender may retry.
     kUncommitted = 6,   // Counts as kDone once `record` is committed in the request's epoch.
+    kOutOfOrder = 7,    // This copy did nothing, because its predecessor has not been executed.
   };
   uint64_t call = 0;
   Kind kind = Kind::kNotMaster;

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
+#include "vigil/internal/forward/write_order.h"
 #include "vigil/internal/write/command.h"
 #include "vigil/internal/write/log_position.h"
 #include "vigil/internal/write/write_errors.h"
@@ -21,6 +22,13 @@ Kind KindOf(const absl::Status& refused) {
     return Kind::kNotMaster;
   }
   return engine::IsBackPressure(refused) ? Kind::kBackPressure : Kind::kRefused;
+}
+
+// Returns true if even the result of a write that changes nothing must be logged, and must reach
+// the write's Ack. If the write was resent, a delayed earlier copy may still arrive, and must find
+// that result. If the write needs a quorum, there must be a record for the quorum to acknowledge.
+bool NeedsConfirmedResult(const ForwardRequest& request) {
+  return request.in_doubt || IsQuorum(request.command->ack);
 }
 
 }  // namespace
@@ -41,6 +49,10 @@ std::optional<Written> ForwardedAttempt::Apply(const ForwardRequest& request, Wr
   if (!command.names_rule() && command.kind != Command::Kind::kCall)
     return ApplyIdempotent(command, writer);
   may_return_ = request.in_doubt && writer.progress().group.index == 0;
+  if (request.predecessor && !HasExecuted(writer, request.session, *request.predecessor)) {
+    out_of_order_ = engine::BackPressureError(
+        "an earlier write of this thread still waits for the master; nothing was applied");
+  }
   if (!register_session()) {
     Refuse(absl::ResourceExhaustedError(
         "too many nodes and clients have written in the last hour; nothing was applied"));
@@ -73,10 +85,16 @@ std::optional<Written> ForwardedAttempt::ApplyOnce(const ForwardRequest& request
   Outcome outcome;
   engine::DedupEntry dedup;
   Prepare(request, outcome, now, dedup);
-  absl::StatusOr<Written> written =
-      writer.Apply(command, {.dedup = &dedup, .gate = gate, .defer_send = true}, outcome);
+  const WriteMode mode{.dedup = &dedup, .gate = gate, .defer_send = true};
+  absl::StatusOr<Written> written = writer.Apply(command, mode, outcome);
   if (written.ok()) return *std::move(written);
-  if (!found_ && dedup.index == 0) return Refuse(written.status());
+  // A full memory may last long, and the thread's next write may be the one that frees memory. So
+  // this refusal becomes the write's result, and the next write need not wait.
+  if (dedup.index == 0 && !MayBeOvertaken(command) &&
+      engine::ReasonIn(written.status()) == Reason::kOutOfMemory)
+    RecordRefusal(written.status(), mode, writer);
+  if (!found_ && (dedup.index == 0 || !NeedsConfirmedResult(request)))
+    return Refuse(written.status());
   // The write is a duplicate or has failed, and a log record holds its result. Delay the reply
   // until that record is as durable as the Ack requires. This applies even to an error: a failover
   // could otherwise lose the record, and promote a node on which another transmission of the same
@@ -94,6 +112,15 @@ std::optional<Written> ForwardedAttempt::ApplyOnce(const ForwardRequest& request
     return Refuse(absl::FailedPreconditionError("not the master of that epoch"));
   written->ack.applied = changed_;
   return *std::move(written);
+}
+
+void ForwardedAttempt::RecordRefusal(const absl::Status& refusal, const WriteMode& mode,
+                                     Writer& writer) {
+  mode.dedup->value = [refusal, encode = mode.dedup->value](const absl::Status&, bool) {
+    return encode(refusal, /*changed=*/false);
+  };
+  Outcome none;
+  writer.Apply({.rule = internal::kBatchRule}, mode, none).IgnoreError();
 }
 
 std::optional<Written> ForwardedAttempt::ApplyWait(const Command& command, const Epoch& epoch,
@@ -129,13 +156,9 @@ void ForwardedAttempt::Prepare(const ForwardRequest& request, const Outcome& out
   const uint64_t sequence = request.sequence;
   dedup = {.key = SessionKey(request.session, request.slot),
            .expires_at = {now.ms + absl::ToInt64Milliseconds(kSessionTtl)},
-           // A write that changes nothing normally leaves no record. Log its result anyway in two
-           // cases. If the write was resent (`in_doubt`), a delayed earlier transmission may still
-           // arrive, and must find this result instead of being executed. If the write needs a
-           // quorum, there must be a record for the quorum to acknowledge.
-           .always = request.in_doubt || IsQuorum(request.command->ack),
+           .always = NeedsConfirmedResult(request) || !MayBeOvertaken(*request.command),
            .check = [this, &dedup, sequence](const engine::KeyState& present) -> absl::Status {
-             if (!present.exists) return absl::OkStatus();
+             if (!present.exists) return out_of_order_;
              auto entry = DecodeSessionEntry(present.value);
              if (!entry.ok()) return entry.status();
              if (entry->sequence < sequence) {
@@ -145,7 +168,7 @@ void ForwardedAttempt::Prepare(const ForwardRequest& request, const Outcome& out
                // write changes nothing.
                dedup.always |= entry->outcome.size() > kOutcomeBytesMax;
                done_again_ = std::move(entry->done_again);
-               return absl::OkStatus();
+               return out_of_order_;
              }
              found_ = *std::move(entry);
              found_at_ = present.version;
@@ -197,7 +220,7 @@ uint64_t ForwardedAttempt::Recall(uint64_t sequence) {
 }
 
 std::nullopt_t ForwardedAttempt::Refuse(absl::Status why) {
-  reply.kind = KindOf(why);
+  reply.kind = why == out_of_order_ ? Kind::kOutOfOrder : KindOf(why);
   reply.status = std::move(why);
   return std::nullopt;
 }

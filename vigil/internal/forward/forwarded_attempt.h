@@ -3,7 +3,8 @@
 // later copy finds that entry and returns the stored result.
 //
 //   1. Apply() refuses the copy unless this node is the master of the copy's epoch.
-//   2. Apply() passes the write and its dedup entry to the Writer.
+//   2. Apply() passes the write and its dedup entry to the Writer. A write that is not decided yet
+//      is refused unless its predecessor is decided (write_order.h).
 //   3. If the write fails without being decided, the reply is complete.
 //   4. If the write succeeds, or is decided now or was decided earlier, the caller waits for the
 //      write's Ack. The caller then calls Complete(), which finishes the reply.
@@ -51,6 +52,8 @@ class ForwardedAttempt {
  private:
   std::optional<Written> ApplyOnce(const ForwardRequest& request, Command& command, uint64_t gate,
                                    Writer& writer, WallTime now);
+  // Stores `refusal` as the result of the write, unless the log refuses that, too.
+  static void RecordRefusal(const absl::Status& refusal, const WriteMode& mode, Writer& writer);
   void ReplyWithPopped(const ForwardRequest& request, Writer& writer);
   std::optional<Written> ApplyWait(const Command& command, const Epoch& epoch, Writer& writer);
   std::optional<Written> ApplyIdempotent(const Command& command, Writer& writer);
@@ -64,6 +67,8 @@ class ForwardedAttempt {
   // The slot's existing dedup entry, if it belongs to this write or to a later write.
   std::optional<SessionEntry> found_;
   uint64_t found_at_ = 0;
+  // If the write's predecessor has not been executed, the error for the write.
+  absl::Status out_of_order_;
   // The sequence numbers of this slot's recent writes that were executed after being resent
   // (SessionEntry::done_again). They are carried over from the slot's previous entry to its new
   // one.

@@ -1,5 +1,7 @@
 #include "vigil/internal/forward/forwarder.h"
 
+#include <pthread.h>
+
 #include <future>
 #include <new>
 #include <variant>
@@ -10,6 +12,7 @@
 #include "engine/base/reason.h"
 #include "engine/command/requests.h"
 #include "vigil/internal/forward/answer_coding.h"
+#include "vigil/internal/forward/write_order.h"
 #include "vigil/internal/write/log_position.h"
 
 namespace vigil {
@@ -19,6 +22,9 @@ namespace {
 // for other callers' writes. After this many actions it leaves the rest to the forwarder's own
 // thread. The number is enough to handle the answer to a full batch.
 constexpr size_t kActionsMax = 4 * kSessionSlots;
+
+// Identifies the calling thread. Never 0.
+uint64_t ThisThread() { return pthread_self(); }
 
 absl::StatusOr<Outcome> OutcomeOf(const Command& command,
                                   const absl::StatusOr<ForwardReply>& reply) {
@@ -72,6 +78,8 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
                           std::optional<uint32_t> slot) {
   const size_t bytes = BytesOf(command);
   const bool pops = IsPop(command);
+  // A write with a given slot is the forwarder's own, and belongs to no thread.
+  const WriteOrder order = slot ? WriteOrder{} : WriteOrder{ThisThread(), MayBeOvertaken(command)};
   if (const size_t most = options_.command_bytes_max(); bytes > most) {
     done(engine::TooLargeError(
         absl::StrCat("the write has ", bytes, " bytes; allowed when it is forwarded: ", most)));
@@ -89,7 +97,8 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
     used_ = true;
     ApplyRoute(now);
     absl::StatusOr<uint64_t> begun =
-        core_.Begin(now + command.timeout, on_full == OnFull::kWait, bytes, now, pops);
+        core_.Begin(now + command.timeout, on_full == OnFull::kWait, bytes, now, pops, order);
+    has_predecessors_ = core_.has_predecessors();
     if (begun.ok()) {
       Pending& pending = pending_[*begun];
       pending = {std::move(copy), std::move(done)};
@@ -105,6 +114,11 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
 
 void Forwarder::Cancel(uint64_t write) {
   Step([&](MonoTime) ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.Cancel(write); });
+}
+
+std::optional<WriteId> Forwarder::PredecessorForThisThread() const {
+  MutexLock lock(mu_);
+  return failed_ ? std::nullopt : core_.PredecessorFor(ThisThread());
 }
 
 void Forwarder::OnAttachment(std::string_view attachment) {
@@ -303,6 +317,7 @@ void Forwarder::Execute(ForwardCore::Finish& finish) {
     const auto it = pending_.find(finish.write);
     ended = std::move(it->second);
     pending_.erase(it);
+    has_predecessors_ = core_.has_predecessors();
     worker_.Release();
     if (draining_) changed_.NotifyAll();
   }

@@ -94,6 +94,11 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
   uint64_t Begin(const Command& command, OnFull on_full, Done done,
                  std::optional<uint32_t> slot = {});
   void Cancel(uint64_t write) override;
+  // Returns the write that the calling thread's next write must not overtake (write_order.h).
+  std::optional<WriteId> PredecessorForThisThread() const;
+  // If this returns false, PredecessorForThisThread() would return nullopt. Takes no lock.
+  bool has_predecessors() const { return has_predecessors_.load(std::memory_order_acquire); }
+  const SessionId& session() const { return options_.session; }
   // Answers kCancelled to all writes that begin from now on, and waits until the others have ended,
   // but not beyond `deadline`.
   void Drain(MonoTime deadline);
@@ -154,6 +159,7 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
   bool used_ ABSL_GUARDED_BY(mu_) = false;  // True once any write has begun.
   std::atomic<bool> draining_{false};       // Written only with mu_ held.
   std::atomic<bool> failed_{false};  // True after an allocation failed. Written only with mu_ held.
+  std::atomic<bool> has_predecessors_{false};  // A copy from core_. Written only with mu_ held.
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
   MonoTime sleeps_until_ ABSL_GUARDED_BY(mu_) = MonoTime::InfiniteFuture();
   // Each pending write keeps this thread alive with Hold(). Declared last, because the thread uses

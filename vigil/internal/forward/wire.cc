@@ -37,6 +37,9 @@ void ToProto(const ForwardRequest& from, v1::ForwardRequest* to) {
   to->set_time_left(absl::ToInt64Nanoseconds(from.time_left));
   to->set_command(EncodeCommand(*from.command));
   to->set_receipt_leader(from.command->receipt.leader);
+  const WriteId predecessor = from.predecessor.value_or(WriteId{});
+  to->set_predecessor_slot(predecessor.slot);
+  to->set_predecessor_sequence(predecessor.sequence);
 }
 
 absl::StatusOr<ForwardRequest> FromProto(v1::ForwardRequest&& from) {
@@ -44,7 +47,9 @@ absl::StatusOr<ForwardRequest> FromProto(v1::ForwardRequest&& from) {
     return absl::UnimplementedError("the master refuses this client: " + why);
   auto command = DecodeCommand(std::move(*from.mutable_command()), from.receipt_leader());
   if (!command.ok()) return command.status();
-  if (from.slot() >= kSessionSlots || from.sequence() == 0) return NotAForwardMessage();
+  if (from.slot() >= kSessionSlots || from.sequence() == 0 ||
+      from.predecessor_slot() >= kSessionSlots)
+    return NotAForwardMessage();
   ForwardRequest to;
   to.call = from.call();
   to.session = {from.session_high(), from.session_low()};
@@ -54,6 +59,8 @@ absl::StatusOr<ForwardRequest> FromProto(v1::ForwardRequest&& from) {
   to.in_doubt = from.in_doubt();
   to.time_left = FromNanoseconds(from.time_left());
   to.command = *std::move(command);
+  if (from.predecessor_sequence() != 0)
+    to.predecessor = WriteId{from.predecessor_slot(), from.predecessor_sequence()};
   return to;
 }
 

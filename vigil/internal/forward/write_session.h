@@ -58,6 +58,13 @@ struct SessionId {
   friend auto operator<=>(const SessionId&, const SessionId&) = default;
 };
 
+// Identifies a write within its session.
+struct WriteId {
+  uint32_t slot = 0;
+  uint64_t sequence = 0;  // 0 while the write waits for a slot.
+  friend bool operator==(const WriteId&, const WriteId&) = default;
+};
+
 std::string SessionKey(const SessionId& session, uint32_t slot);
 
 struct SessionEntry {

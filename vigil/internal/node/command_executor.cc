@@ -2,18 +2,11 @@
 
 #include <utility>
 
+#include "vigil/internal/forward/write_order.h"
 #include "vigil/internal/write/turn_waiter.h"
 
 namespace vigil {
 namespace {
-
-// Returns true if `command` is a procedure call or the commit of an Update transaction. These need
-// not keep their order relative to later writes, so they can be retried after back-pressure from
-// the master.
-bool MayBeOvertaken(const Command& command) {
-  return command.kind == Command::Kind::kCall ||
-         (command.rule == internal::kBatchRule && command.receipt.index != 0);
-}
 
 constexpr engine::TransactionScope kReadOnly{.mode = engine::TransactionScope::Mode::kRead};
 
@@ -55,11 +48,33 @@ CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
 absl::Status CommandExecutor::Execute(const Command& command, Outcome& outcome) {
   if (command.wait > absl::ZeroDuration()) return AwaitElement(command, outcome);
   if (command.kind == Command::Kind::kRead) return Read(command, outcome);
+  if (forwarder_->has_predecessors()) {
+    return AwaitOrForward(command, ApplyInOrder(command, {.on_full = OnFull::kWait}, outcome),
+                          outcome);
+  }
   return writer_.Execute(command, outcome, [&](absl::StatusOr<Written>* written) {
-    if (written->ok()) return Conclude(command, AwaitAck(**written), outcome);
-    if (!forwarder_->Takes(written->status(), command.timeout)) return written->status();
-    return TakeOutcome(forwarder_->Await(command), outcome);
+    return AwaitOrForward(command, std::move(*written), outcome);
   });
+}
+
+absl::Status CommandExecutor::AwaitOrForward(const Command& command,
+                                             absl::StatusOr<Written>&& written, Outcome& outcome) {
+  if (written.ok()) return Conclude(command, AwaitAck(*written), outcome);
+  if (!forwarder_->Takes(written.status(), command.timeout)) return written.status();
+  return TakeOutcome(forwarder_->Await(command), outcome);
+}
+
+std::optional<uint64_t> CommandExecutor::GateAfterPredecessor() const {
+  const std::optional<WriteId> predecessor = forwarder_->PredecessorForThisThread();
+  return predecessor ? GateAfter(writer_, forwarder_->session(), *predecessor) : 0;
+}
+
+absl::StatusOr<Written> CommandExecutor::ApplyInOrder(const Command& command, WriteMode mode,
+                                                      Outcome& outcome) {
+  const std::optional<uint64_t> gate = GateForThisThread();
+  if (!gate) return NotMaster();
+  mode.gate = *gate;
+  return writer_.Apply(command, mode, outcome);
 }
 
 [[gnu::noinline]] absl::Status CommandExecutor::AwaitElement(const Command& command,
@@ -107,12 +122,13 @@ AsyncOperation CommandExecutor::Begin(const Command& command, Async::Done<Outcom
     return OperationOf(absl::OkStatus());
   }
   absl::StatusOr<Written> written =
-      writer_.Apply(command, {.on_full = OnFull::kRefuse, .defer_send = true}, outcome);
+      ApplyInOrder(command, {.on_full = OnFull::kRefuse, .defer_send = true}, outcome);
   if (forwarder_->Takes(written.status(), command.timeout)) {
     auto answer = [acks = acks_, delivery, permit = *std::move(permit),
                    done = std::move(done)](absl::StatusOr<Outcome> forwarded) mutable {
       acks->AnswerWith(std::move(permit), std::move(done), std::move(forwarded), delivery);
     };
+    // Only a command that holds up no later write waits out the master's back-pressure.
     const OnFull on_full = MayBeOvertaken(command) ? OnFull::kWait : OnFull::kRefuse;
     return OperationOf(forwarder_, forwarder_->Begin(command, on_full, std::move(answer)));
   }

@@ -4,6 +4,9 @@
 //   Begin ───┘    │               └▶ AckWaiter ─▶ callback thread
 //                 └ not the master ─▶ Forwarder ─▶ ForwardServer of the master
 //
+// When the node becomes master, a thread goes on forwarding until the node has executed all the
+// writes that this thread has forwarded (forward/write_order.h).
+//
 // A command with a `wait`, such as a blocking pop, takes this path once per attempt (wait_loop.h).
 //
 // Thread-safety: thread-safe.
@@ -15,6 +18,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include "absl/status/statusor.h"
 #include "engine/concurrency/clock.h"
@@ -96,10 +100,21 @@ class CommandExecutor {
   // These methods expose the steps of Execute() to the class Transactions.
   Ack default_ack() const { return default_ack_; }
   Writer& writer() { return writer_; }
+  // Returns the WriteMode::gate for the calling thread's next write. Returns nullopt if the write
+  // must be forwarded, because it would overtake an earlier write of the thread.
+  std::optional<uint64_t> GateForThisThread() const {
+    return forwarder_->has_predecessors() ? GateAfterPredecessor() : 0;
+  }
   absl::StatusOr<Receipt> AwaitAck(Written& written);
   absl::Status NotMaster() const { return port_.NotMaster(); }
 
  private:
+  std::optional<uint64_t> GateAfterPredecessor() const;
+  // Like Writer::Apply(), but obeys GateForThisThread().
+  absl::StatusOr<Written> ApplyInOrder(const Command& command, WriteMode mode, Outcome& outcome);
+  // Completes Execute() by waiting for the Ack, or by forwarding a write that this node has refused.
+  absl::Status AwaitOrForward(const Command& command, absl::StatusOr<Written>&& written,
+                              Outcome& outcome);
   absl::Status Read(const Command& command, Outcome& outcome);
   // Implements Execute() for a command that waits for an element, such as a blocking pop.
   absl::Status AwaitElement(const Command& command, Outcome& outcome);

@@ -118,10 +118,13 @@ absl::Status Transactions::RunReadOnly(Call& call) {
 
 absl::StatusOr<Written> Transactions::RunOnMaster(Call& call, absl::Duration timeout,
                                                   OnFull on_full) {
+  const std::optional<uint64_t> gate = ports_.commands.GateForThisThread();
+  if (!gate) return ports_.commands.NotMaster();
   const bool waits = on_full == OnFull::kWait && timeout > absl::ZeroDuration();
   Command command{.ack = call.options.ack, .timeout = timeout};
   return ports_.commands.writer().Apply(command,
                                         {.on_full = waits ? OnFull::kWait : OnFull::kRefuse,
+                                         .gate = *gate,
                                          .defer_send = !waits,
                                          .from_source = call.from_source},
                                         [&](const Admitted& admitted) {
