@@ -32,6 +32,13 @@ std::pair<int, int> CrowdAt(const Site& site, const std::vector<Site>& voters, N
 
 }  // namespace
 
+bool AwaitsRemoval(NodeId self, const Configuration& members, const AutopilotOptions& options,
+                   absl::FunctionRef<bool(const Member&)> is_up) {
+  // A change in progress may need this node for its quorum, even if that change removes the node.
+  return members.Find(self) != nullptr &&
+         (members.joint() || members.size() > options.min_members) && members.IsCommitQuorum(is_up);
+}
+
 std::vector<ConfigurationChange> Autopilot::Propose(const Configuration& members, MonoTime now) {
   assert(!members.joint());
   std::vector<ConfigurationChange> changes;
@@ -58,7 +65,7 @@ std::vector<ConfigurationChange> Autopilot::Propose(const Configuration& members
       });
   const bool gives_votes = (!awaits || watched_ || members.size() > 1) && !may_be_replaced;
   for (const auto& [link, node] : links_) {
-    if (!node.opened.autopilot || members.Find(node.id) != nullptr) continue;
+    if (!node.opened.autopilot || node.leaving || members.Find(node.id) != nullptr) continue;
     if (KeepsUp(link, now) && gives_votes) propose(Promotion(members, node, now), node);
     if (awaits) propose({.kind = ChangeRequest::Kind::kAddReader, .name = node.name}, node);
   }
@@ -68,6 +75,10 @@ std::vector<ConfigurationChange> Autopilot::Propose(const Configuration& members
   for (const Member& member : members.members) {
     if (DownFor(member, now) >= options_.autopilot->remove_after)
       propose({.kind = ChangeRequest::Kind::kRemove, .name = member.name}, member);
+  }
+  for (const auto& [link, node] : links_) {
+    if (node.leaving && members.Find(node.id) != nullptr)
+      propose({.kind = ChangeRequest::Kind::kRemove, .name = node.name}, node);
   }
   return changes;
 }

@@ -11,6 +11,7 @@
 //     else on a more crowded host.
 //   - A member that stays down is removed, as long as min_members remain. Without this minimum, a
 //     temporary outage would shrink the group, and the returning members would not count.
+//   - A member that is leaving (Options::leaving) is removed at once, as long as min_members remain.
 // With Options::await_witness as well:
 //   - A connected node that gets no vote is recorded as a read replica for as long as it is up.
 //
@@ -28,6 +29,7 @@
 #include <optional>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "engine/concurrency/clock.h"
 #include "replication/core/master_core.h"
 #include "replication/protocol/action.h"
@@ -35,6 +37,11 @@
 #include "replication/protocol/options.h"
 
 namespace vigil::replication {
+
+// Returns true if the closing node `self` should go on waiting for the autopilot to take its vote.
+// That is pointless if the group is at min_members, or if the members that are up are no quorum.
+bool AwaitsRemoval(NodeId self, const Configuration& members, const AutopilotOptions& options,
+                   absl::FunctionRef<bool(const Member&)> is_up);
 
 class Autopilot {
  public:

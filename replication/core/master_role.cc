@@ -119,7 +119,9 @@ void MasterRole::CloseSilentLinks(MonoTime now, Actions& actions) {
 void MasterRole::OnAck(LinkId link, const ReplicaAck& ack, uint64_t last, MonoTime now,
                        Actions& actions) {
   assert(links_.contains(link));
-  core_.OnAck(links_.at(link).id, ack, now);
+  Follower& replica = links_.at(link);
+  replica.leaving = ack.leaving;
+  core_.OnAck(replica.id, ack, now);
   if (ack.epoch == core_.epoch()) RequestReadIndex(link, ack.read, last, actions);
 }
 

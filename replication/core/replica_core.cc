@@ -437,7 +437,8 @@ void ReplicaCore::Acknowledge(const LogProgressed& progress, MonoTime now, Actio
                              .formed = state_.formed && counts,
                              .round = stream_.round,
                              .read = stream_.read,
-                             .seen = stream_.seen}});
+                             .seen = stream_.seen,
+                             .leaving = options_.leaving}});
 }
 
 }  // namespace vigil::replication

@@ -110,7 +110,7 @@ MemberView ReplicationCore::ViewAt(uint64_t last) const {
           .priority = options_.priority,
           .configuration = state_.configurations.At(last),
           .history_epoch = state_.history.last_epoch(),
-          .application_healthy = !replica_.needs_repair(),
+          .application_healthy = !replica_.needs_repair() && !options_.leaving,
           .interim = is_interim(),
           .drain = master_ ? master_->drain().state() : DrainState::kNone,
           .memory_only = options_.memory_only,

@@ -36,6 +36,7 @@ struct Follower : Member {
   OpenedWith opened = {};
   uint32_t protocol = kProtocol;  // The newest protocol that the node supports.
   MonoTime rollback_until = {};   // See Options::rollback_until.
+  bool leaving = false;           // From the node's latest ReplicaAck.
 };
 
 struct ConfigurationChange {

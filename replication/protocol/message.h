@@ -67,7 +67,8 @@ struct ReplicaAck {
   uint64_t round = 0;
   // Requests a read index for the replica's reads numbered up to this value.
   uint64_t read = 0;
-  uint64_t seen = 0;  // The number of Records messages that the replica has read on this stream.
+  uint64_t seen = 0;     // The number of Records messages that the replica has read on this stream.
+  bool leaving = false;  // See Options::leaving.
 
   friend bool operator==(const ReplicaAck&, const ReplicaAck&) = default;
 };

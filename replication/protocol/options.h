@@ -45,6 +45,9 @@ struct Options {
   // option, read replicas also count for min_replicas_to_write, and are removed when they have been
   // down for remove_after.
   bool await_witness = false;
+  // True if this node is closing and will not return. The autopilot then takes the node's vote, and
+  // gives it no new one. The node also avoids the master's role, as if its application were unhealthy.
+  bool leaving = false;
   Policy policy = {};  // The policy that this node requests.
   // If true, `policy.spared` (which keys are exempt from eviction) is only the initial value for a
   // new group, and this node never asks to change the recorded value.

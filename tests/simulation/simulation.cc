@@ -26,6 +26,13 @@ std::string Folder(uint64_t seed) {
                       seed);
 }
 
+bool AwaitsRemoval(Process& process) {
+  const replication::ReplicationCore& core = process.member().core();
+  return core.options().autopilot &&
+         replication::AwaitsRemoval(process.member().view().id, core.configuration(),
+                                    *core.options().autopilot, [](const auto&) { return true; });
+}
+
 }  // namespace
 
 Simulation::Simulation(uint64_t seed, const Options& options)
@@ -238,6 +245,28 @@ void Simulation::FailDisk(Process& process) {
       /*only_syncs=*/world_.random.Uniform(2) == 0);
 }
 
+// As NodeParts::LeaveGroup. Here nodes with a disk give up their votes, too, so that more runs do.
+void Simulation::Close(Process& process, MonoTime deadline) {
+  world_.Fault("close", process.name());
+  if (AwaitsRemoval(process)) {
+    world_.Fault("leave", process.name());
+    process.member().SetLeaving(true);
+  }
+  process.monitor().AskFailover({}, deadline, /*leaving=*/true, [=, this, &process](const auto&) {
+    process.Post({}, [=, this, &process] { StopOnceRemoved(process, deadline); });
+  });
+}
+
+void Simulation::StopOnceRemoved(Process& process, MonoTime deadline) {
+  const bool leaving = process.member().core().options().leaving;
+  if (leaving && AwaitsRemoval(process) && process.clock().Mono() < deadline)
+    return process.Post(absl::Milliseconds(10),
+                        [=, this, &process] { StopOnceRemoved(process, deadline); });
+  if (!world_.calm) Stop(process, /*power=*/false);
+  // A process that the run cannot spare goes on.
+  if (process.alive()) process.member().SetLeaving(false);
+}
+
 // In one of the ways in which an application can cause it.
 void Simulation::HandOver(Process& process) {
   const MonoTime deadline = process.clock().Mono() + kChangeTimeout;
@@ -247,13 +276,7 @@ void Simulation::HandOver(Process& process) {
       process.member().SetApplicationHealthy(!process.member().view().application_healthy);
       return process.monitor().MemberChanged();
     case 1:
-      world_.Fault("close", process.name());
-      return process.monitor().AskFailover({}, deadline, /*leaving=*/true,
-                                           [this, &process](const absl::Status&) {
-                                             process.Post({}, [this, &process] {
-                                               if (!world_.calm) Stop(process, /*power=*/false);
-                                             });
-                                           });
+      return Close(process, deadline);
     default:
       world_.Fault("failover_call", process.name());
       process.monitor().AskFailover(world_.random.Uniform(2) == 0 ? "" : Any().name(), deadline,

@@ -80,6 +80,8 @@ class Simulation {
   void Pause(Process& process);
   void FailDisk(Process& process);
   void HandOver(Process& process);
+  void Close(Process& process, MonoTime deadline);
+  void StopOnceRemoved(Process& process, MonoTime deadline);
   // Either cuts `process` off, or divides the machines at random.
   void Partition(const Process& process);
   void CutOff(int machine, bool one_way);

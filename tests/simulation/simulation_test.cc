@@ -167,6 +167,13 @@ TEST(Simulation, TheAutopilotFindsRemovesAndRestoresMembers) {
   EXPECT_GT(removals, 0u);
 }
 
+TEST(Simulation, ClosingMembersGiveUpTheirVotes) {
+  uint64_t leaves = 0;
+  RunSeeds(kSlow ? 4 : 8, {"autopilot", "handovers"},
+           [&](const Outcome& outcome) { leaves += Count(outcome, "leave"); });
+  EXPECT_GT(leaves, 0u);
+}
+
 // Healing ends only when no zone has a majority.
 TEST(Simulation, TheAutopilotSpreadsVotesOverZones) {
   RunSeeds(kSlow ? 2 : 6, {"zones", "kills", "partitions"}, [](const Outcome&) {});

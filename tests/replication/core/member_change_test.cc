@@ -45,7 +45,11 @@ class Changing : public testing::Test {
   void Holds(const std::string& name, uint64_t index) {
     Step(MessageReceived{
         .link = IdOf(name).value,
-        .message = ReplicaAck{.epoch = E(2), .held = index, .durable = index, .formed = true}});
+        .message = ReplicaAck{.epoch = E(2),
+                              .held = index,
+                              .durable = index,
+                              .formed = true,
+                              .leaving = leaving_.find(name) != std::string::npos}});
   }
   void Ask(Kind kind, const std::string& name, const std::string& by = "") {
     Step(ChangeAsked{kAsked, {kind, name, by}, At(1000)});
@@ -65,6 +69,7 @@ class Changing : public testing::Test {
   TestMember a{"a"};
   std::vector<absl::Status> answers_;
   std::vector<Configuration> appended_;
+  std::string leaving_;  // The names of the nodes that are closing.
   std::function<void(Hello&)> place_ = [](Hello&) {};
 };
 
@@ -325,6 +330,28 @@ TEST_F(OnAutopilot, ANewNodeWaitsUntilAMemberThatHasJustLeftCountsAsDown) {
   Step(LinkClosed{IdOf("b").value, "reset"});
   EXPECT_EQ(RunUntil(1'800, {"c", "d"}), "abc");
   EXPECT_EQ(RunUntil(3'000, {"c", "d"}), "adc");
+}
+
+TEST_F(OnAutopilot, ALeavingMemberLosesItsVoteForGoodButNotBelowMinMembers) {
+  Follow("d");
+  ASSERT_EQ(RunUntil(2'000, {"b", "c", "d"}), "abcd");
+  leaving_ = "b";
+  EXPECT_EQ(RunUntil(2'300, {"b", "c", "d"}), "acd");
+  leaving_ = "bc";
+  const size_t changes = appended_.size();
+  EXPECT_EQ(RunUntil(9'000, {"b", "c", "d"}), "acd");
+  EXPECT_EQ(appended_.size(), changes);
+}
+
+TEST_F(OnAutopilot, AClosingNodeWaitsOnlyIfItsRemovalIsPossible) {
+  const auto waits = [&](const std::string& name, int min_members, const std::string& up) {
+    return AwaitsRemoval(IdOf(name), a->configuration(), {.min_members = min_members},
+                         [&](const Member& member) { return up.find(member.name) != up.npos; });
+  };
+  EXPECT_TRUE(waits("b", 2, "abc"));
+  EXPECT_FALSE(waits("b", 3, "abc"));
+  EXPECT_FALSE(waits("b", 2, "b")) << "no quorum";
+  EXPECT_FALSE(waits("d", 2, "abc")) << "no vote";
 }
 
 TEST_F(OnAutopilot, VotesSpreadOverZones) {

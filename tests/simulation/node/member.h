@@ -57,6 +57,11 @@ class Member final : public replication::MemberPort,
     Put(replication::DrainAsked{request});
   }
   void Detach() { Put(replication::DetachAsked{}); }
+  void SetLeaving(bool leaving) {
+    replication::Options changed = core().options();
+    changed.leaving = leaving;
+    Put(replication::OptionsChanged{changed});
+  }
   void SetApplicationHealthy(bool healthy) { publisher_.snapshot().SetApplicationHealthy(healthy); }
 
   // --- StreamEnd

@@ -41,6 +41,23 @@ TEST(TestGroup, AStoppedMasterLosesNothing) {
   EXPECT_EQ(ValueOf(group[group.WaitForMaster()]), "v");
 }
 
+TEST(TestGroup, MembersWithoutADiskGiveUpTheirVotesWhenTheyClose) {
+  Group group(6, {.configure = [](Options& options) {
+                options.autopilot.emplace();
+                options.close_timeout = 4 * kLong;
+              }});
+  const std::vector<int> replicas = group.replicas();
+  ASSERT_TRUE(group[group.master()].Set("k", "v").ok());
+  {
+    std::vector<std::jthread> closing;
+    for (const int node : {group.master(), replicas[0], replicas[1]})
+      closing.emplace_back([&old = group[node]] { EXPECT_EQ(old.Close(), absl::OkStatus()); });
+  }
+  Node& survivor = group[replicas[2]];
+  EXPECT_EQ(survivor.Set("later", "v", kSafely).status(), absl::OkStatus());
+  EXPECT_EQ(ValueOf(survivor), "v");
+}
+
 TEST(TestGroup, AMasterInAMinorityLosesItsClientsAndItsWrites) {
   Group group(5);
   Client& client = group.Connect({.timeout = kLong});

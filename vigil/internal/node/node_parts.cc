@@ -12,6 +12,7 @@
 #include "engine/rocksdb/own_files.h"
 #include "engine/snapshot/recovery.h"
 #include "engine/storage/shortage.h"
+#include "replication/core/autopilot.h"
 #include "replication/identity.h"
 #include "sentinel/protocol/event_names.h"
 #include "vigil/internal/config/headroom.h"
@@ -242,14 +243,41 @@ void NodeParts::HandOver(absl::Duration timeout) {
     shared_port->OnHandedOver(successor->address);
 }
 
+// Only a node without a data_dir gives up its vote, because its identity ends with its process. A
+// vigil-server keeps its vote, because it is expected to return under its name and address.
+bool NodeParts::AwaitsRemoval() const {
+  if (!options.autopilot || !options.data_dir.empty() || shared_port) return false;
+  const replication::MemberView view = replicator->view();
+  const std::vector<sentinel::PeerReport> peers = monitor->status().peers;
+  return replication::AwaitsRemoval(
+      view.id, view.configuration, *options.autopilot, [&](const replication::Member& member) {
+        return std::ranges::none_of(
+            peers, [&](const PeerStatus& peer) { return peer.name == member.name && peer.sdown; });
+      });
+}
+
+// Hands the master role over to a replica, and gives up this node's vote, as far as either applies.
+void NodeParts::LeaveGroup(MonoTime deadline) {
+  // A change of the members does not always wake this thread, so it polls.
+  constexpr absl::Duration kPollInterval = absl::Milliseconds(10);
+  const bool gives_up_vote = AwaitsRemoval();
+  if (gives_up_vote) {
+    replication::Options changed = ReplicationOptionsOf(*live_options->get());
+    changed.leaving = true;
+    replicator->SetOptions(changed);
+  }
+  HandOver(deadline - clock.Mono());
+  while (gives_up_vote && AwaitsRemoval() && clock.Mono() < deadline)
+    role_published_.WaitPast(role_published_.Seen(), clock.Mono() + kPollInterval);
+}
+
 // Continues the shutdown after steps 1 and 2 in EndCallbacks(). Each step stops a part that could
 // still call into the parts that are stopped later.
 absl::Status NodeParts::StopOnce() {
   const absl::Duration half = options.close_timeout / 2;
   const MonoTime halfway = clock.Mono() + (half - drained_for_);
-  // If this node is the master, hand the role over to a replica now. At this point new writes are
-  // refused, but the replicas are still connected.
-  if (started_ && handovers) HandOver((half - drained_for_) / 2);
+  // At this point new writes are refused, but the other nodes are still connected.
+  if (started_ && handovers) LeaveGroup(clock.Mono() + (half - drained_for_) / 2);
   if (started_) AwaitQuorumBeforeClose(*engine, *replicator, clock, halfway);
   if (shortage_ != nullptr) {
     if (started_) AwaitEndOfShortage(*engine, *shortage_, clock, halfway);

@@ -188,6 +188,9 @@ class NodeParts {
 
  private:
   absl::Status StopOnce();
+  // Returns true while this node, which is closing, should wait for the autopilot to take its vote.
+  bool AwaitsRemoval() const;
+  void LeaveGroup(MonoTime deadline);
   void HandOver(absl::Duration timeout);
   absl::Status OpenEngine(const OpenStorage& open_storage, const Limit& limit);
   absl::Status SetDamagedDataAside(const absl::Status& damage, const Limit& limit);
