@@ -3,7 +3,7 @@
 // (protocol.md, "Upgrades").
 //
 //   protocol of each node   7 7 7    8 7 7    8 8 8    rollback windows end
-//   records in the log      ... only formats of protocol 7 ... | configuration: 8 | formats of 8
+//   records in the log      ... only formats of protocol 8 ... | configuration: 9 | formats of 9
 //
 // The protocol is part of the configuration, so it survives restarts and failovers. In every log,
 // that configuration precedes all records of the new protocol. Code that writes or sends a new

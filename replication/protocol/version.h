@@ -9,10 +9,10 @@
 
 namespace vigil::replication {
 
-inline constexpr uint32_t kProtocol = 8;
+inline constexpr uint32_t kProtocol = 9;
 
-// The oldest protocol that a group may use: that of version 0.4.
-inline constexpr uint32_t kOldestProtocol = 7;
+// The oldest protocol that a group may use: that of version 0.5.
+inline constexpr uint32_t kOldestProtocol = 8;
 
 // The protocol that this build announces: kProtocol.
 uint32_t OwnProtocol();

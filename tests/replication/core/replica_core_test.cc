@@ -879,7 +879,7 @@ TEST_F(ReplicaTest, DoesNotFollowAGroupFromBeforeVersion04) {
   Receive(welcome);
   EXPECT_EQ(Find<Persist>(actions), nullptr);
   EXPECT_NE(Find<CloseLink>(actions), nullptr);
-  EXPECT_NE(core.refusal().find("Finish the upgrade with 0.4 first"), std::string::npos);
+  EXPECT_NE(core.refusal().find("Finish the upgrade with 0.5 first"), std::string::npos);
 }
 
 TEST_F(ReplicaTest, StoppedInMidSyncItDropsWhatIsStaged) {
