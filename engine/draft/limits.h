@@ -77,13 +77,6 @@ inline absl::Status CheckDeclared(const KeyName& key, int databases) {
                                                : NoSuchDatabase(key.database, databases);
 }
 
-// Returns the error for a cache write while the group's protocol version is too old for caches.
-[[gnu::cold, gnu::noinline]] inline absl::Status CachesNotAllowedError() {
-  return absl::UnavailableError(
-      "the group cannot share caches while it may be rolled back to version 0.4; run `vigil-cli "
-      "upgrade finish`");
-}
-
 [[gnu::cold, gnu::noinline]] inline absl::Status CheckTtl(absl::Duration ttl) {
   if (ttl > absl::ZeroDuration()) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat(

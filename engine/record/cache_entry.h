@@ -22,9 +22,6 @@
 
 namespace vigil::engine {
 
-// The lowest group protocol version that allows cache entries and invalidations to be written.
-inline constexpr uint32_t kProtocolWithCaches = 8;
-
 // A placeholder that means "the log index of the record that stores this value". A write does not
 // know its own index yet, so it stores the placeholder. Readers replace the placeholder by the
 // key's version, which is that index.

@@ -20,7 +20,6 @@ namespace {
 static_assert(kOwnIndex == Draft::kVersionNotKnownYet);
 
 bool MayUseCaches(Invocation& op) {
-  if (!op.limits().formats.Allows(kProtocolWithCaches)) op.Fail(CachesNotAllowedError());
   for (size_t i = 0; i < op.key_count(); ++i) {
     if (op.key(i).database != kCacheDatabase)
       op.Fail(absl::InvalidArgumentError("the key is not one of a cache"));

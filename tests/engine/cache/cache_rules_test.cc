@@ -148,17 +148,6 @@ std::vector<CacheWrite> OneWriteOfEachCacheRule() {
           CacheWrite::Set("k", {})};
 }
 
-TEST_F(EngineCache, NothingIsWrittenUntilTheGroupsProtocolHasCaches) {
-  for (const uint32_t protocol : {0u, kProtocolWithCaches - 1, kProtocolWithCaches}) {
-    engine_->SetLimits(16, 100, 100, {protocol});
-    for (const CacheWrite& write : OneWriteOfEachCacheRule()) {
-      EXPECT_EQ(Try(write.command()),
-                protocol == kProtocolWithCaches ? absl::OkStatus() : CachesNotAllowedError());
-    }
-  }
-  EXPECT_EQ(engine_->last_index(), 4u);
-}
-
 TEST_F(EngineCache, NothingIsWrittenOnAReplica) {
   engine_->CloseGate();
   for (const CacheWrite& write : OneWriteOfEachCacheRule())

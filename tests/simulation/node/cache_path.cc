@@ -42,7 +42,6 @@ bool CachePath::reaches_master() const {
 }
 
 absl::Status CachePath::CheckDeliverable() const {
-  if (!limits().is_shared) return engine::CachesNotAllowedError();
   return LacksQuorum() ? NoQuorumError() : absl::OkStatus();
 }
 
@@ -78,12 +77,6 @@ AsyncOperation CachePath::Begin(const Command& command, Done<internal::Outcome> 
 
 void CachePath::Execute(const Command& command, const Answered& done) {
   with_.host.Observe();
-  const replication::Configuration* const members =
-      with_.world.checks.tree.LastConfiguration(with_.member.branch());
-  if (members != nullptr && members->protocol < engine::kProtocolWithCaches) {
-    with_.world.checks.Fail("cache: " + with_.host.name() +
-                            " sends a write that its group does not know yet");
-  }
   internal::Outcome outcome;
   const absl::StatusOr<Written> written =
       with_.writes.writer().Apply(command, {.on_full = OnFull::kRefuse}, outcome);

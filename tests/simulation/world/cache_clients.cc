@@ -339,7 +339,6 @@ void CacheClients::CheckAtEnd() {
   }
   if (!Await("cache: a call never ends", [&] { return last_calls_ == 0 && group.IsLevel(); }))
     return;
-  CheckProtocol(processes_[0]->member().branch());
   for (const auto& [id, application] : applications_) {
     for (const auto& [name, ref] : application.caches) {
       const CacheStatus status = ref->service->StatusOf(*ref->cache);
@@ -357,19 +356,6 @@ bool CacheClients::Await(const char* otherwise, absl::FunctionRef<bool()> done) 
     world_.scheduler.RunUntil(world_.scheduler.now() + absl::Milliseconds(50), is_violated);
   }
   return !is_violated();
-}
-
-void CacheClients::CheckProtocol(const Branch& branch) {
-  uint32_t protocol = 0;
-  world_.checks.tree.ForEach(branch, [&](const Position& at, const engine::RecordView& record) {
-    if (record.type == engine::RecordType::kConfiguration)
-      protocol = replication::DecodeConfiguration(record.value)->protocol;
-    engine::ForEachEffect(record, [&](const engine::RecordView& effect) {
-      if (!IsOfCache(effect) || protocol >= engine::kProtocolWithCaches) return;
-      world_.checks.Fail(absl::StrCat("cache: the record at ", ToString(at),
-                                      " is too new for protocol ", protocol));
-    });
-  });
 }
 
 void CacheClients::Fail(const Application& application, const std::string& what) {

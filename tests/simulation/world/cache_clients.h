@@ -7,7 +7,6 @@
 //     instant in which it began, or in which a load of one of its keys ended in its process.
 //   - A call fails only with the loader's error, or when a load outlasts the call's time-out.
 //   - After the healing, the living processes deliver all their invalidations, and then keep none.
-//   - The log has nothing of a cache before the group's protocol allows that.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_CACHE_CLIENTS_H_
@@ -73,7 +72,6 @@ class CacheClients {
                                              const Command& command);
 
   bool Await(const char* otherwise, absl::FunctionRef<bool()> done);
-  void CheckProtocol(const Branch& branch);
   void Fail(const Application& application, const std::string& what);
 
   World& world_;

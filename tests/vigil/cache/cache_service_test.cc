@@ -287,20 +287,6 @@ TEST_F(CacheInVirtualTime, UnloadingTheMarksBringsNoInvalidatedFillBack) {
   EXPECT_EQ(Get(), "load 2");
 }
 
-TEST_F(CacheInVirtualTime, AtTheProtocolOfVersion04NothingIsSentAndValuesLiveForSeconds) {
-  node_.allowed.is_shared = false;
-  options_.stale_if_error = absl::Hours(1);
-  EXPECT_EQ(Get(), "load 1");
-  node_.Pass(absl::Seconds(4));
-  EXPECT_EQ(Get(), "load 1");
-  node_.Pass(absl::Seconds(1));
-  const Result result = BeginGet();
-  EndLoad(1, absl::InternalError(""));
-  EXPECT_EQ(*result, "INTERNAL");
-  EXPECT_TRUE(node_.messages.empty());
-  EXPECT_THAT(node_.warnings, ElementsAre(HasSubstr("vigil-cli upgrade finish")));
-}
-
 // --- Invalidations
 
 class CacheInvalidation : public CacheInVirtualTime, public testing::WithParamInterface<int> {

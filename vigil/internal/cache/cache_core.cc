@@ -38,13 +38,7 @@ bool IsUnparsable(const KeyRead& read, const CacheEntry& entry) {
 }  // namespace
 
 CacheLimits CacheLimits::OfNode(const engine::WriteLimits& limits, size_t max_memory) {
-  // Loaded values are shared with the other nodes only if the group's protocol version supports
-  // caches. Assume that it does while the version is still unknown (0). This is safe because the
-  // node then has no log position either. A value that is loaded without a log position is never
-  // sent to the master, and becomes invalid once the node has a position.
-  return {.is_shared = limits.formats.group_protocol == 0 ||
-                       limits.formats.Allows(engine::kProtocolWithCaches),
-          .pending_bytes_max =
+  return {.pending_bytes_max =
               max_memory == 0 ? size_t{64} << 20 : std::max<size_t>(max_memory / 16, 1 << 20),
           .batch_bytes_max = std::min(kBatchBytesMax, limits.record_bytes_max / 2),
           .max_key_bytes = limits.max_key_bytes,
@@ -196,11 +190,6 @@ void CacheCore::Finish(Load& load, absl::StatusOr<CacheEntry> loaded, const Cach
   }
   backoffs_.erase(hash);
   loaded->load_index = load.stamp.end.index;
-  if (!limits.is_shared) {
-    const WallTime last = After(now, kUnsharedTtlMax);
-    loaded->fresh_until = std::min(loaded->fresh_until, last);
-    loaded->expires_at = std::min(loaded->expires_at, last);
-  }
   load.result = std::make_shared<const CacheEntry>(*std::move(loaded));
   NoteChange(hash);
   AddFill(load, **load.result, limits, now);
@@ -222,7 +211,7 @@ void CacheCore::AddFill(const Load& load, SharedEntry entry, const CacheLimits& 
                    .expires_at = std::max(load.stale_until, After(now, absl::Seconds(1)))});
   }
   pending_.Add({&load.cache, load.key, load.stamp, std::move(entry), load.claim != 0},
-               /*is_local=*/!limits.is_shared || !load.stamp.end.epoch, limits.pending_bytes_max);
+               /*is_local=*/!load.stamp.end.epoch, limits.pending_bytes_max);
 }
 
 void CacheCore::Abandon(Load& load) {

@@ -36,7 +36,7 @@
 
 namespace vigil {
 
-// The limits that currently apply to caches, given the options and the group's protocol.
+// The limits that currently apply to caches, given the options.
 struct CacheLimits {
   // Batches of fills are kept small, because they delay the application's forwarded writes.
   static constexpr size_t kBatchBytesMax = 256 << 10;
@@ -45,10 +45,6 @@ struct CacheLimits {
   // Returns an error if `key`, a full key in kCacheDatabase, is too long.
   absl::Status CheckKey(std::string_view key) const;
 
-  // False while the group uses the protocol of version 0.4. In that case no fills are sent, and
-  // other nodes cannot invalidate a value. Each value therefore lives for at most
-  // CacheCore::kUnsharedTtlMax.
-  bool is_shared = true;
   size_t pending_bytes_max = 16 << 20;
   size_t batch_bytes_max = kBatchBytesMax;  // A larger fill is sent in a batch of its own.
   size_t max_key_bytes = engine::WriteLimits().max_key_bytes;
@@ -91,8 +87,6 @@ struct CacheDecision {
 
 class CacheCore {
  public:
-  static constexpr absl::Duration kUnsharedTtlMax = absl::Seconds(5);
-
   explicit CacheCore(uint64_t seed) : pending_(seed) {}
 
   // --- Reads.

@@ -88,10 +88,7 @@ absl::Status CacheService::ObserveForClient(const Command& read, Outcome& outcom
   if (!queries.ok()) return queries.status();
   absl::Status status = absl::CancelledError("the node is closing");
   WithBackend([&](CacheBackend& backend) {
-    status = backend.limits().is_shared
-                 ? absl::OkStatus()
-                 : absl::UnimplementedError(engine::CachesNotAllowedError().message());
-    if (!status.ok()) return;
+    status = absl::OkStatus();
     const LogEnd end = backend.log_end().value();
     const WallTime now = backend.clock().Wall();
     // Handle one query at a time, so that a client cannot make this node hold many copies of a
@@ -177,13 +174,7 @@ void CacheService::Finish(absl::Span<const std::shared_ptr<Load>> loads,
     }
   };
   const auto finish = [&](CacheBackend& backend) {
-    const CacheLimits limits = backend.limits();
-    end_all(limits, backend.clock());
-    if (!limits.is_shared && !has_warned_.exchange(true)) {
-      backend.Warn(absl::StrCat(engine::CachesNotAllowedError().message(),
-                                ". Until then each process caches for itself, for ",
-                                absl::FormatDuration(CacheCore::kUnsharedTtlMax), " at most"));
-    }
+    end_all(backend.limits(), backend.clock());
     SendFills();
     ScheduleTick(backend.clock().Mono() + kSweepPeriod);
   };
@@ -240,8 +231,7 @@ void CacheService::WakeCallersOf(Load& load) {
 // --- Claims
 
 void CacheService::Claim(const std::shared_ptr<Load>& load, std::function<void(bool)> done) {
-  if (!load->stamp.end.epoch || !backend_.limits().is_shared || !backend_.reaches_master())
-    return done(true);
+  if (!load->stamp.end.epoch || !backend_.reaches_master()) return done(true);
   uint64_t owner = 0;
   {
     const MutexLock lock(mu_);

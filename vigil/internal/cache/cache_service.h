@@ -69,8 +69,8 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
   absl::StatusOr<std::shared_ptr<NamedCache>> Register(std::string_view name);
   CacheStatus StatusOf(const NamedCache& cache) const;
   std::vector<CacheStatus> status() const;
-  // Answers a client's kObserveRule read from this node's data. Returns kUnimplemented if the group
-  // does not share caches yet, or if the client uses the format of a later version.
+  // Answers a client's kObserveRule read from this node's data. Returns kUnimplemented if the client
+  // uses the format of a later version.
   absl::Status ObserveForClient(const Command& read, Outcome& outcome);
 
   // --- For CacheCall.
@@ -126,7 +126,6 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
   CacheBackend& backend_;
   const CallGuard guard_;
   CallbackGate gate_;  // Prevents the use of backend_ after Stop().
-  std::atomic<bool> has_warned_{false};
   std::atomic<uint64_t> last_call_{0};
   std::atomic<bool> stopped_{false};  // Written only while mu_ is held.
 

@@ -53,8 +53,7 @@ struct Observation {
 Observation Observe(const engine::CacheReader& data, const LogEnd& end, const CacheQuery& query,
                     WallTime now);
 
-// The name of the read that carries a client's queries. The engine has no operation of this name,
-// so a master of version 0.4 answers with kInvalidArgument.
+// The name of the read that carries a client's queries. The engine has no operation of this name.
 inline constexpr internal::RuleId kObserveRule = "cache.observe";
 
 // These functions encode and decode the `value` of a kObserveRule read and its result. The result

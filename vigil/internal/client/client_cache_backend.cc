@@ -19,7 +19,7 @@ constexpr size_t kQueriesBytesMax = 256 << 10;
 // Estimates the master's limits from the size of the largest write that the group accepts. If the
 // estimate is too high, the master refuses the value.
 CacheLimits ClientCacheBackend::limits() const {
-  CacheLimits limits{.is_shared = is_shared_};
+  CacheLimits limits;
   if (const uint64_t most = parts_.poller().command_bytes_max(); most != 0) {
     limits.max_value_bytes = std::min<size_t>(most, 4 * limits.max_value_bytes);
     limits.batch_bytes_max = std::min<size_t>(most / 2, limits.batch_bytes_max);
@@ -51,13 +51,9 @@ std::vector<Observation> ClientCacheBackend::AskMaster(absl::Span<const CacheQue
   absl::Status asked;
   while (asked.ok() && seen.size() < queries.size())
     asked = AskOnce(queries.subspan(seen.size()), seen);
-  // Record whether the group supports shared caches. If it does not, the master answers with
-  // kUnimplemented, or with kInvalidArgument if it runs version 0.4.
-  if (asked.ok() || absl::IsInvalidArgument(asked) || absl::IsUnimplemented(asked))
-    is_shared_ = asked.ok();
   if (!asked.ok()) ask_again_ns_ = (clock_.Mono() + kObserveTimeout).ns;
   const bool was_cut_off = is_cut_off_.exchange(!asked.ok());
-  if (!was_cut_off && !asked.ok() && is_shared_ && !absl::IsCancelled(asked))
+  if (!was_cut_off && !asked.ok() && !absl::IsCancelled(asked))
     Warn(absl::StrCat("the caches of this client work without the group for now: ",
                       asked.message()));
   seen.resize(queries.size(), WithoutMaster());

@@ -61,7 +61,6 @@ class ClientCacheBackend final : public CacheBackend {
   std::atomic<bool> is_cut_off_{false};
   // While the client is cut off, the monotonic time at which it may contact the master again.
   std::atomic<int64_t> ask_again_ns_{0};
-  std::atomic<bool> is_shared_{true};
 };
 
 }  // namespace vigil

@@ -19,7 +19,6 @@ bool NodeCacheBackend::reaches_master() const {
 }
 
 absl::Status NodeCacheBackend::CheckDeliverable() const {
-  if (!limits().is_shared) return engine::CachesNotAllowedError();
   return LacksQuorum() ? NoQuorumError() : absl::OkStatus();
 }
 
