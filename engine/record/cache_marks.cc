@@ -22,11 +22,20 @@ struct MarkTable {
 // caches. Each invalidation is stored as a *mark*, which is its log index. A full bucket drops its
 // oldest mark. A key's mark only serves to reject a value that was being loaded during the
 // invalidation, so small buckets suffice. The marks of tags and caches are checked when an entry is
-// read, so they should last longer. All tables together take less than 500 KB.
+// read, so they should last longer. These sizes do not include overflow buckets.
 MarkTable TableOf(CacheScope scope) {
   if (scope == CacheScope::kTag) return {1024, 16};
   if (scope == CacheScope::kCache) return {kClearBuckets, 16};
   return {1024, 4};
+}
+
+uint8_t OverflowBucketsFor(size_t max_memory) {
+  // An upper bound of the memory of all tables, if they are full and no bucket is sealed. Giving
+  // each bucket one more overflow bucket takes as much again.
+  constexpr size_t kTablesBytes = 512 << 10;
+  const size_t tables = (max_memory == 0 ? size_t{512} << 20 : max_memory) / 16 / kTablesBytes;
+  // A single overflow bucket would hold no more marks than the sealed bucket.
+  return tables < 3 ? 0 : static_cast<uint8_t>(std::min<size_t>(tables - 1, UINT8_MAX));
 }
 
 // Calls visit(hash, index) for each listed mark. Returns the floor, which is the mark of all
@@ -34,7 +43,8 @@ MarkTable TableOf(CacheScope scope) {
 // in the bucket can be higher.
 template <typename Visit>
 uint64_t VisitBucket(const KeyState& bucket, Visit visit) {
-  const std::string_view bytes = bucket.value;
+  std::string_view bytes = bucket.value;
+  if (OverflowBucketsOf(bucket) != 0) bytes.remove_suffix(1);
   if (bytes.size() % kMarkBytes != kFloorBytes) return bucket.version;
   const auto index_at = [&](size_t at) {
     const uint64_t index = LoadLittleEndian<8>(bytes.data() + at);
@@ -67,14 +77,18 @@ MarkId MarkId::Of(std::string_view key) {
           HashKey(kCacheDatabase, key, /*seed=*/0)};
 }
 
-BucketKey::BucketKey(const MarkId& mark) {
+BucketKey::BucketKey(const MarkId& mark, uint8_t overflow_buckets) {
+  const size_t buckets = TableOf(mark.scope).buckets;
   std::ranges::copy(kMarkPrefix, bytes_.begin());
   bytes_[5] = static_cast<char>(mark.scope);
-  StoreLittleEndian<2>(mark.hash % TableOf(mark.scope).buckets, &bytes_[6]);
+  StoreLittleEndian<2>(mark.hash % buckets, &bytes_[6]);
+  if (overflow_buckets == 0) return;
+  bytes_[kBytes] = static_cast<char>(mark.hash / buckets % overflow_buckets);
+  ++size_;
 }
 
 std::optional<size_t> ClearBucketOf(std::string_view own_key) {
-  if (own_key.size() != 8 || !own_key.starts_with(kMarkPrefix) ||
+  if (own_key.size() != BucketKey::kBytes || !own_key.starts_with(kMarkPrefix) ||
       own_key[5] != static_cast<char>(CacheScope::kCache))
     return std::nullopt;
   return LoadLittleEndian<2>(&own_key[6]) % kClearBuckets;
@@ -106,6 +120,31 @@ std::string WithMark(const KeyState& bucket, const MarkId& mark) {
   StoreLittleEndian<8>(floor, bytes.data());
   AppendFixed64(mark.hash, bytes);
   AppendFixed64(kOwnIndex, bytes);
+  return bytes;
+}
+
+uint8_t OverflowBucketsOf(const KeyState& bucket) {
+  const bool is_sealed = bucket.value.size() % kMarkBytes == kFloorBytes + 1;
+  return is_sealed ? static_cast<uint8_t>(bucket.value.back()) : 0;
+}
+
+std::optional<std::string> SealedIfFull(const KeyState& bucket, const MarkId& mark,
+                                        size_t max_memory) {
+  const uint8_t overflow_buckets = OverflowBucketsFor(max_memory);
+  if (overflow_buckets == 0 || mark.scope == CacheScope::kCache ||
+      bucket.value.size() != kFloorBytes + kMarkBytes * TableOf(mark.scope).marks)
+    return std::nullopt;
+  // Encode the marks again to replace the placeholders, as WithMark() does.
+  std::string bytes(kFloorBytes, '\0');
+  bool is_listed = false;
+  const uint64_t floor = VisitBucket(bucket, [&](uint64_t hash, uint64_t index) {
+    is_listed |= hash == mark.hash;
+    AppendFixed64(hash, bytes);
+    AppendFixed64(index, bytes);
+  });
+  if (is_listed) return std::nullopt;
+  StoreLittleEndian<8>(floor, bytes.data());
+  bytes.push_back(static_cast<char>(overflow_buckets));
   return bytes;
 }
 

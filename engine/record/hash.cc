@@ -1,6 +1,7 @@
 #include "engine/record/hash.h"
 
 #define XXH_INLINE_ALL
+#include "engine/record/cache_marks.h"
 #include "engine/record/databases.h"
 #include "xxhash.h"
 
@@ -10,7 +11,9 @@ uint64_t HashKey(uint8_t database, std::string_view key, uint64_t seed) {
   // Multiplying by a large odd constant gives each database a very different seed.
   seed += database * 0x9E3779B97F4A7C15u;
   const uint64_t hash = XXH3_64bits_withSeed(key.data(), key.size(), seed);
-  if (!IsPageDatabase(database) || key.size() < kCollectionIdBytes) return hash;
+  if (database < kPageDatabaseBit || key.size() <= kCollectionIdBytes) return hash;
+  if (database == kOwnDatabase && !key.starts_with(kMarkPrefix)) return hash;
+  static_assert(BucketKey::kBytes == kCollectionIdBytes);
   constexpr uint64_t kShardBits = ~uint64_t{0} << 48;
   return (hash & ~kShardBits) |
          (XXH3_64bits_withSeed(key.data(), kCollectionIdBytes, seed) & kShardBits);

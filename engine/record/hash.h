@@ -15,7 +15,8 @@
 namespace vigil::engine {
 
 // The same key has different hashes in different databases. All pages of one collection get the
-// same shard bits, so that one lock covers them.
+// same shard bits, so that one lock covers them. So do a bucket of invalidation marks and its
+// overflow buckets (cache_marks.h).
 uint64_t HashKey(uint8_t database, std::string_view key, uint64_t seed);
 
 // `shards` is a power of two, up to 2^16.

@@ -46,7 +46,10 @@ namespace vigil::engine {
     // Check for an unloaded data set under the shard's lock. Otherwise the shard could be replaced
     // by an empty one after the check, and an invalidation would be missed.
     if (data_.unloaded()) return kUnknownMark;
-    return FindMark(StateOf(shard.FindStored(hash, kOwnDatabase, key)), mark.hash);
+    const KeyState bucket = StateOf(shard.FindStored(hash, kOwnDatabase, key));
+    return LookUpMark(bucket, mark, [&](std::string_view overflow) {
+      return StateOf(shard.FindStored(data_.Hash(kOwnDatabase, overflow), kOwnDatabase, overflow));
+    });
   });
 }
 

@@ -31,10 +31,14 @@ void TryBucket(std::string_view bytes) {
   const engine::KeyState after{.value = written, .version = 101};
   Require(written.size() <= 8 + 16 * 16, "a bucket is bounded");
   Require(engine::FindMark(after, mark.hash) >= after.version, "the new mark is there");
+  const auto sealed = engine::SealedIfFull(before, mark, /*max_memory=*/0);
   for (size_t at = 0; at + 8 <= bytes.size(); at += 8) {
     const uint64_t hash = engine::LoadLittleEndian<8>(bytes.data() + at);
     Require(hash == mark.hash || engine::FindMark(after, hash) >= engine::FindMark(before, hash),
             "no mark falls");
+    Require(!sealed || engine::FindMark({.value = *sealed, .version = 101}, hash) ==
+                           engine::FindMark(before, hash),
+            "a seal changes no mark");
   }
 }
 

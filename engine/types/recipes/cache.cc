@@ -27,13 +27,14 @@ bool MayUseCaches(Invocation& op) {
   return op.ok();
 }
 
-KeyState BucketOf(Invocation& op, const MarkId& mark) {
-  return op.draft().Read(op.workspace().locks().Find(kOwnDatabase, BucketKey(mark)));
+KeyState ReadBucket(Invocation& op, const BucketKey& key) {
+  return op.draft().Read(op.workspace().locks().Find(kOwnDatabase, key));
 }
 
 uint64_t MarkOfKey(Invocation& op, const KeyRef& key) {
   const MarkId mark = MarkId::Of(key.key);
-  return FindMark(BucketOf(op, mark), mark.hash);
+  return LookUpMark(ReadBucket(op, BucketKey(mark)), mark,
+                    [&](const BucketKey& overflow) { return ReadBucket(op, overflow); });
 }
 
 // Records that `key` is invalidated at this write's log index. The mark is stored even if memory is
@@ -41,7 +42,17 @@ uint64_t MarkOfKey(Invocation& op, const KeyRef& key) {
 void LeaveMark(Invocation& op, const KeyRef& key) {
   if (!op.MayWrite()) return;
   const MarkId mark = MarkId::Of(key.key);
-  op.draft().PutOwn(BucketKey(mark), WithMark(BucketOf(op, mark), mark));
+  const KeyState bucket = ReadBucket(op, BucketKey(mark));
+  uint8_t overflow_buckets = OverflowBucketsOf(bucket);
+  if (overflow_buckets == 0 && op.limits().formats.Allows(kProtocolWithOverflowBuckets)) {
+    if (const auto sealed = SealedIfFull(bucket, mark, op.workspace().max_memory())) {
+      op.draft().PutOwn(BucketKey(mark), *sealed);
+      overflow_buckets = OverflowBucketsOf({.value = *sealed});
+    }
+  }
+  const BucketKey target(mark, overflow_buckets);
+  op.draft().PutOwn(target,
+                    WithMark(overflow_buckets == 0 ? bucket : ReadBucket(op, target), mark));
 }
 
 // Returns the header of the command's value, or nullopt if the rule has failed.

@@ -157,6 +157,28 @@ TEST_F(EngineCacheAfterAClear, ARewindTakesBackALaterClear) {
   EXPECT_EQ(MarkOf(EntryKey("new")), 0u);
 }
 
+TEST_F(EngineCacheAfterAClear, ARewindTakesBackASealAndAFullSyncCarriesOne) {
+  const uint64_t common = Invalidate(NeighboursOf(TagKey("t")));
+  const auto master = Replace();
+  ASSERT_TRUE(engine_->Apply(master->ReadLog(1, 1 << 20)->records).ok());
+  engine_->OpenGate({});
+  Invalidate({TagKey("t")});
+  RewindTo(*master, common);
+  EXPECT_EQ(MarkOf(TagKey("t")), 0u);
+
+  engine_->OpenGate({});
+  const uint64_t mark = Invalidate({TagKey("t")});
+  options_.max_memory = 1 << 20;  // The replica itself would seal no bucket.
+  const auto successor = Replace();
+  StageSnapshotOf(*successor);
+  ASSERT_TRUE(engine_->CommitStaging({}).ok());
+  EXPECT_EQ(MarkOf(TagKey("t")), mark);
+  engine_->OpenGate({});
+  const uint64_t later = Invalidate({TagKey("t")});
+  EXPECT_EQ(MarkOf(TagKey("t")), later);
+  EXPECT_EQ(MarkOf(NeighboursOf(TagKey("t"))[0]), common);
+}
+
 TEST_F(EngineCacheAfterAClear, NoMarkIsKnownWhileTheDataAreUnloaded) {
   engine_->CloseGate();
   ASSERT_TRUE(engine_->Sync().ok());

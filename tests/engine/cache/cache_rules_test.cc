@@ -100,6 +100,50 @@ TEST_F(EngineCache, NoPolicyEvictsAMark) {
 
 // --- Claims
 
+class EngineCacheBesideAnother : public EngineCache {
+ protected:
+  // Invalidates `count` keys or tags of another cache. Returns how many of 1000 keys or tags of
+  // this cache count as invalidated afterwards.
+  int OutdatedBy(CacheScope scope, int count) {
+    std::vector<std::string> names;
+    for (int i = 1; i <= count; ++i) {
+      names.push_back(CacheKeyOf("other", scope, std::to_string(i)));
+      if (i % 1000 == 0) Invalidate(std::exchange(names, {}));
+    }
+    int outdated = 0;
+    for (int i = 0; i < 1000; ++i)
+      outdated += MarkOf(CacheKeyOf(kCacheName, scope, std::to_string(i))) != 0;
+    return outdated;
+  }
+};
+
+TEST_F(EngineCacheBesideAnother, ManyInvalidationsOutdateFewEntriesAndLoads) {
+  EXPECT_LE(OutdatedBy(CacheScope::kTag, 200'000), 50);
+  EXPECT_LE(OutdatedBy(CacheScope::kEntry, 40'000), 50);
+}
+
+TEST_F(EngineCacheBesideAnother, FullTablesTakeAtMostASixteenthOfTheLimit) {
+  options_.max_memory = 24 << 20;
+  engine_->SetOptions(options_);
+  const size_t before = engine_->status().memory.used_bytes;
+  EXPECT_GT(OutdatedBy(CacheScope::kTag, 70'000), 950);
+  EXPECT_GT(OutdatedBy(CacheScope::kEntry, 30'000), 950);
+  EXPECT_GT(OutdatedBy(CacheScope::kCache, 2'000), 950);
+  EXPECT_LE(engine_->status().memory.used_bytes - before, options_.max_memory / 16);
+}
+
+TEST_F(EngineCacheBesideAnother, NoBucketIsSealedUntilTheUpgradeIsFinished) {
+  engine_->SetLimits(16, 1 << 10, 1 << 20, {kProtocolWithOverflowBuckets - 1});
+  EXPECT_GT(OutdatedBy(CacheScope::kEntry, 12'000), 950);
+}
+
+TEST_F(EngineCache, AMarkInAnOverflowBucketRefusesAnEarlierLoad) {
+  const uint64_t began = Invalidate(NeighboursOf(EntryKey("k")));
+  Invalidate({EntryKey("k")});
+  EXPECT_FALSE(Do(CacheWrite::Fill("k", {.load_index = began})));
+  EXPECT_TRUE(Fill("k", "v"));
+}
+
 TEST_F(EngineCache, AClaimHasOneOwnerUntilItIsReleased) {
   EXPECT_TRUE(Do(CacheWrite::Claim("k", 1, 0, kClaimMs)));
   EXPECT_FALSE(Do(CacheWrite::Claim("k", 2, 1, kClaimMs)));

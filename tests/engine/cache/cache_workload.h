@@ -1,6 +1,6 @@
 // CacheWorkload: random writes of one cache, and what a reader must find after them.
 //
-// It has so few keys that no bucket of marks overflows. No entry expires.
+// Only the tag's bucket overflows, and it never drops the tag's mark. No entry expires.
 #ifndef VIGIL_TESTS_ENGINE_CACHE_CACHE_WORKLOAD_H_
 #define VIGIL_TESTS_ENGINE_CACHE_CACHE_WORKLOAD_H_
 
@@ -35,7 +35,10 @@ class CacheWorkload {
       const std::string target = kind < 3 ? ClearKey() : kind < 5 ? TagKey("t") : key;
       marks_[target] = index;
       entries_.erase(target);
-      return CacheWrite::Invalidate({target});
+      std::vector<std::string> targets;
+      if (kind == 4) targets = NeighboursOf(target);
+      targets.push_back(target);
+      return CacheWrite::Invalidate(targets);
     }
     CacheEntry entry{.load_index = index - 1 - random.Uniform(std::min<uint64_t>(index, 30)),
                      .value = std::to_string(index)};

@@ -3,6 +3,7 @@
 #define VIGIL_TESTS_ENGINE_CACHE_CACHE_WRITES_H_
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,6 +30,19 @@ inline std::string TagKey(std::string_view tag) {
   return CacheKeyOf(kCacheName, CacheScope::kTag, tag);
 }
 inline std::string ClearKey() { return CacheKeyOf(kCacheName, CacheScope::kCache); }
+
+// Returns enough keys or tags of another cache to fill the bucket that has the mark of `key`.
+inline const std::vector<std::string>& NeighboursOf(const std::string& key) {
+  thread_local std::map<std::string, std::vector<std::string>> known;
+  std::vector<std::string>& neighbours = known[key];
+  const MarkId mark = MarkId::Of(key);
+  for (int i = 0; neighbours.size() < (mark.scope == CacheScope::kEntry ? 4u : 16u); ++i) {
+    const std::string other = CacheKeyOf("neighbours", mark.scope, std::to_string(i));
+    if (std::string_view(BucketKey(MarkId::Of(other))) == BucketKey(mark))
+      neighbours.push_back(other);
+  }
+  return neighbours;
+}
 
 struct CacheWrite {
   // `keys` are in kCacheDatabase. The other functions take the application's key.

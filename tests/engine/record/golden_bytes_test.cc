@@ -57,6 +57,14 @@ TEST(GoldenBytes, OfAnEntryOfACache) {
   EXPECT_EQ(CacheEntry{Kind::kTombstone}.Encode()[0], 3);
 }
 
+TEST(GoldenBytes, OfASealedBucketAndItsOverflowBuckets) {
+  const MarkId mark{CacheScope::kEntry, 70 * 1024 + 5};
+  const std::string full(8 + 4 * 16, 'x');
+  EXPECT_EQ(SealedIfFull({.value = full}, mark, 512 << 20), full + char{63});
+  EXPECT_EQ(absl::BytesToHexString(std::string(std::string_view{BucketKey(mark, 63)})),
+            "6d61726b2f00050007");
+}
+
 TEST(GoldenBytes, OfMarksAndTheirBuckets) {
   const auto describe = [](CacheScope scope, std::string_view rest) {
     const std::string key = CacheKeyOf("c", scope, rest);

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/command/cache_update.h"
+#include "tests/engine/cache/cache_writes.h"
 #include "tests/simulation/checks/convergence.h"
 #include "vigil/internal/cache/cache_call.h"
 #include "vigil/internal/cache/invalidating_write.h"
@@ -56,6 +57,23 @@ std::vector<std::string> TagsOf(const std::string& key) {
   const int tag = (key.back() - '0') % 3;
   if (tag == 0) return {};
   return {absl::StrCat("t", tag)};
+}
+
+// Checks that no bucket of marks was sealed while the group could still be rolled back.
+void CheckSeals(World& world, const Branch& branch) {
+  uint32_t protocol = 0;
+  world.checks.tree.ForEach(branch, [&](const Position& at, const engine::RecordView& record) {
+    if (record.type == engine::RecordType::kConfiguration)
+      protocol = replication::DecodeConfiguration(record.value)->protocol;
+    engine::ForEachEffect(record, [&](const engine::RecordView& effect) {
+      if (effect.database != engine::kOwnDatabase || !IsOfCache(effect) ||
+          engine::OverflowBucketsOf({.value = effect.value}) == 0)
+        return;
+      ++world.faults["cache_sealed_bucket"];
+      if (protocol < engine::kProtocolWithOverflowBuckets)
+        world.checks.Fail("cache: a bucket is sealed during an upgrade, at " + ToString(at));
+    });
+  });
 }
 
 }  // namespace
@@ -253,6 +271,13 @@ void CacheClients::ChangeSource(Application& application) {
                                : ref.cache->entry_prefix + key;
   const bool sets = kind >= 10;
   const uint64_t version = fresh_.Tick();
+  // Sometimes another cache fills the bucket of the mark, so that the bucket overflows.
+  if (version % 16 == 0 && application.process.caches().CheckDeliverable().ok()) {
+    const auto crowd = engine::CacheWrite::Invalidate(engine::NeighboursOf(name));
+    Command crowding = crowd.command();
+    crowding.timeout = kCacheTimeout;
+    application.process.caches().Send(crowding, [](const auto&) {});
+  }
   std::string changed;
   for (const auto& [each, before] : InvalidationOf(application, name).versions) {
     source_[each] = version;
@@ -339,6 +364,7 @@ void CacheClients::CheckAtEnd() {
   }
   if (!Await("cache: a call never ends", [&] { return last_calls_ == 0 && group.IsLevel(); }))
     return;
+  CheckSeals(world_, processes_[0]->member().branch());
   for (const auto& [id, application] : applications_) {
     for (const auto& [name, ref] : application.caches) {
       const CacheStatus status = ref->service->StatusOf(*ref->cache);
