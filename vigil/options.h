@@ -281,8 +281,8 @@ struct Options {
   // writes at the limit.
   //
   // The default is kCacheEntries, which evicts no keys, or kNoEviction if there is no max_memory.
-  // However, a group or data_dir may remember a policy that can evict any key, such as the default
-  // of version 0.4. In that case a node that is opened with a max_memory defaults to kS3Fifo.
+  // However, a group or data_dir may remember a policy that can evict any key. In that case a
+  // node that is opened with a max_memory defaults to kS3Fifo.
   // MemoryStatus::policy names the policy in force.
   std::optional<Eviction> eviction = {};
 

@@ -582,14 +582,14 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
   // The stored entries of all caches. They do not count as `keys`.
   uint64_t cache_entries = 0;
   // Distinguishes groups that have the same name. A failover does not change the id. Empty if the
-  // node has not joined a group yet, or runs release 0.4.
+  // node has not joined a group yet.
   std::string group_id = {};
   // How many witnesses (witness.h) this node currently hears from. A vigil-server's sentinels are
   // witnesses.
   int witnesses = 0;
   // How many witnesses must agree on a failover. The node learns this number from the witnesses,
   // and assumes 1 until it has heard from a witness. The value is 0 if the group does not rely on
-  // witnesses, or if the node runs release 0.4.
+  // witnesses.
   int witnesses_needed = 0;
   // How many callers this node's own port has refused for a wrong or missing credential.
   // Refusals on a Redis port are counted separately, as acl_access_denied_auth in INFO.

@@ -125,9 +125,7 @@ struct Command {
     kCall = 2,
     kWait = 3,
     kTouch = 4,
-    // The next three kinds implement the leases that GetOrLoad used in version 0.4.
-    kLease = 5,
-    kFill = 6,
+    // The numbers 5 and 6 are reserved.
     kRevokePrefix = 7,
     kCacheFills = 8,
   };

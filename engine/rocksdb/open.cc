@@ -224,12 +224,7 @@ absl::Status OfUnknownFormat(const std::string& dir, const std::string& format) 
 
 absl::Status CheckFormatName(const std::string& dir, const std::string& format) {
   if (format == schema::kFormatNow) return absl::OkStatus();
-  if (format != schema::kFormatBefore04) return OfUnknownFormat(dir, "format " + format);
-  return absl::FailedPreconditionError(
-      absl::StrCat("data_dir '", dir, "' is of format ", format,
-                   ", which Vigil wrote before version 0.4. It is not damaged, and nothing was "
-                   "changed. Finish the upgrade with 0.4 first: start 0.4 on all nodes, and run "
-                   "`vigil-cli upgrade finish`. If this is a backup, restore it with 0.4"));
+  return OfUnknownFormat(dir, "format " + format);
 }
 
 // Returns true if one of RocksDB's tools, or another machine, has the database open. RocksDB

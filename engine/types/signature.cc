@@ -95,10 +95,6 @@ bool FitsKind(const internal::Command& command) {
     }
     case kCall:
       return fits("sbi");
-    case kLease:
-      return fits("i");
-    case kFill:
-      return fits("ibi");
     case kCacheFills:
       return fits("iii");
     case kWait:

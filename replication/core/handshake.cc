@@ -114,11 +114,7 @@ std::variant<Welcome, Refused> DecideHandshake(const Hello& hello, const Handsha
                  .rewind = rewind,
                  .from = resumed ? hello.staged->last : common,
                  .target = facts.last_index,
-                 .nonce = hello.nonce,
-                 // Only version 0.4 reads this flag. If it is set, such a replica takes part in
-                 // consistency checks, but without a disk it may also refuse a full sync for lack
-                 // of memory. So clear the flag for that case, at the price of the checks.
-                 .takes_digests = !(full && hello.opened.memory_only)};
+                 .nonce = hello.nonce};
 }
 
 }  // namespace vigil::replication

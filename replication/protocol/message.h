@@ -96,8 +96,7 @@ struct Welcome {
   uint64_t nonce = 0;    // Copied from Hello::nonce.
   uint64_t keys = 0;     // Full sync: the approximate number of entries, or 0 if unknown.
   engine::SnapshotCursor snapshot_begin;  // Full sync: where the snapshot starts.
-  uint64_t hash_seed = 0;      // Full sync: the seed of the hash that orders the entries.
-  bool takes_digests = false;  // Read only by version 0.4 replicas (see handshake.cc).
+  uint64_t hash_seed = 0;  // Full sync: the seed of the hash that orders the entries.
 };
 
 struct Refused {

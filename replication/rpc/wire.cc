@@ -34,7 +34,7 @@ VIGIL_PROTO_FIELDS(v1::FromReplica, ONE_OF(hello, value, Hello), ONE_OF(ack, val
 
 VIGIL_PROTO_FIELDS(v1::Welcome, F(epoch), F(lineage), F(history), F(configurations), F(full),
                    F(resumed), F(rewind), F(from), F(target), F(nonce), F(keys),
-                   AS(walk_begin, snapshot_begin), F(hash_seed), F(takes_digests))
+                   AS(walk_begin, snapshot_begin), F(hash_seed))
 VIGIL_PROTO_FIELDS(v1::Refused, F(promise), F(why), F(old_copy))
 VIGIL_PROTO_FIELDS(v1::Entries, F(records), F(at), F(floor))
 VIGIL_PROTO_FIELDS(v1::EntriesEnd, F(last))

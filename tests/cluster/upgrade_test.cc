@@ -122,7 +122,7 @@ TEST_F(RollingUpgrade, TheFormatGateOpensWhenItIsFinishedAndStaysOpen) {
   EXPECT_TRUE(allows_new_formats());
 }
 
-TEST_F(RollingUpgrade, FromBeforeVersion04IsRefusedAndChangesNoFile) {
+TEST_F(RollingUpgrade, FromBeforeVersion05IsRefusedAndChangesNoFile) {
   old_protocol_ = replication::kOldestProtocol - 1;
   ports_.resize(1);
   StartOld(0);

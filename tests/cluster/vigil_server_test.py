@@ -115,9 +115,6 @@ class OneServer(Test):
         server.stop(signal.SIGTERM)
         self.assertEqual(systemd.recv(1000), b"STOPPING=1\n")
         self.assertFalse((server.folder / "pid").exists())
-        # As a crash of version 0.4 within REPLICAOF NO ONE can leave it.
-        data = server.folder / f"vigil-{server.port}"
-        data.rename(f"{data}.new")
         self.assertEqual(server.start().ready().redis.get("key"), "value")
         server.redis.shutdown()
         self.assertEqual(server.wait(), 0)
@@ -204,7 +201,7 @@ class DataThatAreThere(Test):
         self.assertEqual(server.redis.info()["rdb_last_save_time"],
                          int((server.folder / "dump.rdb").stat().st_mtime))
         replica = self.replica(server).start().ready()  # it would have newer data than the file
-        until(lambda: "replicated" in (server.folder / f"vigil-{server.port}/placement").read_text())
+        until(lambda: "peer" in (server.folder / f"vigil-{server.port}/placement").read_text())
         server.stop(signal.SIGTERM)
         for log in server.folder.glob("vigil-*/data/*.log"):
             log.unlink()

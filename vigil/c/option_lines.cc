@@ -14,7 +14,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "vigil/c/owner_lock.h"
-#include "vigil/internal/former_names.h"
 #include "vigil/internal/option_table.h"
 
 namespace vigil::c {
@@ -128,7 +127,6 @@ absl::Status ParseLines(const std::string& text, auto parse) {
     std::pair<std::string, std::string> words =
         absl::StrSplit(lines[i], absl::MaxSplits(absl::ByAnyChar(" \t"), 1));
     absl::StripAsciiWhitespace(&words.second);
-    UpdateSpelling(words.first, words.second);
     // Refuse an empty value. It most likely comes from an unset variable, and an empty data_dir
     // would silently disable persistence.
     const Allowed allowed =

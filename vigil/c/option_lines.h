@@ -30,7 +30,7 @@ struct NodeConfig {
   std::string HostLines() const;
 
   // The text of `options`, which is sent to the process that runs a shared node. It omits
-  // log_descriptor, which is local, and the options in Sharing, which version 0.4 cannot parse.
+  // log_descriptor and the options in Sharing, which are not options of the node.
   std::string lines;
   Options options;
   // The directory of the node's lock file and Unix socket: data_dir or socket_dir. Empty if neither

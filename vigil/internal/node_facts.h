@@ -55,8 +55,7 @@ struct NodeFacts {
   // by a forced recovery.
   uint64_t recovery = 0;
 
-  // Free text that the node's server attaches to its answers (SharedPort::note). Empty for version
-  // 0.4.
+  // Free text that the node's server attaches to its answers (SharedPort::note).
   std::string note = {};
 
   // The remaining fields are set only for the local node.

@@ -276,18 +276,9 @@ Probes Membership::Probe(const PlacementDriver::Query& query) {
     if (!server || process_.stopping().stop_requested()) continue;
     if (const auto answer = proven.find(address); answer != proven.end()) {
       NodeFacts node = answer->second;
-      // A server sends its ServerFacts in the `note` of its answer to the probe. Vigil 0.4 sends no
-      // note, so log in to such a server and read its INFO instead.
-      //
-      // Logging in reveals the password. The dialled address may belong to an impostor that has
-      // relayed the probe to a real server. So log in at the address that the authenticated answer
-      // contains. Use the dialled address only if an operator has named it.
-      const auto trusted =
-          address == query.operators_master ? server : Endpoint::Parse(node.address);
-      if (node.note.empty())
-        node.note = (trusted ? LogIn(*trusted) : std::nullopt)
-                        .value_or(ServerFacts{.loading = true})
-                        .ToNote();
+      // A server sends its ServerFacts in the `note` of its answer to the probe. The note is empty
+      // while the server is starting.
+      if (node.note.empty()) node.note = ServerFacts{.loading = true}.ToNote();
       facts = ServerFacts::FromNote(std::move(node));
     } else if (address == query.operators_master && address == own.replicaof) {
       facts = LogIn(*server);

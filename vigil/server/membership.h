@@ -76,7 +76,7 @@ class Membership final : private PlacementDriver::Host {
   void Review();
   void FollowRenewal(const NodeStatus& status);
   // Gets a server's facts by logging in to its Redis port. This is needed if the server is a real
-  // Redis, runs version 0.4, or has a secret that this node lacks.
+  // Redis, or has a secret that this node lacks.
   std::optional<ServerFacts> LogIn(const Endpoint& server);
   absl::Status WarnOnce(const std::string& what, absl::Status status);
 

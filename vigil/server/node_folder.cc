@@ -129,18 +129,7 @@ absl::Status NodeFolder::Acquire(const Config& config) {
   stores_ = !config.wants_no_disk();
   absl::Status status = AdoptOtherPort(config);
   if (status.ok()) status = AdoptRestoredData();
-  if (status.ok() && !IsThere(path_)) {
-    if (IsThere(Sibling(".new") / "placement")) {
-      // Version 0.4 replaced a server's folder in two steps: it moved the old folder away, and then
-      // renamed the sibling ".new" into its place. A server of that version has stopped between the
-      // two steps, so do the second step now.
-      std::error_code error;
-      fs::rename(Sibling(".new"), path_, error);
-      status = FileStatus(path_, error);
-    } else if (stores_) {
-      status = CheckOtherPorts(config);
-    }
-  }
+  if (status.ok() && !IsThere(path_) && stores_) status = CheckOtherPorts(config);
   if (!status.ok()) return status;
   if (stores_) return Create();
   if (!IsThere(path_ / "data")) return absl::OkStatus();
@@ -155,8 +144,7 @@ absl::Status NodeFolder::Acquire(const Config& config) {
 absl::Status NodeFolder::AdoptOtherPort(const Config& config) const {
   const Addresses addresses(config);
   const NodeFolder other(addresses.other_port());
-  if (addresses.other_port() == 0 || IsThere(path_) || IsThere(Sibling(".new")) ||
-      IsLocked(other.path_))
+  if (addresses.other_port() == 0 || IsThere(path_) || IsLocked(other.path_))
     return absl::OkStatus();
   std::error_code error;
   const auto move = [&error](const fs::path& from, const fs::path& to) {
@@ -220,10 +208,9 @@ bool NodeFolder::IsBlank(const NodeFolder& other, const Config& config) const {
 absl::Status NodeFolder::CheckOtherPorts(const Config& config) const {
   const std::string own = path_.filename();
   for (const std::string& name : NamesIn(path_.parent_path())) {
-    const std::string stem = name.substr(0, name.rfind(".new"));
     // Skip everything except unused server folders that may have data. A folder is unused if it has
     // the file `placement` but no lock, because a server takes the lock before it saves that file.
-    if (!stem.starts_with("vigil-") || !ParseInteger(stem.substr(6)) ||
+    if (!name.starts_with("vigil-") || !ParseInteger(name.substr(6)) ||
         !IsThere(fs::path(name) / "placement") || IsLocked(name) ||
         IsBlank(NodeFolder(fs::path(name)), config))
       continue;

@@ -29,8 +29,8 @@ std::vector<std::string> ServersOfGroup(const Placement& placement) {
   const PlacementState& state = placement.state();
   std::vector<std::string> servers = {state.address, state.master};
   for (const auto& [name, address] : state.peers) servers.push_back(address);
-  // If the server had peers, also add the addresses from its config files, because version 0.4
-  // saved only the peers' names.
+  // If the server had peers, also add the addresses from its config files, because a peer may be
+  // known only by its name.
   if (const auto& hints = placement.settings().hints; !state.peers.empty())
     servers.insert(servers.end(), hints.begin(), hints.end());
   std::erase(servers, "");

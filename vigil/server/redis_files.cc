@@ -242,17 +242,11 @@ absl::Status AdoptRedisFiles(const Options& node, const PlacementState& placemen
   const std::string folder = fs::path(node.data_dir).parent_path();
   SeenFiles seen(config);
   WriteAofGuard(config, context.process);
-  // Also record the guard file as seen. The guard is a dummy append-only file that keeps Redis from
-  // starting empty (outdated_aof.h). If the guard were not in the list, Vigil 0.4 would mistake it
-  // for new data after a downgrade, and refuse to start.
-  std::vector<std::string> listed = files;
-  if (const std::string& aof = config.Text("appendfilename"); IsAofGuard(aof))
-    listed.push_back(aof);
   std::error_code none;
   const bool has_files = fs::exists(node.data_dir, none) && !fs::is_empty(node.data_dir, none);
   if (!has_files && node.join.empty() && placement_state.master.empty()) {
     if (absl::Status s = CheckAofIsNotMissing(config); !s.ok()) return s;
-    if (absl::Status s = seen.Save(listed); !s.ok() || files.empty()) return s;
+    if (absl::Status s = seen.Save(files); !s.ok() || files.empty()) return s;
     return MakeDataDir(node, /*replaces=*/false, context);
   }
   std::vector<std::string> replaced = files;
@@ -272,7 +266,7 @@ absl::Status AdoptRedisFiles(const Options& node, const PlacementState& placemen
     }
     // Record the files as seen. Ignore a failure if the server has data, so that it can start on a
     // full disk.
-    const absl::Status saved = seen.Save(listed);
+    const absl::Status saved = seen.Save(files);
     return has_data ? absl::OkStatus() : saved;
   }
   // Somebody has replaced a Redis file, and the server has data of its own. Restore from the new
@@ -303,7 +297,7 @@ absl::Status AdoptRedisFiles(const Options& node, const PlacementState& placemen
   }
   context.process.Warn(dump + " has been replaced, so the server restores it");
   if (auto s = MakeDataDir(node, /*replaces=*/true, context); !s.ok()) return s;
-  return seen.Save(listed);  // Record the file as seen, or the next start would restore it again.
+  return seen.Save(files);  // Record the file as seen, or the next start would restore it again.
 }
 
 absl::Status ReplaceDamagedData(const Options& node, const PlacementState& placement_state,

@@ -47,7 +47,6 @@ inline constexpr char kStagedPrefix[] = "staged-";
 
 inline constexpr char kFormat[] = "format";
 inline constexpr char kFormatNow[] = "7";
-inline constexpr char kFormatBefore04[] = "6";  // The format before version 0.4, which is refused.
 inline constexpr char kSuperblock[] = "superblock";
 
 inline std::string EncodeU64(uint64_t value) {

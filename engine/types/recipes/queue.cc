@@ -322,7 +322,7 @@ void QueueExtend(Invocation& op, Jobs& jobs) {
   op.out.Add(job.has_value());
 }
 
-// Arguments: id. Result: always true, which version 0.4 expects.
+// Arguments: id. Result: always true.
 void QueueCancel(Invocation& op, Jobs& jobs) {
   const std::optional<JobState> job = jobs.Find(op.in.String());
   if (!job) return op.Fail(absl::NotFoundError("the queue has no such job"));

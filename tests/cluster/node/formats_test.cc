@@ -143,7 +143,6 @@ void ExpectCachesOfFormats(Node& node) {
 
 void ExpectFormatsReadable(const std::filesystem::path& original) {
   SCOPED_TRACE(original.string());
-  const bool has_caches = original.filename() != "0.4";
   const TempDir copy;
   std::filesystem::copy(original, copy.path(), std::filesystem::copy_options::recursive);
   const size_t index = std::filesystem::exists(original / "a") ? 0 : 1;
@@ -153,7 +152,7 @@ void ExpectFormatsReadable(const std::filesystem::path& original) {
   LiveNode member(options);
   ASSERT_EQ(member.status(), absl::OkStatus());
   ExpectDataOfFormats(*member);
-  if (has_caches) ExpectCachesOfFormats(*member);
+  ExpectCachesOfFormats(*member);
   EXPECT_EQ(member->status().kind, MemberKind::kMember);
   EXPECT_EQ(member->status().members.size(), 2u);
 
@@ -163,7 +162,7 @@ void ExpectFormatsReadable(const std::filesystem::path& original) {
   LiveNode restored(alone);
   ASSERT_EQ(restored.status(), absl::OkStatus());
   ExpectDataOfFormats(*restored);
-  if (has_caches) ExpectCachesOfFormats(*restored);
+  ExpectCachesOfFormats(*restored);
   EXPECT_TRUE(restored->Set("new", "v", {.ack = Ack::kDisk}).ok());
 }
 

@@ -14,7 +14,7 @@ constexpr size_t kOldLimit = 1 << 20;
 constexpr size_t kRaisedLimit = 8 << 20;
 constexpr int kKeysBeyondOldLimit = 30;
 
-// The group records the same policy as one of version 0.4 with only a max_memory.
+// The group records a policy that can evict any key.
 void EvictKeysAtOldLimit(Options& options) {
   options.max_memory = kOldLimit;
   options.eviction = Eviction::kS3Fifo;

@@ -204,10 +204,6 @@ TEST(RocksDbDirectory, OfALaterFormatIsRefusedAndLeftAlone) {
   ExpectRefusedAndLeftAlone("8", "reads format 7 only");
 }
 
-TEST(RocksDbDirectory, FromBeforeVersion04IsRefusedAndLeftAlone) {
-  ExpectRefusedAndLeftAlone("6", "Finish the upgrade with 0.4 first");
-}
-
 // Creates the directory `dir`, or uses it if it exists.
 using CreatesDirectory = absl::Status (*)(const std::string& dir);
 

@@ -871,7 +871,7 @@ TEST_F(NewReplica, RefusesAGroupWhoseMembersAreNotThoseOfItsOptions) {
             "options of this node say a at a:1, b at b:1, c at c:1");
 }
 
-TEST_F(ReplicaTest, DoesNotFollowAGroupFromBeforeVersion04) {
+TEST_F(ReplicaTest, DoesNotFollowAGroupFromBeforeVersion05) {
   Configuration group = Group(3);
   group.protocol = kOldestProtocol - 1;
   Welcome welcome = Full();

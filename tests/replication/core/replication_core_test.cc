@@ -244,7 +244,7 @@ TEST(Promotion, AnEpochWithoutARecordLeavesNothingBehind) {
   EXPECT_EQ(core.on_disk.history, H({{1, 1}, {3, 11}}));
 }
 
-TEST(Promotion, AmongRecordsFromBeforeVersion04RecordsTheProtocolOf04) {
+TEST(Promotion, AmongRecordsFromBeforeVersion05RecordsTheProtocolOf05) {
   MemberState state = Formed("a", H({{1, 1}}), E(1));
   Configuration replayed = Group(3);
   replayed.protocol = kOldestProtocol - 1;

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "vigil/internal/control/live_options.h"
-#include "vigil/internal/former_names.h"
 
 namespace vigil {
 namespace {
@@ -70,15 +69,6 @@ TEST(OptionTable, ErrorsSayWhatIsAllowed) {
     EXPECT_TRUE(absl::IsInvalidArgument(status)) << name << " " << text;
     EXPECT_THAT(status.ToString(), testing::HasSubstr(error));
   }
-}
-
-TEST(FormerNames, AreSentAndAClientShowsTheCurrentOnes) {
-  const OptionTexts texts = FormatOptions({.max_key_bytes = 7, .max_value_bytes = 8});
-  const OptionTexts sent = WithFormerNames(texts);
-  EXPECT_EQ(sent.at("key_bytes_max"), "7");
-  EXPECT_EQ(sent.at("value_bytes_max"), "8");
-  EXPECT_EQ(sent.size(), texts.size());
-  EXPECT_EQ(WithCurrentNames(sent), texts);
 }
 
 TEST(LiveOptions, OneBadValueChangesNothing) {

@@ -92,13 +92,9 @@ TEST_F(Calls, AreAppliedOnceAndReachTheAckOfTheirBody) {
   }
 }
 
-TEST_F(Calls, ThatNeedACombinedAckAreRefusedUntilTheUpgradeIsFinished) {
-  const auto call = [&](uint32_t protocol) {
-    group_[0].engine->SetLimits(16, 1 << 10, 1 << 20, {protocol});
-    return nodes_[0]->Call("count", {"n"}, "", {.ack = Ack::Replicas(2), .timeout = kLong});
-  };
-  EXPECT_EQ(call(7).status().code(), absl::StatusCode::kUnavailable);
-  const auto called = call(8);
+TEST_F(Calls, ReachACombinedAck) {
+  const auto called =
+      nodes_[0]->Call("count", {"n"}, "", {.ack = Ack::Replicas(2), .timeout = kLong});
   ASSERT_TRUE(called.ok()) << called.status();
   EXPECT_EQ(called->value, "1");
   EXPECT_EQ(called->receipt.reached.replicas(), 2);

@@ -148,21 +148,6 @@ TEST(OptionLines, ReachEveryKindOfOption) {
   EXPECT_EQ(options.security.tls->key_file, "key.pem");
 }
 
-TEST(OptionLines, TheNamesOfVersion04MeanTheSame) {
-  const Options options = ParseOptionLines(R"(
-      key_bytes_max 7
-      value_bytes_max 8
-      async_operations_max 9
-      tls_authority_file ca.pem
-      on_storage_failure go-on-in-memory)")
-                              .value();
-  EXPECT_EQ(options.max_key_bytes, 7u);
-  EXPECT_EQ(options.max_value_bytes, 8u);
-  EXPECT_EQ(options.max_async_operations, 9u);
-  EXPECT_EQ(options.security.tls->ca_file, "ca.pem");
-  EXPECT_EQ(options.on_storage_failure, OnStorageFailure::kContinueInMemory);
-}
-
 TEST(OptionLines, GiveClientsTheirSecrets) {
   const auto clients =
       ParseOptionLines("read_only_secret a\nread_write_secret b\nadmin_secret c")->security.clients;

@@ -29,6 +29,7 @@ PlacementState State() {
           .down_after = absl::Milliseconds(7500)};
 }
 
+// Version 0.5 may have left such a file as it was.
 TEST(GoldenBytes, APlacementStateOfVersion04IsRead) {
   for (const auto& [lines, requested] :
        {std::pair("undecided yes\ndetached yes\nyoung yes\n", false),
@@ -48,7 +49,7 @@ TEST(GoldenBytes, TheMasterOfAVoterOfVersion04GetsNoPasswordWithoutAProof) {
       "");
 }
 
-TEST(GoldenBytes, TheNewLinesOfAPlacementStateAreCommentsToVersion04) {
+TEST(GoldenBytes, OfAPlacementState) {
   PlacementState state = State();
   state.operators_master = "c:3";
   state.requested = true;
@@ -61,8 +62,11 @@ TEST(GoldenBytes, TheNewLinesOfAPlacementStateAreCommentsToVersion04) {
                                        "#+ left 7\n"
                                        "#+ peer \"d-4\" \"d:4\"\n"
                                        "ordered yes\nreplicated yes\ndown-after 7.5s\n");
-  EXPECT_EQ(state.Encode(), text);
-  EXPECT_EQ(PlacementState::Decode({"placement", text}).value(), state);
+  EXPECT_EQ(PlacementState::Decode({"placement", text}).value(), state) << "as 0.5 writes it";
+  EXPECT_EQ(state.Encode(),
+            kHead + std::string("operators-master \"c:3\"\nbackup-ms 5\nleft 7\n"
+                                "peer \"d-4\" \"d:4\"\nordered yes\ndown-after 7.5s\n"));
+  EXPECT_EQ(PlacementState::Decode({"placement", state.Encode()}).value(), state);
 }
 
 TEST(GoldenBytes, OfTheNoteOfAServer) {

@@ -37,16 +37,6 @@ absl::StatusOr<DeleteManyResult> Store::DeletePrefix(std::string_view prefix,
   if (options.database == kProtectedDatabase) {
     return absl::InvalidArgumentError("keys of the protected database are deleted only by name");
   }
-  // This step is for a master of version 0.4, whose GetOrLoad loads a missing key from the
-  // application's database and then stores the key. The scan below cannot find a key that is still
-  // being loaded, so its outdated value would appear after the delete. Make the master discard the
-  // running loads of keys with this prefix.
-  const auto revoked = internal::Access::Execute<Receipt>(
-      *this, internal::Request({.kind = internal::Command::Kind::kRevokePrefix,
-                                .key = {prefix, {options.database}},
-                                .timeout = options.timeout}));
-  if (!revoked.ok()) return revoked.status();
-
   // Catch up with the master before scanning, because a lagging replica would miss the newest keys.
   // An empty delete returns the end of the master's log, and a read of a nonexistent key then waits
   // until this node has reached that position.

@@ -10,7 +10,6 @@
 #include "engine/concurrency/mutex.h"
 #include "vigil/internal/client/client_parts.h"
 #include "vigil/internal/config/option_files.h"
-#include "vigil/internal/former_names.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/internal/tasks/exit_hook.h"
 #include "vigil/internal/write/transaction_impl.h"
@@ -222,10 +221,17 @@ class ClientImpl final : public Client {
       return client_.Call({node_}, admin::SetOptionsRequest{options}, client_.timeout_).status();
     }
     absl::StatusOr<OptionTexts> ConfigGet() const override {
-      const absl::StatusOr<OptionTexts> sent =
+      absl::StatusOr<OptionTexts> sent =
           client_.Ask({node_}, admin::GetOptionsRequest{}, &admin::GetOptionsReply::options);
       if (!sent.ok()) return sent.status();
-      return WithCurrentNames(*sent);
+      // A node of version 0.5 sends three options under other names.
+      for (const auto& [theirs, ours] :
+           {std::pair<std::string, std::string>{"key_bytes_max", "max_key_bytes"},
+            {"value_bytes_max", "max_value_bytes"},
+            {"async_operations_max", "max_async_operations"}}) {
+        if (auto option = sent->extract(theirs)) sent->emplace(ours, std::move(option.mapped()));
+      }
+      return sent;
     }
 
    private:

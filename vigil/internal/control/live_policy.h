@@ -5,7 +5,7 @@
 // uses the group's limits. Overruled options are reported as warnings.
 //
 // A node that was opened with a max_memory and has no `eviction` inherits from its group: it uses
-// kS3Fifo if the group's policy evicts any key, as version 0.4 did, and otherwise kCacheEntries.
+// kS3Fifo if the group's policy evicts any key, and otherwise kCacheEntries.
 //
 // Thread-safety: thread-safe, but Tick() has one caller at a time. No method waits for the disk or
 // the network. A call that changes the engine's eviction policy visits every key.

@@ -68,7 +68,7 @@ struct NodeReport {
   bool leads = false;
   uint64_t protocol = 0;  // The newest protocol version that the node supports.
   // True if the group lets a single member become master without a majority, and so cannot honour a
-  // quorum Ack. Version 0.4 always reports false.
+  // quorum Ack.
   bool refuses_quorum_acks = false;
 };
 

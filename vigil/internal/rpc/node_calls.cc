@@ -10,7 +10,6 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
 #include "vigil/internal/cache/cache_service.h"
-#include "vigil/internal/former_names.h"
 #include "vigil/internal/option_table.h"
 #include "vigil/internal/rpc/dry_run.h"
 #include "vigil/types/handle.h"
@@ -168,7 +167,7 @@ NodeCalls::Result NodeCalls::operator()(const RecoverRequest& request) const {
 NodeCalls::Result NodeCalls::operator()(const GetOptionsRequest&) const {
   absl::StatusOr<OptionTexts> texts = node.admin().ConfigGet();
   if (!texts.ok()) return texts.status();
-  return GetOptionsReply{WithFormerNames(*std::move(texts))};
+  return GetOptionsReply{*std::move(texts)};
 }
 
 NodeCalls::Result NodeCalls::operator()(const SetOptionsRequest& request) const {

@@ -13,10 +13,6 @@
 namespace vigil {
 namespace {
 
-// The first protocol in which the stored result of a procedure may have a combined Ack (a level
-// plus a number of replicas). Version 0.4 would read only the level.
-constexpr uint32_t kProtocolWithCombinedAcks = 8;
-
 // Returns true if `error` must be withheld until a quorum has confirmed the data that caused it.
 // For example, a quorum write may get kNotFound because of a delete that a failover could still
 // undo. Returns false for a forwarded write (`mode.dedup`), because the forwarding code logs the
@@ -63,9 +59,7 @@ absl::StatusOr<Written> Writer::Apply(const Command& command, const WriteMode& m
   if (command.kind == kTouch) return Touch(command);
   if (command.kind == kCacheFills) return Fill(command, mode, outcome);
   if (command.kind == kRevokePrefix) return Written();
-  return absl::UnimplementedError(
-      "this version has replaced GetOrLoad by vigil::Cache, and gives no leases; nothing was "
-      "applied");
+  return absl::UnimplementedError("the kind of the command is unknown; nothing was applied");
 }
 
 [[gnu::noinline]] bool Writer::Has(const LogPosition& receipt) const {
@@ -297,12 +291,6 @@ absl::StatusOr<Ack> Writer::RunProcedure(const Command& call, absl::Span<const K
   answer.ack = handle.ack();
   if (!handle.misuse().ok()) answer = {call.ack, handle.misuse()};
   if (answer.ack != call.ack) {
-    if (internal::IsCombined(answer.ack) &&
-        !engine_.limits().formats.Allows(kProtocolWithCombinedAcks)) {
-      return absl::UnavailableError(
-          "the procedure needs both a number of replicas and another Ack, which version 0.4 could "
-          "not honour after a failover; nothing was applied. Run `vigil-cli upgrade finish` first");
-    }
     if (const auto admitted = admission_.CheckAck(answer.ack); !admitted.ok())
       return admitted.status();
   }

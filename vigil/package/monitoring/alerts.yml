@@ -4,7 +4,7 @@
 groups:
   - name: vigil
     rules:
-      # A node has no group_id before it has joined, or if it runs release 0.4. Then its group's name counts.
+      # A node has no group_id before it has joined. Then its group's name counts.
       - alert: VigilNoMaster
         expr: >-
           (max by (job, namespace, group, group_id) (vigil_master{group_id!=""}) == 0

@@ -5,7 +5,6 @@ from __future__ import annotations
 import atexit
 import contextlib
 import ctypes
-import functools
 import inspect
 import multiprocessing.util
 import os
@@ -31,15 +30,12 @@ if typing.TYPE_CHECKING:
     from redis.asyncio import Redis as AsyncRedis
 
 _Default = typing.TypeVar("_Default")
-_Function = typing.TypeVar("_Function", bound=typing.Callable[..., None])
 _Period = typing.Union[Time, str]  # text such as "500ms"
 _Size = typing.Union[int, str]  # text such as "512mb"
 # Marks an omitted option. None is not used for this, because os.environ.get() returns None for an unset variable,
 # and a forgotten secret or data_dir must be an error.
 _DEFAULT: typing.Any = ...
 _SOCKET_PATH_BYTES_MAX = 107
-_NAMES_OF_VERSION_04 = {"key_bytes_max": "max_key_bytes", "value_bytes_max": "max_value_bytes",
-                        "async_operations_max": "max_async_operations", "tls_authority_file": "tls_ca_file"}
 
 _open_nodes: set[Node] = set()
 
@@ -52,14 +48,6 @@ def _before_exit():
         node._remove_temporary_dir()
         if node._log is not None:
             node._log.end()
-
-
-def _accepts_former_names(init: _Function) -> _Function:
-    @functools.wraps(init)
-    def renaming(self, **options):
-        init(self, **{_NAMES_OF_VERSION_04.get(name, name): value for name, value in options.items()})
-
-    return typing.cast(_Function, renaming)
 
 
 def stop_host(directory: Path) -> None:
@@ -76,7 +64,6 @@ class Node:
     Error after five seconds, or after its `timeout`. If the host hangs, that takes one second longer.
     """
 
-    @_accepts_former_names
     def __init__(
         self,
         *,

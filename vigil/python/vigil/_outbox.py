@@ -9,7 +9,7 @@ import threading
 import time
 import typing
 
-from ._errors import ClosedError, Error, UnavailableError, is_transient
+from ._errors import ClosedError, Error, is_transient
 from ._journal import Journal
 from ._port import HOST_DOWN, REPLY_SECONDS, Port
 from ._waiting import BACK_OFF_SECONDS, POLL_SECONDS, When
@@ -98,8 +98,6 @@ class Outbox:
                 time.sleep(BACK_OFF_SECONDS)
 
     def _deliver(self, connection):
-        if connection.call("COMMAND", "INFO", "CACHE.PEEK", seconds=REPLY_SECONDS) == [None]:
-            raise UnavailableError("a process of version 0.4 still has the directory")
         while not self._port.is_closed:
             for invalidation, version in self._unsent.copy().items():
                 self._send(connection, invalidation, version)

@@ -74,9 +74,6 @@ def _encode(words):
 
 
 def _error_of(text):
-    # An unknown command means that a process of Vigil 0.4 still serves the node's directory.
-    if text.startswith("ERR unknown command"):
-        return NoHostError(text)
     if text.startswith("MISCONF"):
         return errors.error_of(errors.StorageError.code, text, may_have_been_applied=True)
     return _ERRORS.get(text.partition(" ")[0], errors.InvalidArgumentError)(text)

@@ -115,8 +115,7 @@ class Queue:
         lease = Lease(to_seconds(self._lease) * 0.8, sent,
                       lambda: now() < limit and self._send("EXTEND", job.id, job.token, to_ms(self._lease)))
         job.stop = When(lambda: stop.is_set() or now() >= limit or not lease.is_valid())
-        # Use the former name of QUEUE.RELEASE, because the node's process may still run version 0.4.
-        verb = "GIVEBACK"
+        verb = "RELEASE"
         options: tuple[object, ...] = ()
         try:
             lease.start()

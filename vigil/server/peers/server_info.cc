@@ -65,12 +65,6 @@ ServerFacts ServerInfo::Facts() const {
 std::vector<std::pair<std::string, std::string>> InfoFieldsOf(const ServerFacts& own) {
   const auto flag = [](bool is) { return is ? "1" : "0"; };
   return {{"keys_history", own.has_writes ? "young" : "empty"},
-          {"holds_quorum_writes", flag(own.has_quorum_writes())},
-          // This field is for a split brain with a master that runs Vigil 0.4. Such a master never
-          // gives up its data for a server that reports "detached". So report "detached" unless
-          // this server should win. It should win if the sentinels name it as master, or if it has
-          // quorum-acknowledged writes.
-          {"detached", flag(!own.witnessed && !own.has_quorum_writes())},
           {"named_by_sentinels", flag(own.witnessed)},
           {"group_founded_ms", absl::StrCat(own.founded_ms)}};
 }

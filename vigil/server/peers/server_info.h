@@ -34,8 +34,7 @@ class ServerInfo {
   std::map<std::string, std::string> fields_;
 };
 
-// Returns this server's extra INFO fields. ServerInfo::Facts() reads them, and version 0.4 uses
-// them to rank two masters.
+// Returns this server's extra INFO fields. ServerInfo::Facts() reads them.
 std::vector<std::pair<std::string, std::string>> InfoFieldsOf(const ServerFacts& own);
 
 }  // namespace vigil::redis

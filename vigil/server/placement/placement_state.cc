@@ -11,12 +11,11 @@
 namespace vigil::redis {
 namespace {
 
-// Version 0.4 rejects unknown lines. This prefix makes newer lines look like comments to that
-// version.
-constexpr char kNewLine[] = "\n#+ ";
+// Version 0.5 begins some lines with this prefix. These lines are not comments.
+constexpr char kLinePrefix[] = "\n#+ ";
 
-// The names of the lines that only version 0.4 wrote. Decode() tolerates these lines. The facts
-// that they recorded are now read from the node.
+// The names of lines that are no longer written. Version 0.5 rewrites the file only when the state
+// changes, so its folder may still have a file of version 0.4.
 constexpr std::string_view kObsolete[] = {"undecided", "follows-redis", "detached",
                                           "voted",     "replicated",    "young",
                                           "loaded",    "restored",      "established"};
@@ -27,18 +26,17 @@ std::string PlacementState::Encode() const {
   std::string text = absl::StrCat("# Written by vigil-server.\nname ", Quoted(name), "\naddress ",
                                   Quoted(address), "\nmaster ", Quoted(master), "\nfile-master ",
                                   Quoted(file_master), "\nsuperseded-by ", Quoted(superseded_by),
-                                  kNewLine, "operators-master ", Quoted(operators_master));
-  if (backup_ms != 0) absl::StrAppend(&text, kNewLine, "backup-ms ", backup_ms);
-  for (const uint64_t lineage : left) absl::StrAppend(&text, kNewLine, "left ", lineage);
+                                  "\noperators-master ", Quoted(operators_master));
+  if (backup_ms != 0) absl::StrAppend(&text, "\nbackup-ms ", backup_ms);
+  for (const uint64_t lineage : left) absl::StrAppend(&text, "\nleft ", lineage);
   for (const auto& [peer, at] : peers)
-    absl::StrAppend(&text, kNewLine, "peer ", Quoted(peer), " ", Quoted(at));
-  return absl::StrCat(text, requested ? "\nordered yes" : "",
-                      peers.empty() ? "" : "\nreplicated yes", "\ndown-after ",
+    absl::StrAppend(&text, "\npeer ", Quoted(peer), " ", Quoted(at));
+  return absl::StrCat(text, requested ? "\nordered yes" : "", "\ndown-after ",
                       absl::FormatDuration(down_after), "\n");
 }
 
 absl::StatusOr<PlacementState> PlacementState::Decode(const ConfigFile& file) {
-  const auto lines = SplitLines({file.path, absl::StrReplaceAll(file.text, {{kNewLine, "\n"}})});
+  const auto lines = SplitLines({file.path, absl::StrReplaceAll(file.text, {{kLinePrefix, "\n"}})});
   if (!lines.ok()) return lines.status();
   PlacementState state;
   const std::map<std::string, std::string*> texts = {{"name", &state.name},

@@ -32,7 +32,7 @@ struct PlacementSettings {
   uint64_t backup_ms = 0;        // When a backup was put into `dir`, or 0 if unknown.
 };
 
-// The state that is saved in the file `placement`, in a format that version 0.4 can read.
+// The state that is saved in the file `placement`.
 struct PlacementState {
   std::string name = {};     // The name of the server's node.
   std::string address = {};  // The server's address at its last start.
