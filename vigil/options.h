@@ -154,6 +154,9 @@ struct Options {
   //
   // The drawback is that a copy of a data_dir is recognized only while the original node answers. A
   // recognized copy follows the master without a vote. Leave this option unset on a read replica.
+  //
+  // Node::Open refuses a sole member that has this option, but neither `join` nor `data_dir`,
+  // because that node would found a second group when it restarts. List three members instead.
   std::optional<AutopilotOptions> autopilot = {};
 
   // Labels that this node publishes about itself, such as its zone or its other addresses. Every

@@ -14,6 +14,7 @@
 #include "engine/concurrency/clock.h"
 #include "tests/support/fakes/memory_storage.h"
 #include "tests/support/group.h"
+#include "vigil/internal/config/validation.h"
 #include "vigil/internal/node/node_impl.h"
 #include "vigil/vigil.h"
 
@@ -84,6 +85,22 @@ TEST(WaitUntilReady, TimesOutOnANodeThatCannotGetTheData) {
   EXPECT_TRUE(absl::IsDeadlineExceeded(group[node].WaitUntilReady(absl::Milliseconds(20))));
   group.Heal();
   EXPECT_EQ(group[node].WaitUntilReady(kPatience), absl::OkStatus());
+}
+
+TEST(Open, RefusesASoleFounderThatWouldForgetItsGroup) {
+  const Options founder{
+      .group = "g", .node_id = "a", .members = {{"a", "a:1"}}, .autopilot = AutopilotOptions{}};
+  const absl::Status refused = Node::Open(founder).status();
+  EXPECT_TRUE(absl::IsInvalidArgument(refused)) << refused;
+  EXPECT_NE(refused.message().find("second group"), std::string::npos) << refused;
+  EXPECT_EQ(founder.Validate(), absl::OkStatus()) << "vigil-server founds groups in this way";
+
+  std::vector<Options> allowed(4, founder);
+  allowed[0].join = {"b:1"};
+  allowed[1].data_dir = "/data";
+  allowed[2].members.push_back({"b", "b:1"});
+  allowed[3].autopilot.reset();
+  for (const Options& each : allowed) EXPECT_EQ(ValidateFounder(each), absl::OkStatus());
 }
 
 TEST(Close, ReportsADiskThatFails) {

@@ -271,6 +271,16 @@ absl::Status ValidateInGroupOf(int members, Options options) {
   return check.status();
 }
 
+absl::Status ValidateFounder(const Options& options) {
+  const bool founds_alone = options.members.size() == 1 && options.join.empty();
+  OptionCheck check;
+  check.That(!(founds_alone && options.autopilot && options.data_dir.empty()), "members",
+             "only this node",
+             "with autopilot, only if join or data_dir is set. Otherwise this node would found a "
+             "second group when it restarts. To found a group without disks, list three members");
+  return check.status();
+}
+
 absl::Status ValidateWitness(const WitnessOptions& options) {
   OptionCheck check;
   check.Name("group", options.group);

@@ -14,6 +14,11 @@ namespace vigil {
 // than the options name.
 absl::Status ValidateInGroupOf(int members, Options options);
 
+// Refuses a node that would found a second group at each restart, next to the group that has grown
+// from its first start. This check applies only to an application's node. vigil-server may use such
+// options, because it finds its former group and resolves the split brain.
+absl::Status ValidateFounder(const Options& options);
+
 // Validates the options that are specific to a witness. ClientOptions::Validate checks the others.
 absl::Status ValidateWitness(const WitnessOptions& options);
 

@@ -14,6 +14,7 @@
 #include "replication/identity.h"
 #include "vigil/internal/config/headroom.h"
 #include "vigil/internal/config/option_files.h"
+#include "vigil/internal/config/validation.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/internal/node/node_parts.h"
 #include "vigil/internal/tasks/blocking_task.h"
@@ -62,6 +63,7 @@ Value ToValue(engine::Entry&& entry) {
 int OwnThreadSlot() { return ThisThreadSlot(); }
 
 absl::StatusOr<std::unique_ptr<Node>> Node::Open(const Options& options, const TaskOptions& work) {
+  if (absl::Status s = ValidateFounder(options); !s.ok()) return s;
   return OpenOnSharedPort(nullptr, options, work);
 }
 
