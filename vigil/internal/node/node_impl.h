@@ -181,6 +181,9 @@ class NodeImpl final : public HookedNode {
   std::optional<ExitHook> exit_hook_;  // Set once the node has started.
 };
 
+// Returns the parts of `node`. Defined in node_of_server.cc.
+NodeParts& PartsOf(const Node& node);
+
 }  // namespace vigil
 
 #endif  // VIGIL_INTERNAL_NODE_NODE_IMPL_H_

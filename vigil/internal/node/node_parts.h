@@ -103,6 +103,11 @@ admin::NodeReport CollectReport(NodeParts& parts);
 // use this node can check the weaker NodeReport::ready.
 // REQUIRES: the parts have started, and the node is not a private store.
 bool IsReadyForProbes(NodeParts& parts);
+// Returns false if a supervisor should restart this node now: the node has a failed disk, has run
+// out of memory, or is retired. A missing quorum does not count, because a restart cannot restore
+// the quorum, and may destroy the last copy of the data.
+// REQUIRES: the parts have started.
+bool IsLiveForProbes(const NodeParts& parts);
 
 using OpenStorage = std::function<absl::StatusOr<std::unique_ptr<engine::Storage>>(
     const std::string& data_dir, const Logger& logger)>;
@@ -158,6 +163,7 @@ class NodeParts {
   // As an exception to the order described above, the admin server calls the parts declared below
   // it, but only after the node is open.
   admin::AdminServer admin_server{[this] { return CollectReport(*this); },
+                                  [this] { return IsLiveForProbes(*this); },
                                   [this] { return IsReadyForProbes(*this); }};
   std::optional<LiveSecurity> security;
   std::unique_ptr<engine::Engine> engine;

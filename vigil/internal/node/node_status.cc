@@ -309,6 +309,13 @@ admin::NodeReport CollectReport(NodeParts& parts) {
   return to;
 }
 
+bool IsLiveForProbes(const NodeParts& parts) {
+  const bool works = parts.engine->health().ok() && !parts.replicator->view().old_copy;
+  // A node that restarts before its disk failure is recorded cannot know that it has lost writes.
+  // The mark is checked last, so that a failure between the two checks is not reported too early.
+  return works || parts.engine->owes_failure_mark();
+}
+
 bool IsReadyForProbes(NodeParts& parts) {
   if (!CollectReport(parts).ready) return false;
   // Also require that this node has at some point had a vote, all committed records, and contact

@@ -15,9 +15,11 @@
 
 namespace vigil::admin {
 
-AdminServer::AdminServer(std::function<NodeReport()> report, std::function<bool()> ready)
+AdminServer::AdminServer(std::function<NodeReport()> report, std::function<bool()> live,
+                         std::function<bool()> ready)
     : run_(RandomFromSystem()),
       report_(std::move(report)),
+      live_(std::move(live)),
       ready_(std::move(ready)),
       polls_(run_, report_) {}
 
@@ -131,7 +133,7 @@ absl::StatusOr<Reply> AdminServer::CheckHealth(const HealthRequest& request) con
   const auto reply = [](bool serving) {
     return HealthReply{serving ? HealthReply::Serving::kYes : HealthReply::Serving::kNo};
   };
-  if (request.service.empty()) return reply(true);
+  if (request.service.empty()) return reply(live_());
   if (request.service == "ready") return reply(ready_());
   const NodeReport report = report_();
   if (request.service == "master") return reply(report.master == report.name);

@@ -50,9 +50,10 @@ class AdminServer {
     engine::Engine* engine = nullptr;
   };
 
-  // `report` returns the node's view of its group. `ready` answers health checks for the service
-  // name "ready". Neither function may block.
-  AdminServer(std::function<NodeReport()> report, std::function<bool()> ready);
+  // `report` returns the node's view of its group. `live` and `ready` answer health checks for the
+  // service names "" and "ready". None of the functions may block.
+  AdminServer(std::function<NodeReport()> report, std::function<bool()> live,
+              std::function<bool()> ready);
   ~AdminServer() { Stop(); }
 
   // Begins to serve requests, which get kUnavailable before this call. `parts.turns` must be
@@ -80,6 +81,7 @@ class AdminServer {
 
   const uint64_t run_;
   const std::function<NodeReport()> report_;
+  const std::function<bool()> live_;
   const std::function<bool()> ready_;
   std::atomic<Node*> node_{nullptr};  // Null before Open() and after Close().
   PendingCalls<absl::StatusOr<Reply>> calls_;

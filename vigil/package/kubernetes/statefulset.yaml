@@ -80,6 +80,7 @@ spec:
           ports: [{name: vigil, containerPort: 7001}]
           # The port opens when the data are loaded. This allows ten minutes for that.
           startupProbe: {grpc: {port: 7001}, periodSeconds: 2, failureThreshold: 300}
+          # This fails after a disk failure, for example, but never for a missing quorum.
           livenessProbe: {grpc: {port: 7001}, timeoutSeconds: 5}
           # Ready: the node has caught up and the others reach it, so the next pod may be stopped.
           readinessProbe: {grpc: {port: 7001, service: ready}, periodSeconds: 2}
