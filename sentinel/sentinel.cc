@@ -189,7 +189,8 @@ void Sentinel::Evaluate(MonoTime now) {
   gossip_.set_recovers(plan != nullptr && plan->consent == Consent::kOperator);
   takeover_.Update(quorum_loss_.lost(), now);
   EvaluateStream(now);
-  if (!established_) established_ = IsEstablished(topology_, now);
+  established_ = established_ || IsEstablished(topology_, now) ||
+                 (options_.members_move && IsCaughtUpSpare(topology_));
 }
 
 // A node without a vote treats its replication stream as the master's heartbeat, and pings less

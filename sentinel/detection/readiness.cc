@@ -25,4 +25,14 @@ bool IsEstablished(const Topology& topology, MonoTime now) {
   });
 }
 
+bool IsCaughtUpSpare(const Topology& topology) {
+  const replication::Configuration& members = topology.configuration();
+  if (!topology.joins() || members.joint() || members.size() < replication::kMembersMax)
+    return false;
+  return topology.own().view->caught_up &&
+         std::ranges::all_of(topology.instances(), [&](const Instance& peer) {
+           return !topology.IsNamed(peer) || peer.reachable();
+         });
+}
+
 }  // namespace vigil::sentinel

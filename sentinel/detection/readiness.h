@@ -22,6 +22,11 @@ namespace vigil::sentinel {
 // touch with every member that is up.
 bool IsEstablished(const Topology& topology, MonoTime now);
 
+// True if this node has caught up, and the group has no vote to give it: the group has the largest
+// number of members, and all of them answer. A node that is about to replace a member is no spare,
+// so that a rolling restart waits until that node has its vote.
+bool IsCaughtUpSpare(const Topology& topology);
+
 }  // namespace vigil::sentinel
 
 #endif  // VIGIL_SENTINEL_DETECTION_READINESS_H_

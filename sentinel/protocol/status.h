@@ -67,9 +67,9 @@ struct Status {
   bool witnessed = false;
   int witnesses = 0;       // The number of witnesses that this node hears now.
   int witness_quorum = 0;  // The lowest quorum that a witness demands, or 0 if none was ever heard.
-  // True once this node has caught up and been in touch with every live member (readiness.h). It
-  // never becomes false again. If it did, one member with a broken network would make all the other
-  // members report that they are not ready.
+  // True once this node has caught up and been in touch with every live member, as a member or as a
+  // spare (readiness.h). It never becomes false again. If it did, one member with a broken network
+  // would make all the other members report that they are not ready.
   bool established = false;
   bool watched = false;  // a witness has pinged this node since its start
 };

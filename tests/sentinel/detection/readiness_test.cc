@@ -1,6 +1,8 @@
 #include "sentinel/detection/readiness.h"
 
 #include <functional>
+#include <string>
+#include <vector>
 
 #include "gtest/gtest.h"
 #include "tests/sentinel/fixtures.h"
@@ -63,6 +65,39 @@ TEST(Readiness, AMemberMustHaveCaughtUpAndBeInTouchWithAllThatAreUp) {
     restarted.b.commit = 5;
     each.change(restarted);
     EXPECT_EQ(restarted.IsEstablishedNow(), each.established) << each.what;
+  }
+}
+
+TEST(Readiness, ASpareHasCaughtUpAndCannotExpectAVote) {
+  const std::vector<std::string> six = {"a", "b", "c", "d", "e", "f"};
+  const std::vector<std::string> seven = {"a", "b", "c", "d", "e", "f", "g"};
+  const struct {
+    const char* what;
+    std::vector<std::string> members;
+    std::string name = "h";
+    bool caught_up = true;
+    bool b_down = false;
+    bool is_spare = false;
+  } cases[] = {
+      {.what = "the eighth node", .members = seven, .is_spare = true},
+      {.what = "the seventh node", .members = six},
+      {.what = "a member that has lost its identity", .members = seven, .name = "g"},
+      {.what = "it has not caught up", .members = seven, .caught_up = false},
+      {.what = "it may replace b", .members = seven, .b_down = true},
+  };
+  for (const auto& each : cases) {
+    Options options = OptionsFor(each.name, {});
+    replication::MemberView own = Formed(each.name, {kOne, 5}, each.members);
+    options.id = own.id = {99};
+    own.caught_up = each.caught_up;
+    Topology topology(options, At(0));
+    topology.Learn(topology.own(), own, At(0));
+    topology.FollowConfiguration(At(0));
+    for (Instance& peer : topology.instances()) {
+      if (!peer.own) topology.Learn(peer, Formed(peer.name, {kOne, 5}, each.members), At(0));
+      peer.sdown = each.b_down && peer.name == "b";
+    }
+    EXPECT_EQ(IsCaughtUpSpare(topology), each.is_spare) << each.what;
   }
 }
 

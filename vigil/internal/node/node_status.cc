@@ -131,6 +131,13 @@ void ReportUnavailability(const NodeParts& parts, const replication::ReplicatorS
   if (to.unavailable_reason.empty()) to.unavailable_reason = UnavailableReasonOfNode(from, options);
 }
 
+// Returns true if this node has the group's data, and a master accepts its writes.
+// REQUIRES: ReportUnavailability() has been called on `status`.
+bool IsUsable(const replication::ReplicatorStatus& from, const NodeStatus& status) {
+  return status.unavailable_reason.empty() && from.view.healthy &&
+         (from.settled_master || (from.view.caught_up && from.view.formed));
+}
+
 // Returns an ID that is unique to the group. The lineage (the ID of the data set) is not enough,
 // because a group that is restored from a backup keeps the lineage.
 std::string GroupIdOf(const replication::MemberView& view) {
@@ -295,9 +302,7 @@ admin::NodeReport CollectReport(NodeParts& parts) {
                        .members = std::move(status.members),
                        .members_version = status.members_version,
                        .unavailable_reason = status.unavailable_reason,
-                       .ready = status.unavailable_reason.empty() && from.view.healthy &&
-                                status.kind != MemberKind::kNewcomer &&
-                                (from.settled_master || (from.view.caught_up && from.view.formed)),
+                       .ready = IsUsable(from, status) && status.kind != MemberKind::kNewcomer,
                        .command_bytes_max = CommandBytesMax(parts.engine->limits()),
                        .leads = from.view.role == replication::Role::kMaster,
                        .protocol = replication::OwnProtocol(),
@@ -317,12 +322,17 @@ bool IsLiveForProbes(const NodeParts& parts) {
 }
 
 bool IsReadyForProbes(NodeParts& parts) {
-  if (!CollectReport(parts).ready) return false;
-  // Also require that this node has at some point had a vote, all committed records, and contact
-  // with every live member (`established`). Skip this for a read replica, which is not part of any
-  // quorum.
-  const replication::MemberView view = parts.replicator->view();
-  return view.configuration.IsReader(view.id) || parts.monitor->status().established;
+  const replication::ReplicatorStatus from = parts.replicator->status();
+  const sentinel::Status monitor = parts.monitor->status();
+  NodeStatus status;
+  ReportSentinel(monitor, status);
+  ReportUnavailability(parts, from, *parts.live_options->get(), status);
+  if (!IsUsable(from, status)) return false;
+  const MemberKind kind = KindOf(from.view.configuration, {.id = from.view.id});
+  // The group does not record the autopilot's spares. Any other node must be recorded.
+  if (kind == MemberKind::kNewcomer && !parts.options.autopilot) return false;
+  // A read replica is not part of any quorum, so it need not have been in touch with the members.
+  return from.view.configuration.IsReader(from.view.id) || monitor.established;
 }
 
 }  // namespace vigil
