@@ -76,6 +76,11 @@ Status Monitor::status() const {
   return status;
 }
 
+std::optional<MonoTime> Monitor::no_quorum_since() const {
+  MutexLock lock(mu_);
+  return status_.no_quorum_since;
+}
+
 absl::StatusOr<RecoveryPlan> Monitor::PlanRecovery(MonoTime deadline) {
   MutexLock lock(mu_);
   while (!cancelled_ && absl::IsUnavailable(status_.recovery.status()) &&

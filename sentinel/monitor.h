@@ -17,6 +17,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -74,6 +75,8 @@ class Monitor final : public Answerer {
                    std::function<void(absl::Status)> done);
 
   Status status() const;
+  // Returns status().no_quorum_since without copying the whole status.
+  std::optional<MonoTime> no_quorum_since() const;
 
   // The two steps of a forced recovery. Each blocks, at most until `deadline`, and has the errors
   // of Admin::Recover. Recover() returns the name of the new master.

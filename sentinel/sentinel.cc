@@ -189,6 +189,11 @@ void Sentinel::Evaluate(MonoTime now) {
   gossip_.set_recovers(plan != nullptr && plan->consent == Consent::kOperator);
   takeover_.Update(quorum_loss_.lost(), now);
   EvaluateStream(now);
+  if (ReachesQuorum(topology_)) {
+    no_quorum_since_.reset();
+  } else if (!no_quorum_since_) {
+    no_quorum_since_ = now;
+  }
   established_ = established_ || IsEstablished(topology_, now) ||
                  (options_.members_move && IsCaughtUpSpare(topology_));
 }
@@ -447,6 +452,7 @@ Status Sentinel::status(MonoTime now) const {
                 .recovered = quorum_loss_.Recovered(),
                 .peers = {},
                 .unavailable_reason = UnavailableReason(),
+                .no_quorum_since = no_quorum_since_,
                 .last_failover = gossip_.FailoverAfter(0, now),
                 .candidates = CandidatesIn(topology_),
                 .witnessed = arbitration_.IsWitnessed(),

@@ -116,6 +116,7 @@ class Sentinel {
   Epoch announced_epoch_;
   std::string possible_loss_;  // The text of the last +possible-loss event.
   bool established_ = false;
+  std::optional<MonoTime> no_quorum_since_;
   // The time since which the local member has not been following the current master.
   std::optional<MonoTime> misdirected_since_;
   MonoTime repoint_due_;

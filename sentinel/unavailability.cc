@@ -58,7 +58,18 @@ std::string WhyNoMaster(const Topology& topology, const MasterHealth& health) {
 
 }  // namespace
 
+bool ReachesQuorum(const Topology& topology) {
+  const Instance* const master = topology.StandingMaster();
+  if (master == nullptr || master->view->interim) return false;
+  return topology.configuration().IsCommitQuorum([&](const replication::Member& member) {
+    const Instance* const instance = topology.Find(member.name);
+    return instance != nullptr && instance->reachable() && topology.Counts(*instance) &&
+           instance->view->healthy;
+  });
+}
+
 std::string UnavailableReasonOfGroup(const Topology& topology, const MasterHealth& health) {
+  if (ReachesQuorum(topology)) return {};
   const Instance* const master = topology.StandingMaster();
   if (master == nullptr) return WhyNoMaster(topology, health);
   if (master->view->interim) {
@@ -67,12 +78,6 @@ std::string UnavailableReasonOfGroup(const Topology& topology, const MasterHealt
                         "member to hand over to",
                         Absentees(topology));
   }
-  const auto can_hold = [&](const replication::Member& member) {
-    const Instance* const instance = topology.Find(member.name);
-    return instance != nullptr && instance->reachable() && topology.Counts(*instance) &&
-           instance->view->healthy;
-  };
-  if (topology.configuration().IsCommitQuorum(can_hold)) return {};
   return absl::StrCat(master->name, " is master, but too few members are in reach for a quorum",
                       Absentees(topology));
 }

@@ -15,7 +15,10 @@ inline constexpr char kRecoveryHint[] =
     ". If too many members are gone for good, recover the group from those that are left "
     "(docs/recovery.md: When a majority is gone for good)";
 
-// Returns the reason, or an empty string if there is a master and a commit quorum is reachable.
+// Returns true if there is a master that accepts writes, and a commit quorum is reachable.
+bool ReachesQuorum(const Topology& topology);
+
+// Returns the reason, or an empty string if ReachesQuorum().
 std::string UnavailableReasonOfGroup(const Topology& topology, const MasterHealth& health);
 
 }  // namespace vigil::sentinel

@@ -11,6 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "engine/concurrency/clock.h"
 #include "replication/protocol/configuration.h"
 #include "replication/protocol/position.h"
 #include "vigil/status.h"
@@ -59,6 +60,9 @@ struct Status {
   Epoch recovered = {};
   std::vector<PeerReport> peers;
   std::string unavailable_reason;  // Why no master can commit writes. Empty if a master can.
+  // The time since which this sentinel has not reached both a master and a quorum, or nullopt if it
+  // reaches them now. Before the group has formed, this is the time of the sentinel's start.
+  std::optional<MonoTime> no_quorum_since = {};
   // The newest known failover, whichever sentinel led it.
   std::optional<PastFailover> last_failover = {};
   std::vector<Candidate> candidates = {};

@@ -87,6 +87,18 @@ TEST(WaitUntilReady, TimesOutOnANodeThatCannotGetTheData) {
   EXPECT_EQ(group[node].WaitUntilReady(kPatience), absl::OkStatus());
 }
 
+TEST(QuorumOutage, LastsFromTheStartOfANodeUntilItReachesItsGroup) {
+  Group group;
+  const int node = group.replicas()[0];
+  group.Isolate(node);
+  group.Kill(node);
+  group.Restart(node);
+  const sentinel::Monitor& monitor = *PartsOf(group[node]).monitor;
+  ASSERT_TRUE(test::Eventually([&] { return monitor.no_quorum_since().has_value(); }));
+  group.Heal();
+  EXPECT_TRUE(test::Eventually([&] { return !monitor.no_quorum_since().has_value(); }));
+}
+
 TEST(Open, RefusesASoleFounderThatWouldForgetItsGroup) {
   const Options founder{
       .group = "g", .node_id = "a", .members = {{"a", "a:1"}}, .autopilot = AutopilotOptions{}};

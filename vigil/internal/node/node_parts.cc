@@ -594,6 +594,7 @@ void NodeParts::ApplyOptions(const Options& changed) {
 void NodeParts::Tick() {
   policy->Tick();
   ReportReads();
+  if (monitor) WarnOfQuorumOutage();
   if (const uint64_t index = engine->TakeUnreportedFlush())
     Announce(LogSeverity::kNotice, sentinel::event_names::kFlush, absl::StrCat("at index ", index));
   // These calls start the background threads that have work due, including threads that the system
@@ -615,6 +616,13 @@ void NodeParts::ReportReads() {
   callbacks.executor.Post([this, touch] {
     commands->Send(*touch, [this](const auto&) { commands->recent_reads().OnAnswered(); });
   });
+}
+
+void NodeParts::WarnOfQuorumOutage() {
+  const std::optional<std::string> warning = quorum_warning_.Update(
+      TimeWithoutQuorum(monitor->no_quorum_since(), replicator->fresh_as_of(), clock.Mono()),
+      [this] { return monitor->status().unavailable_reason; });
+  if (warning) LogMessage(callbacks.logger, LogSeverity::kWarning, *warning);
 }
 
 void NodeParts::PublishRole() {

@@ -41,6 +41,7 @@
 #include "vigil/internal/control/live_options.h"
 #include "vigil/internal/control/live_policy.h"
 #include "vigil/internal/control/live_security.h"
+#include "vigil/internal/control/quorum_outage.h"
 #include "vigil/internal/node/async_impl.h"
 #include "vigil/internal/node/command_executor.h"
 #include "vigil/internal/node/node_cache_backend.h"
@@ -212,6 +213,7 @@ class NodeParts {
   void ApplyOptions(const Options& changed);
   void Tick();
   void ReportReads();
+  void WarnOfQuorumOutage();
   void PublishRole();
   void Announce(LogSeverity severity, const std::string& name, const std::string& text);
 
@@ -230,7 +232,8 @@ class NodeParts {
   absl::Duration drained_for_;
   std::vector<Subscription> procedures_;  // Keeps Options::procedures registered.
   Signal role_published_;
-  CheckEvents check_events_;  // Used only by PublishRole().
+  CheckEvents check_events_;      // Used only by PublishRole().
+  QuorumWarning quorum_warning_;  // Used only by WarnOfQuorumOutage().
 };
 
 }  // namespace vigil
