@@ -453,6 +453,7 @@ Status Sentinel::status(MonoTime now) const {
                 .peers = {},
                 .unavailable_reason = UnavailableReason(),
                 .no_quorum_since = no_quorum_since_,
+                .failover_time = options_.failover_time(),
                 .last_failover = gossip_.FailoverAfter(0, now),
                 .candidates = CandidatesIn(topology_),
                 .witnessed = arbitration_.IsWitnessed(),

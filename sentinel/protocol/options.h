@@ -108,6 +108,9 @@ struct Options {
     return std::min(absl::Seconds(1), std::max(absl::Milliseconds(10), down_after / 40));
   }
   absl::Duration election_timeout() const { return std::min(failover_timeout, absl::Seconds(1)); }
+  // How long a failover normally takes at most, once the master is seen down. The group may wait
+  // down_after for the master to restart, and two more seconds allow for a split vote.
+  absl::Duration failover_time() const { return down_after + absl::Seconds(2); }
   // How long a leader that has enough answers waits for the remaining members.
   // One of them may hold writes that were acknowledged without a quorum.
   absl::Duration straggler_grace() const { return std::min(absl::Seconds(1), down_after / 5); }

@@ -63,6 +63,7 @@ struct Status {
   // The time since which this sentinel has not reached both a master and a quorum, or nullopt if it
   // reaches them now. Before the group has formed, this is the time of the sentinel's start.
   std::optional<MonoTime> no_quorum_since = {};
+  absl::Duration failover_time = {};  // See Options::failover_time().
   // The newest known failover, whichever sentinel led it.
   std::optional<PastFailover> last_failover = {};
   std::vector<Candidate> candidates = {};

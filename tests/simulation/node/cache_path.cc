@@ -1,8 +1,8 @@
 #include "tests/simulation/node/cache_path.h"
 
-#include <algorithm>
 #include <utility>
 
+#include "vigil/internal/control/quorum_outage.h"
 #include "vigil/internal/write/log_position.h"
 
 namespace vigil::simulation {
@@ -47,14 +47,8 @@ absl::Status CachePath::CheckDeliverable() const {
 
 bool CachePath::LacksQuorum() const {
   if (with_.member.write_terms().epoch || with_.member.followed().epoch) return false;
-  const replication::Configuration members = with_.member.view().configuration;
-  const std::vector<sentinel::PeerReport> peers = with_.monitor.status().peers;
-  if (members.members.empty())
-    return !peers.empty() && std::ranges::all_of(peers, &PeerStatus::sdown);
-  return !members.IsCommitQuorum([&](const replication::Member& member) {
-    return std::ranges::none_of(
-        peers, [&](const PeerStatus& peer) { return peer.name == member.name && peer.sdown; });
-  });
+  return !ExpectsMaster(with_.member.view().configuration, with_.monitor.status(),
+                        with_.member.fresh_as_of(), with_.clock.Mono());
 }
 
 // --- Writes

@@ -87,6 +87,7 @@ class Member final : public replication::MemberPort,
   }
   std::function<void(const std::string&)> on_attachment;
   replication::FollowedLog followed() const { return publisher_.snapshot().followed(); }
+  MonoTime fresh_as_of() const { return publisher_.snapshot().fresh_as_of(); }
 
   // --- For readers, as in Replicator. The answers come in a later turn of the
   // process.

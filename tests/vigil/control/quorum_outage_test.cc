@@ -28,5 +28,21 @@ TEST(QuorumOutage, IsLoggedOnceAfterTenSecondsAndOnceAtItsEnd) {
   }
 }
 
+TEST(QuorumOutage, InvalidationsWaitOnlyAsLongAsAFailoverTakes) {
+  replication::Configuration three;
+  three.members = {{"a", "a:1"}, {"b", "b:1"}, {"c", "c:1"}};
+  sentinel::Status status{.no_quorum_since = Second(10), .failover_time = absl::Seconds(3)};
+  // A joining node that has found nobody knows neither members nor peers.
+  EXPECT_TRUE(ExpectsMaster({}, status, {}, Second(13)));
+  EXPECT_FALSE(ExpectsMaster({}, status, {}, Second(14)));
+  // Two of three members are a majority, but cannot found the group.
+  status.peers = {{{.name = "b"}}, {{.name = "c", .sdown = true}}};
+  EXPECT_TRUE(ExpectsMaster(three, status, {}, Second(13)));
+  EXPECT_FALSE(ExpectsMaster(three, status, {}, Second(14)));
+  // Without a majority, no failover is worth waiting for.
+  status.peers[0].sdown = true;
+  EXPECT_FALSE(ExpectsMaster(three, status, {}, Second(10)));
+}
+
 }  // namespace
 }  // namespace vigil::quorum_outage_test

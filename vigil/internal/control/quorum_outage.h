@@ -10,6 +10,8 @@
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
 #include "engine/concurrency/clock.h"
+#include "replication/protocol/configuration.h"
+#include "sentinel/protocol/status.h"
 
 namespace vigil {
 
@@ -19,6 +21,12 @@ namespace vigil {
 // reach most members directly has only the second sign, which comes about once a second.
 absl::Duration TimeWithoutQuorum(std::optional<MonoTime> no_quorum_since, MonoTime fresh_as_of,
                                  MonoTime now);
+
+// Returns true if a node without a master can expect to have one soon, so that an invalidation
+// should wait. Returns false if too many of `members` are down to form a quorum, or if the node has
+// had no quorum for longer than a failover takes.
+bool ExpectsMaster(const replication::Configuration& members, const sentinel::Status& sentinel,
+                   MonoTime fresh_as_of, MonoTime now);
 
 // Produces one warning when an outage has lasted for ten seconds, and one when that outage ends.
 class QuorumWarning {

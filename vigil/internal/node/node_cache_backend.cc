@@ -1,8 +1,7 @@
 #include "vigil/internal/node/node_cache_backend.h"
 
-#include <algorithm>
-
 #include "engine/keyspace/key_waiters.h"
+#include "vigil/internal/control/quorum_outage.h"
 
 namespace vigil {
 
@@ -22,21 +21,13 @@ absl::Status NodeCacheBackend::CheckDeliverable() const {
   return LacksQuorum() ? NoQuorumError() : absl::OkStatus();
 }
 
-// Returns true if this node has no master and too many members are down to form a quorum. No check
-// is needed while there is a master, because a master without a quorum refuses the write at once,
-// even a forwarded write.
+// Returns true if this node has no master, and cannot expect one soon. No check is needed while
+// there is a master, because a master without a quorum refuses the write at once, even a forwarded
+// write.
 bool NodeCacheBackend::LacksQuorum() const {
   if (ports_.replicator.write_terms().epoch || ports_.replicator.followed().epoch) return false;
-  const replication::Configuration members = ports_.replicator.view().configuration;
-  const std::vector<sentinel::PeerReport> peers = ports_.peers();
-  const auto is_down = [&](const std::string& name) {
-    return std::ranges::any_of(
-        peers, [&](const PeerStatus& peer) { return peer.name == name && peer.sdown; });
-  };
-  if (members.members.empty())
-    return !peers.empty() && std::ranges::all_of(peers, &PeerStatus::sdown);
-  return !members.IsCommitQuorum(
-      [&](const replication::Member& member) { return !is_down(member.name); });
+  return !ExpectsMaster(ports_.replicator.view().configuration, ports_.sentinel_status(),
+                        ports_.replicator.fresh_as_of(), ports_.clock.Mono());
 }
 
 }  // namespace vigil

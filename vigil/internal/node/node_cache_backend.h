@@ -6,7 +6,6 @@
 
 #include <functional>
 #include <utility>
-#include <vector>
 
 #include "engine/base/logger.h"
 #include "engine/concurrency/executor.h"
@@ -27,8 +26,8 @@ class NodeCacheBackend final : public CacheBackend {
     Executor& callbacks;
     const Clock& clock;
     Logger logger;
-    // Returns the state of the other nodes, as this node's sentinel sees them.
-    std::function<std::vector<sentinel::PeerReport>()> peers;
+    // Returns the status of this node's sentinel, or an empty status in a private store.
+    std::function<sentinel::Status()> sentinel_status;
   };
   explicit NodeCacheBackend(Ports ports) : ports_(std::move(ports)) {}
 

@@ -444,9 +444,9 @@ void NodeParts::OpenOperations() {
       command_options);
   reader = std::make_shared<FreshReader>(*engine, *replicator, executor, clock);
   transactions.emplace(Transactions::Ports{*engine, *commands, *reader, clock, *presence});
-  cache_backend.emplace(NodeCacheBackend::Ports{
-      *engine, *replicator, *commands, executor, clock, callbacks.logger,
-      [this] { return monitor ? monitor->status().peers : std::vector<sentinel::PeerReport>(); }});
+  cache_backend.emplace(
+      NodeCacheBackend::Ports{*engine, *replicator, *commands, executor, clock, callbacks.logger,
+                              [this] { return monitor ? monitor->status() : sentinel::Status{}; }});
   caches = std::make_shared<CacheService>(*cache_backend, RandomFromSystem());
   async.emplace(*commands, reader, *transactions, caches,
                 options.is_private() ? "" : options.node_id);
