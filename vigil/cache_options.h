@@ -17,6 +17,7 @@
 
 #include "absl/time/time.h"
 #include "vigil/duration.h"
+#include "vigil/items.h"
 #include "vigil/operation.h"
 
 #pragma GCC visibility push(default)
@@ -73,7 +74,7 @@ struct CacheEntryOptions {
   std::optional<Duration> ttl = {};
   // The tags by which InvalidateTag finds this entry. Each cache has its own tags. Range: up to
   // kMaxTags tags.
-  std::vector<std::string> tags = {};
+  Owned<std::vector<std::string>> tags = {};
 };
 
 // Names an entry, a tag or a whole cache, for a transaction that invalidates it.

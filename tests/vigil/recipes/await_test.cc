@@ -73,12 +73,12 @@ Begun AwaitCaches(Node& node) {
   const auto load_many = [](const std::vector<std::string>& keys, Done<Strings::Loaded> loaded) {
     loaded(Strings::Loaded{{keys[0], "v"}});
   };
-  const CacheEntryOptions tagged{.tags = {kLongText}};
   EXPECT_AWAITS(cache.Get(kLongText, load));
   EXPECT_AWAITS(cache.GetMany(kAB, load_many));
   EXPECT_AWAITS(cache.Set("k", kLongText));
   EXPECT_AWAITS(cache.Set("k", kLongText, {.ttl = 1h}));
-  EXPECT_AWAITS(cache.Set("k", kLongText, tagged));
+  EXPECT_AWAITS(cache.Set("k", kLongText, {.tags = kAB}));
+  EXPECT_AWAITS(Strings(node, "c", {.ttl = 1h}).async().Get("k", load));
   EXPECT_AWAITS(cache.GetIfPresent("k"));
   EXPECT_AWAITS(cache.Invalidate("k"));
   EXPECT_AWAITS(cache.InvalidateTag(kLongText));
