@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <ctime>
 #include <deque>
 #include <map>
 #include <memory>
@@ -462,6 +463,25 @@ TEST_F(CacheInVirtualTime, StoppingEndsTheCallsAndALateValueDoesNoHarm) {
   EXPECT_EQ(*first, "CANCELLED");
   EXPECT_EQ(*second, "CANCELLED");
   EXPECT_EQ(Get(), "CANCELLED");
+}
+
+TEST_F(CacheInVirtualTime, TheCostOfAMissingKeyDoesNotGrowWithTheSizeOfItsCall) {
+  node_.is_connected = false;
+  const auto cpu_time_of = [&](int calls, size_t keys_per_call) {
+    const std::clock_t began = std::clock();
+    for (int call = 0; call < calls; ++call) {
+      std::vector<std::string> keys;
+      while (keys.size() <= keys_per_call)
+        keys.push_back(absl::StrCat(loads_.size(), ":", keys.size()));
+      BeginGet(keys.back());  // This load keeps the call waiting after its own loads have ended.
+      BeginGetMany(keys);
+      loads_.back()(internal::LoadedEntries(keys_per_call, {std::string("value")}));
+      node_.Pass({});
+    }
+    return std::clock() - began;
+  };
+  const std::clock_t in_small_calls = cpu_time_of(100, 100);
+  EXPECT_LT(cpu_time_of(1, 10'000), 5 * in_small_calls);
 }
 
 // --- Failed allocations

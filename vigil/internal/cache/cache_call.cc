@@ -63,6 +63,7 @@ void CacheCall::Begin(std::function<void(absl::Status)> done) {
   done_ = std::move(done);
   CacheService& service = *ref_->service;
   const auto post = [&service, self = shared_from_this()] {
+    self->is_woken_ = true;
     service.WithBackend(
         [&](CacheBackend& backend) { backend.Post({}, [self] { self->Resume(); }); });
   };
@@ -79,7 +80,7 @@ void CacheCall::Begin(std::function<void(absl::Status)> done) {
 }
 
 void CacheCall::Resume() {
-  if (!done_) return;
+  if (!done_ || !is_woken_.exchange(false)) return;
   std::optional<absl::Status> result;
   try {
     result = Advance();
@@ -327,14 +328,10 @@ void CacheCall::Conclude(Key& key, const absl::Status& status, NamedCache::Answe
 void CacheCall::Leave(Key& key) {
   const std::shared_ptr<Load> load = std::exchange(key.decision.load, nullptr);
   if (load == nullptr) return;
-  // Stay registered with the load if the same key occurs twice in this call, and the other
-  // occurrence still waits for the load.
-  const bool is_still_awaited =
-      std::ranges::any_of(keys_, [&](const Key& other) { return other.decision.load == load; });
   if (key.owns_load && key.state != State::kWaiting) {
     ref_->service->Abandon(*load);
-  } else if (!is_still_awaited) {
-    ref_->service->WithCore([&](CacheCore&) { load->callers.erase(number_); });
+  } else {
+    ref_->service->WithCore([&](CacheCore&) { load->callers.extract(number_); });
   }
   key.owns_load = false;
 }

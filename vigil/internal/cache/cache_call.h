@@ -125,6 +125,8 @@ class CacheCall final : public Cancellable, public std::enable_shared_from_this<
   std::function<void(absl::Status)> done_;  // Empty in a blocking call.
   std::shared_ptr<Reply<std::vector<Observation>>> observations_;
   std::atomic<bool> cancelled_{false};
+  // Coalesces wake-ups. Each load wakes the call when it ends, and each Advance() visits all keys.
+  std::atomic<bool> is_woken_{false};
   // The times as of the last Step(). Only time spent waiting counts towards the deadline.
   struct {
     MonoTime now;

@@ -220,7 +220,7 @@ void CacheService::Abandon(Load& load) {
 }
 
 void CacheService::WakeCallersOf(Load& load) {
-  std::set<uint64_t> callers;
+  std::multiset<uint64_t> callers;
   {
     const MutexLock lock(mu_);
     callers.swap(load.callers);

@@ -45,7 +45,8 @@ struct Load {
   // (CacheOptions::once_per_group), the ID that identifies the load as the owner of that right.
   // Otherwise 0.
   uint64_t claim = 0;
-  std::set<uint64_t> callers = {};
+  // The numbers of the waiting calls. A call occurs once for each time that it names the key.
+  std::multiset<uint64_t> callers = {};
   bool ended = false;
   // Set when the load finishes. An abandoned load has no result, and its callers read the key
   // again.

@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <exception>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -27,10 +28,12 @@ struct LoaderRun {
   std::vector<std::string> keys;  // The application's keys, without the cache's prefix.
   std::atomic<bool> has_ended{false};
   // The enclosing run on this thread. Runs nest when a loader reads other keys.
-  const LoaderRun* outer = nullptr;
+  LoaderRun* outer = nullptr;
+  // The full keys of `loads`. The set is built when the loader first misses a key of its own cache.
+  std::set<std::string_view> index;
 };
 
-constinit thread_local const LoaderRun* innermost_loader = nullptr;
+constinit thread_local LoaderRun* innermost_loader = nullptr;
 
 absl::Status LoaderThrew(const char* what) {
   return absl::UnknownError(absl::StrCat("the loader threw an exception: ", what));
@@ -63,11 +66,12 @@ void RunLoader(const internal::CacheLoader& loader, std::shared_ptr<const CacheR
 }
 
 bool IsInLoaderOf(const NamedCache& cache, std::string_view key) {
-  for (const LoaderRun* run = innermost_loader; run != nullptr; run = run->outer) {
+  for (LoaderRun* run = innermost_loader; run != nullptr; run = run->outer) {
     if (run->ref->cache.get() != &cache || run->has_ended) continue;
-    for (const auto& load : run->loads) {
-      if (load->key == key) return true;
+    if (run->index.size() < run->loads.size()) {
+      for (const auto& load : run->loads) run->index.insert(load->key);
     }
+    if (run->index.contains(key)) return true;
   }
   return false;
 }
