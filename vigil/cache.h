@@ -109,9 +109,10 @@ class Cache {
   // call the store and the cache. Callers of this process that miss the key meanwhile wait for that
   // load, and share its value or its error. An error is not cached, except for kNotFound with
   // CacheOptions::not_found_ttl. A value above Options::max_value_bytes is returned, but it is not
-  // cached.
+  // cached. An exception from the loader propagates to this caller, unless a stale value covers
+  // the failure. This call waits for its own loader even within stale_while_revalidate.
   //   kDeadlineExceeded    the load of another caller did not end within CacheOptions::timeout
-  //   kUnknown             the loader threw an exception
+  //   kUnknown             the loader of another caller threw an exception
   //   kFailedPrecondition  the caller is the loader of this key, or the body of a transaction
   //   kInvalidArgument     the key is too long, or an option of the entry is out of range
   //   kDataLoss            the codec cannot parse the value that was just loaded
@@ -250,7 +251,8 @@ class Cache {
 // A loader is called on the callback thread, where it should start the load and return. The loader
 // must later call `loaded` once. It may do so on any thread, even after the store was destroyed.
 // The entry options stay valid until then. If `loaded` is destroyed without being called, the
-// caller gets kAborted, and another caller runs its own loader.
+// caller gets kAborted, and another caller runs its own loader. If the loader throws, the callers
+// get kUnknown.
 //
 // Blocking and asynchronous calls share their loads. CacheOptions::timeout and Cancel() also end
 // the wait for the call's own loader. The loaded value is still cached when it arrives.

@@ -10,6 +10,7 @@
 #include <memory>
 #include <new>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -410,6 +411,30 @@ TEST_F(CacheInVirtualTime, CallersShareOneLoadAndItsError) {
   EXPECT_EQ(Get(), "load 2");
   EXPECT_EQ(status().misses, 3u);
   EXPECT_EQ(status().load_errors, 1u);
+}
+
+TEST_F(CacheInVirtualTime, IfABlockingLoaderThrowsWaitersGetAnErrorUnlessThereIsAStaleValue) {
+  options_.stale_if_error = absl::Minutes(1);
+  Result waiter;
+  const auto get_and_throw = [&] {
+    const auto loader = [&](const auto&, auto) {
+      // The thread of a loader may not ask for the key that it is loading.
+      std::thread([&] { waiter = BeginGet(); }).join();
+      throw 7;
+    };
+    CacheCall call(std::make_shared<CacheRef>(Ref()), {[](size_t, auto&) { return true; }, loader});
+    EXPECT_TRUE(call.AddKey(0, "k").ok());
+    return call.Run();
+  };
+  EXPECT_THROW(get_and_throw().IgnoreError(), int);
+  node_.Pass({});
+  EXPECT_EQ(*waiter, "UNKNOWN");
+
+  Get();
+  node_.Pass(options_.ttl);
+  EXPECT_EQ(get_and_throw(), absl::OkStatus());
+  node_.Pass({});
+  EXPECT_EQ(*waiter, "load 1");
 }
 
 TEST_F(CacheInVirtualTime, AWaiterWhoseTimeIsUpStartsNoOtherLoad) {

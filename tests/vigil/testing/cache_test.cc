@@ -182,10 +182,15 @@ TEST_P(CacheOnAnyStore, AnAsynchronousInvalidationTakesEffectBeforeItsAnswer) {
   EXPECT_TRUE(invalidated.Get().ok());
 }
 
-TEST_P(CacheOnAnyStore, ALoaderThatThrowsOrAsksForItsOwnKeyGetsAClearError) {
-  EXPECT_EQ(
-      pages_.Get("k", []() -> std::string { throw std::runtime_error("no database"); }).status(),
-      absl::UnknownError("the loader threw an exception: no database"));
+TEST_P(CacheOnAnyStore, TheExceptionOfALoaderReachesItsCaller) {
+  const auto load = []() -> std::string { throw std::runtime_error("no database"); };
+  EXPECT_THROW(pages_.Get("k", load).IgnoreError(), std::runtime_error);
+  const auto load_many = [](const std::vector<std::string>&) -> Pages::Loaded { throw 7; };
+  EXPECT_THROW(pages_.GetMany({"k", "other"}, load_many).IgnoreError(), int);
+  EXPECT_EQ(Load(pages_, "k", "1"), "1");
+}
+
+TEST_P(CacheOnAnyStore, ALoaderThatAsksForItsOwnKeyGetsAClearError) {
   EXPECT_TRUE(absl::IsFailedPrecondition(
       pages_.Get("k", [&] { return pages_.Get("k", [] { return "inner"; }); }).status()));
   EXPECT_EQ(pages_.Get("k", [&] { return Load(pages_, "other", "inner"); }).value(), "inner");

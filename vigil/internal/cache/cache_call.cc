@@ -54,7 +54,10 @@ absl::Status CacheCall::Run() {
   const absl::Cleanup end = [this] { End(); };
   for (;;) {
     const uint64_t seen = woken->Seen();
-    if (std::optional<absl::Status> result = Advance()) return *std::move(result);
+    if (std::optional<absl::Status> result = Advance()) {
+      if (thrown_ && !result->ok()) std::rethrow_exception(thrown_);
+      return *std::move(result);
+    }
     woken->WaitPast(seen, time_.wake_at);
   }
 }
@@ -263,7 +266,7 @@ void CacheCall::LoadAll() {
   for (Key& key : keys_) {
     if (key.state == State::kToLoad) loads.push_back(key.decision.load);
   }
-  RunLoader(request_.loader, ref_, std::move(loads));
+  if (auto thrown = RunLoader(request_.loader, ref_, std::move(loads))) thrown_ = std::move(thrown);
   for (Key& key : keys_) {
     if (key.state == State::kToLoad) key.state = State::kWaiting;
   }

@@ -29,6 +29,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <exception>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -61,7 +62,7 @@ class CacheCall final : public Cancellable, public std::enable_shared_from_this<
   absl::Status AddKey(size_t index, std::string_view key);
 
   // Blocks until the call has a result, and runs the loader on this thread. Call either Run() or
-  // Begin(), once.
+  // Begin(), once. If the call fails after its loader has thrown, rethrows the loader's exception.
   absl::Status Run();
   // Starts the call asynchronously. `done` is called exactly once, on any thread.
   void Begin(std::function<void(absl::Status)> done);
@@ -121,6 +122,7 @@ class CacheCall final : public Cancellable, public std::enable_shared_from_this<
   Request request_;
   std::vector<Key> keys_;
   absl::Status status_;
+  std::exception_ptr thrown_;  // The exception of this call's loader, or null.
   const uint64_t number_ = ref_->service->NewCallNumber();
   std::function<void(absl::Status)> done_;  // Empty in a blocking call.
   std::shared_ptr<Reply<std::vector<Observation>>> observations_;

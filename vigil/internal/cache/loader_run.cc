@@ -41,8 +41,9 @@ absl::Status LoaderThrew(const char* what) {
 
 }  // namespace
 
-void RunLoader(const internal::CacheLoader& loader, std::shared_ptr<const CacheRef> ref,
-               std::vector<std::shared_ptr<Load>> loads) {
+std::exception_ptr RunLoader(const internal::CacheLoader& loader,
+                             std::shared_ptr<const CacheRef> ref,
+                             std::vector<std::shared_ptr<Load>> loads) {
   const auto run = std::make_shared<LoaderRun>();
   run->ref = std::move(ref);
   run->loads = std::move(loads);
@@ -60,9 +61,12 @@ void RunLoader(const internal::CacheLoader& loader, std::shared_ptr<const CacheR
     throw;  // The thread was cancelled. The process aborts unless unwinding continues.
   } catch (const std::exception& exception) {
     run->End(LoaderThrew(exception.what()));
+    return std::current_exception();
   } catch (...) {
     run->End(LoaderThrew("not a std::exception"));
+    return std::current_exception();
   }
+  return nullptr;
 }
 
 bool IsInLoaderOf(const NamedCache& cache, std::string_view key) {

@@ -7,6 +7,7 @@
 #ifndef VIGIL_INTERNAL_CACHE_LOADER_RUN_H_
 #define VIGIL_INTERNAL_CACHE_LOADER_RUN_H_
 
+#include <exception>
 #include <memory>
 #include <string_view>
 #include <vector>
@@ -24,8 +25,10 @@ struct CacheRef {
 };
 
 // Calls `loader` on this thread. An exception from the loader becomes the error of all `loads`.
-void RunLoader(const internal::CacheLoader& loader, std::shared_ptr<const CacheRef> ref,
-               std::vector<std::shared_ptr<Load>> loads);
+// Returns that exception, or null.
+std::exception_ptr RunLoader(const internal::CacheLoader& loader,
+                             std::shared_ptr<const CacheRef> ref,
+                             std::vector<std::shared_ptr<Load>> loads);
 
 // Returns true if this thread is running a loader for `key`, a full key in kCacheDatabase.
 bool IsInLoaderOf(const NamedCache& cache, std::string_view key);
