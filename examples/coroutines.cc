@@ -23,7 +23,8 @@ asio::awaitable<std::string> Serve(vigil::Store& store) {
   if (!visit->allowed) co_return "too many visits";
 
   const vigil::Cache<std::string> pages(store, "pages", {.ttl = 10min});
-  // A real loader would start a request, and call `loaded` with its answer.
+  // A real loader would start a request, and call `loaded` with its answer. That can be after the
+  // Get has ended, so the request must not refer to this coroutine's variables.
   const auto load = [](auto loaded) { loaded("welcome"); };
   const auto page = co_await vigil::Await(pages.async().Get("home", load), asio::use_awaitable);
   co_return page.ok() ? *page : page.status().ToString();

@@ -244,7 +244,8 @@ class Cache {
 
 // Non-blocking versions of the calls of a Cache (see async.h).
 //
-//   auto product = co_await products.async().Get("42", [&](vigil::Done<Product> loaded) {
+//   // `db` must outlive the load, which can end after the Get.
+//   auto product = co_await products.async().Get("42", [&db](vigil::Done<Product> loaded) {
 //     db.ReadProduct(42, std::move(loaded));
 //   });
 //
@@ -253,6 +254,11 @@ class Cache {
 // The entry options stay valid until then. If `loaded` is destroyed without being called, the
 // caller gets kAborted, and another caller runs its own loader. If the loader throws, the callers
 // get kUnknown.
+//
+// Within CacheOptions::stale_while_revalidate, a Get calls the loader, and answers with the old
+// value as soon as that call returns, unless the loader has already called `loaded`. (A blocking
+// Get waits for the reload.) So whatever the load uses later must outlive the Get. In particular,
+// the load must not refer to the loader object or to the local variables of an awaiting coroutine.
 //
 // Blocking and asynchronous calls share their loads. CacheOptions::timeout and Cancel() also end
 // the wait for the call's own loader. The loaded value is still cached when it arrives.

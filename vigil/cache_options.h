@@ -33,8 +33,8 @@ struct CacheOptions {
   double jitter = 0;
 
   // For this long after the ttl, one caller in each process reloads the value, and the other
-  // callers get the old value at once. The reloading caller also gets the old value if the loader
-  // fails. Range: 0 or more.
+  // callers get the old value at once. An asynchronous Get does not wait for its own reload either.
+  // A blocking Get does, and gets the old value only if the loader fails. Range: 0 or more.
   Duration stale_while_revalidate = absl::ZeroDuration();
 
   // For this long after the ttl, a caller gets the old value if the loader fails or the call times

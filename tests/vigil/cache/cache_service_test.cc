@@ -555,18 +555,18 @@ TEST_F(CacheInVirtualTime, StoppingEndsACallEvenIfItsWakeUpRunsOutOfMemory) {
 
 // --- Times to live
 
-TEST_F(CacheInVirtualTime, OneCallerRevalidatesWhileTheOthersGetTheStaleValue) {
+TEST_F(CacheInVirtualTime, NoAsynchronousCallerWaitsForARevalidation) {
   options_.stale_while_revalidate = absl::Seconds(10);
   Get();
   node_.AnswerAll();
   node_.Pass(absl::Seconds(69));
-  const Result reloading = BeginGet();
+  EXPECT_EQ(*BeginGet(), "load 1");
   EXPECT_EQ(Get(), "load 1");
-  EXPECT_EQ(status().stale_hits, 1u);
+  EXPECT_EQ(loads_.size(), 2u);
+  EXPECT_EQ(status().stale_hits, 2u);
   node_.Pass(absl::Seconds(1));
   const Result too_late = BeginGet();
   EndLoad(1, "new");
-  EXPECT_EQ(*reloading, "new");
   EXPECT_EQ(*too_late, "new");
 }
 

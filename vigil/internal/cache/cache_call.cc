@@ -275,7 +275,11 @@ void CacheCall::LoadAll() {
 
 void CacheCall::TakeResult(Key& key) {
   const std::shared_ptr<Load> load = key.decision.load;
-  if (!ref_->service->WithCore([&](CacheCore&) { return load->ended; })) return;
+  if (!ref_->service->WithCore([&](CacheCore&) { return load->ended; })) {
+    // An asynchronous loader has returned, and its reload continues without this call.
+    if (std::exchange(key.decision.revalidates, false)) ServeStale(key);
+    return;
+  }
   if (!CacheCore::MayTake(key.read, *load)) {
     if (!key.owns_load) {
       key.state = State::kToObserve;

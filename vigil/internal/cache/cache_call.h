@@ -17,6 +17,7 @@
 //   kPausing    The call times out.                                                kDone
 //   kToLoad     This call runs the loader.                                         kWaiting
 //   kWaiting    The load ends, or the call times out.                              kDone
+//   kWaiting    The loader has returned within stale_while_revalidate.             kDone
 //   kWaiting    Another caller's load was abandoned, or its tags may have been     kToObserve
 //               invalidated.
 //

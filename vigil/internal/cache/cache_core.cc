@@ -88,9 +88,9 @@ CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, M
   if (decision.entry != nullptr) {
     const auto found = backoffs_.find(hash);
     const Backoff backoff = found == backoffs_.end() ? Backoff{} : found->second;
-    const bool revalidates =
+    decision.revalidates =
         now < After(decision.entry->fresh_until, read.options.stale_while_revalidate);
-    if (mono < backoff.until || (may_join && (revalidates || backoff.failures > 0))) {
+    if (mono < backoff.until || (may_join && (decision.revalidates || backoff.failures > 0))) {
       decision.kind = CacheDecision::kStale;
       return decision;
     }

@@ -81,7 +81,8 @@ struct CacheDecision {
   Kind kind = kMiss;
   // With kLoad and kWait: the stale value to serve if the load fails, or null.
   SharedEntry entry = nullptr;
-  bool is_pending = false;  // True if `entry` comes from a pending fill, not from the stored data.
+  bool is_pending = false;   // True if `entry` comes from a pending fill, not from the stored data.
+  bool revalidates = false;  // True if `entry` is within stale_while_revalidate.
   std::shared_ptr<Load> load = nullptr;
 };
 

@@ -154,7 +154,7 @@ void CacheRead::HandleEvent(Reply& reply) {
   absl::Status status = result.status();
   if (status.ok()) {
     // Add the cache's results, but do not overwrite values that the client has loaded. After a
-    // timeout, the cache may return older, stale values for those keys.
+    // timeout or within SWR, the cache may return stale values for those keys.
     for (size_t i = 0; i < asked_.size(); ++i)
       values_.try_emplace(asked_[i], std::move((*result)[i]));
   } else if (absl::IsDeadlineExceeded(status) && has_filled_) {
