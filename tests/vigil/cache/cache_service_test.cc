@@ -364,10 +364,16 @@ INSTANTIATE_TEST_SUITE_P(, CacheInvalidation, testing::Range(0, 3), [](const aut
   return (std::array{"OfAKey", "OfATag", "OfTheCache"})[scope.param];
 });
 
-TEST_F(CacheInVirtualTime, TooManyUndeliveredInvalidationsBecomeOneClear) {
+TEST_F(CacheInVirtualTime, TooManyUndeliveredInvalidationsClearOnlyTheCacheWithTheMost) {
+  EXPECT_EQ(CacheLimits::OfNode({}, 512 << 20).invalidation_bytes_max, 32u << 20);
+  node_.allowed.invalidation_bytes_max = 1 << 20;
+  const auto other = service_->Register("other").value();
   Get();
   node_.AnswerAll();
   node_.is_connected = false;
+  InvalidatingWrite({service_, other, options_}, other->entry_prefix + "k")
+      .End(absl::UnavailableError("no master"))
+      .IgnoreError();
   const std::string long_key(1000, 'x');
   for (int i = 0; i < 1000; ++i)
     InvalidateInVain(CacheKey::OfEntry("c", absl::StrCat(i, long_key)));
@@ -378,6 +384,8 @@ TEST_F(CacheInVirtualTime, TooManyUndeliveredInvalidationsBecomeOneClear) {
   node_.AnswerAll();
   EXPECT_EQ(status().undelivered_invalidations, 0u);
   EXPECT_GT(node_.data()->Mark({engine::CacheScope::kCache, cache_->hash}), 0u);
+  EXPECT_EQ(node_.data()->Mark({engine::CacheScope::kCache, other->hash}), 0u);
+  EXPECT_THAT(node_.warnings, testing::ElementsAre(testing::HasSubstr("The cache 'c'")));
 }
 
 TEST_F(CacheInVirtualTime, AnInvalidationThatALaterMasterConfirmsDoesNotHideItsKeyForEver) {

@@ -38,8 +38,10 @@ bool IsUnparsable(const KeyRead& read, const CacheEntry& entry) {
 }  // namespace
 
 CacheLimits CacheLimits::OfNode(const engine::WriteLimits& limits, size_t max_memory) {
-  return {.pending_bytes_max =
-              max_memory == 0 ? size_t{64} << 20 : std::max<size_t>(max_memory / 16, 1 << 20),
+  const size_t share =
+      max_memory == 0 ? size_t{64} << 20 : std::max<size_t>(max_memory / 16, 1 << 20);
+  return {.pending_bytes_max = share,
+          .invalidation_bytes_max = share,
           .batch_bytes_max = std::min(kBatchBytesMax, limits.record_bytes_max / 2),
           .max_key_bytes = limits.max_key_bytes,
           .max_value_bytes = limits.max_value_bytes};

@@ -46,7 +46,8 @@ struct CacheLimits {
   absl::Status CheckKey(std::string_view key) const;
 
   size_t pending_bytes_max = 16 << 20;
-  size_t batch_bytes_max = kBatchBytesMax;  // A larger fill is sent in a batch of its own.
+  size_t invalidation_bytes_max = 16 << 20;  // For invalidations that have outlived their calls.
+  size_t batch_bytes_max = kBatchBytesMax;   // A larger fill is sent in a batch of its own.
   size_t max_key_bytes = engine::WriteLimits().max_key_bytes;
   size_t max_value_bytes = engine::WriteLimits().max_value_bytes;
 };
@@ -125,6 +126,10 @@ class CacheCore {
   // `record` is the log position of the invalidation, or nullopt if the write failed.
   void OnInvalidationAnswered(const Invalidation& invalidation, std::optional<Position> record,
                               const std::optional<LogEnd>& end);
+  // Call this after OnInvalidationAnswered(). See LocalInvalidations::Shrink().
+  std::optional<std::string> ShrinkInvalidations(size_t bytes_max) {
+    return invalidations_.Shrink(bytes_max);
+  }
   bool has_invalidations() const { return !invalidations_.empty(); }
   // Returns a batch of invalidations that must be resent. The caller must later call
   // OnInvalidationAnswered() for each.

@@ -330,11 +330,18 @@ void CacheService::EndInvalidation(const Invalidation& invalidation,
     std::optional<Position> record;
     if (outcome.ok()) record = ToPosition(outcome->receipt);
     const std::optional<LogEnd> end = backend.log_end();
+    const size_t bytes_max = backend.limits().invalidation_bytes_max;
+    std::optional<std::string> cleared;
     const bool is_idle = WithCore([&](CacheCore& core) {
       core.OnInvalidationAnswered(invalidation, record, end);
+      cleared = core.ShrinkInvalidations(bytes_max);
       return core.idle();
     });
     if (!is_idle) ScheduleTick(backend.clock().Mono() + kSweepPeriod);
+    if (!cleared) return;
+    backend.Warn(absl::StrCat("the invalidations that this process keeps for its group exceed ",
+                              bytes_max, " bytes. The cache '", *cleared,
+                              "' has the most, and will be cleared on all nodes instead"));
   });
 }
 

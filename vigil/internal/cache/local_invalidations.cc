@@ -6,7 +6,7 @@ namespace vigil {
 namespace {
 
 // The approximate memory use of an invalidation, excluding its key.
-constexpr size_t kInvalidationOverheadBytes = 176;
+constexpr size_t kInvalidationOverheadBytes = 216;
 // The most that one invalidation adds to a log record, excluding its key.
 constexpr size_t kMarkBucketBytesMax = 320;
 
@@ -18,11 +18,17 @@ void LocalInvalidations::Add(NamedCache& cache, const Invalidation& invalidation
 
 LocalInvalidations::Items::iterator LocalInvalidations::Put(NamedCache& cache,
                                                             const Invalidation& invalidation) {
+  Names added(1);  // Allocated first, so that a failed allocation changes nothing.
   const auto [it, is_new] = items_.try_emplace(
       {engine::MarkId::Of(invalidation.key).hash, invalidation.key}, Item{&cache});
-  cache.local_invalidations += is_new;
+  if (is_new) {
+    added.front() = &it->first;
+    it->second.place = added.begin();
+    NamesIn(State::kSending).splice(NamesIn(State::kSending).end(), added);
+    ++cache.local_invalidations;
+  }
   it->second.sequence = std::max(it->second.sequence, invalidation.sequence);
-  it->second.state = State::kSending;
+  SetState(it->second, State::kSending);
   return it;
 }
 
@@ -34,7 +40,7 @@ void LocalInvalidations::OnAnswer(const Invalidation& invalidation, std::optiona
     return;
   Item& item = it->second;
   if (record) {
-    item.state = State::kDelivered;
+    SetState(item, State::kDelivered);
     item.record = *record;
     if (!end || item.IsIn(*end)) {
       removed(it->first.first);
@@ -49,23 +55,23 @@ void LocalInvalidations::OnAnswer(const Invalidation& invalidation, std::optiona
     item.followed = end->epoch < record->epoch ? end->epoch : Epoch{};
   }
   Keep(it, record ? State::kDelivered : State::kUndelivered);
-  if (kept_bytes_ > kKeptBytesMax) Collapse();
 }
 
 // Removes the invalidations that this node's log now contains. If the epoch has changed, marks the
 // other delivered invalidations for resending, because the failover may have lost them.
 void LocalInvalidations::OnLogEnd(const LogEnd& end, Removed removed) {
-  for (auto it = items_.begin(); it != items_.end();) {
+  const Names& delivered = NamesIn(State::kDelivered);
+  for (auto next = delivered.begin(); next != delivered.end();) {
+    const auto it = items_.find(**next++);
     const Item& item = it->second;
     if (item.IsIn(end)) {
       removed(it->first.first);
-      it = Remove(it);
+      Remove(it);
       continue;
     }
     const bool has_moved_on =
         end.epoch && end.epoch != item.record.epoch && end.epoch != item.followed;
-    if (item.state == State::kDelivered && has_moved_on) Keep(it, State::kUndelivered);
-    ++it;
+    if (has_moved_on) Keep(it, State::kUndelivered);
   }
 }
 
@@ -73,15 +79,15 @@ std::vector<Invalidation> LocalInvalidations::TakeUndelivered(size_t bytes_max) 
   std::vector<Invalidation> taken;
   std::vector<Item*> items;
   size_t bytes = 0;
-  for (auto& [name, item] : items_) {
-    if (item.state != State::kUndelivered) continue;
-    bytes += kMarkBucketBytesMax + name.second.size();
+  for (const Name* name : NamesIn(State::kUndelivered)) {
+    Item& item = items_.at(*name);
+    bytes += kMarkBucketBytesMax + name->second.size();
     if (bytes > bytes_max && !taken.empty()) break;
-    taken.push_back({name.second, item.sequence});
+    taken.push_back({name->second, item.sequence});
     items.push_back(&item);
   }
   // Change the states last, so that a failed allocation above leaves them untouched.
-  for (Item* item : items) item->state = State::kSending;
+  for (Item* item : items) SetState(*item, State::kSending);
   return taken;
 }
 
@@ -101,9 +107,14 @@ bool LocalInvalidations::IsMissingAt(uint64_t hash, const LogEnd& end) const {
   return AnyOf(hash, [&](const Item& item) { return !item.IsIn(end); });
 }
 
+void LocalInvalidations::SetState(Item& item, State state) {
+  NamesIn(state).splice(NamesIn(state).end(), NamesIn(item.state), item.place);
+  item.state = state;
+}
+
 void LocalInvalidations::Keep(Items::iterator it, State state) {
   Item& item = it->second;
-  item.state = state;
+  SetState(item, state);
   if (!std::exchange(item.is_kept, true))
     kept_bytes_ += kInvalidationOverheadBytes + it->first.second.size();
   const bool has_failed = state == State::kUndelivered;
@@ -116,16 +127,30 @@ LocalInvalidations::Items::iterator LocalInvalidations::Remove(Items::iterator i
   if (item.is_kept) kept_bytes_ -= kInvalidationOverheadBytes + it->first.second.size();
   item.cache->status.undelivered_invalidations -= item.has_failed;
   --item.cache->local_invalidations;
+  NamesIn(item.state).erase(item.place);
   return items_.erase(it);
 }
 
+std::optional<std::string> LocalInvalidations::Shrink(size_t bytes_max) {
+  if (kept_bytes_ <= bytes_max) return std::nullopt;
+  std::map<const NamedCache*, size_t> bytes;
+  NamedCache* largest = nullptr;
+  for (const auto& [name, item] : items_) {
+    if (!item.is_kept) continue;
+    bytes[item.cache] += kInvalidationOverheadBytes + name.second.size();
+    if (largest == nullptr || bytes[item.cache] > bytes[largest]) largest = item.cache;
+  }
+  if (largest == nullptr) return std::nullopt;
+  Collapse(*largest);
+  return std::string(largest->name());
+}
+
 // Saves memory by replacing the invalidations that are still pending after the application's call
-// has returned (`is_kept`) with one invalidation of each whole cache. The replacement is added
+// has returned (`is_kept`) with one invalidation of the whole `cache`. The replacement is added
 // first, so that a failed allocation loses no invalidation.
-void LocalInvalidations::Collapse() {
+void LocalInvalidations::Collapse(NamedCache& cache) {
   for (auto it = items_.begin(); it != items_.end();) {
-    NamedCache& cache = *it->second.cache;
-    if (!it->second.is_kept || it->first.second == cache.clear_key) {
+    if (it->second.cache != &cache || !it->second.is_kept || it->first.second == cache.clear_key) {
       ++it;
       continue;
     }

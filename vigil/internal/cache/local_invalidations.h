@@ -9,15 +9,17 @@
 //
 // An invalidation can be removed once this node's log has its record, because the stored data then
 // hides the old entries by itself. Until then it is kept, even after the application's call has
-// returned. If such invalidations take too much memory, they are replaced by one invalidation of
-// each whole cache.
+// returned. If such invalidations take too much memory, Shrink() replaces those of one cache
+// with an invalidation of that whole cache.
 //
 // Pure. Thread-safety: thread-compatible.
 #ifndef VIGIL_INTERNAL_CACHE_LOCAL_INVALIDATIONS_H_
 #define VIGIL_INTERNAL_CACHE_LOCAL_INVALIDATIONS_H_
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
+#include <list>
 #include <map>
 #include <optional>
 #include <string>
@@ -38,8 +40,6 @@ struct Invalidation {
 
 class LocalInvalidations {
  public:
-  // The memory limit for invalidations that have outlived their calls: about 5,000 short keys.
-  static constexpr size_t kKeptBytesMax = 1 << 20;
   // A callback that receives the MarkId::hash of each removed invalidation.
   using Removed = absl::FunctionRef<void(uint64_t hash)>;
 
@@ -53,6 +53,9 @@ class LocalInvalidations {
   // Returns as many undelivered invalidations as fit into a record of `bytes_max`, but at least one
   // if there are any. The caller must later call OnAnswer() for each.
   std::vector<Invalidation> TakeUndelivered(size_t bytes_max);
+  // If the invalidations that have outlived their calls exceed `bytes_max`, clears the cache whose
+  // invalidations take the most memory, and returns the name of that cache.
+  std::optional<std::string> Shrink(size_t bytes_max);
 
   // Returns true if `hash` was invalidated after the load with this sequence number began.
   bool IsLaterThan(uint64_t hash, uint64_t sequence) const;
@@ -62,12 +65,15 @@ class LocalInvalidations {
 
  private:
   enum class State { kSending, kUndelivered, kDelivered };
+  using Name = std::pair<uint64_t, std::string>;  // The hash of a key, and the key.
+  using Names = std::list<const Name*>;
   struct Item {
     bool IsIn(const LogEnd& end) const {
       return state == State::kDelivered && end.epoch == record.epoch && end.index >= record.index;
     }
 
     NamedCache* cache = nullptr;
+    Names::iterator place = {};  // The item's element in NamesIn(state).
     uint64_t sequence = 0;
     State state = State::kSending;
     bool is_kept = false;  // True if the invalidation has outlived its call.
@@ -78,16 +84,20 @@ class LocalInvalidations {
     // the master, so the invalidation is not resent.
     Epoch followed = {};
   };
-  // Indexed by the key's hash, and then by the key.
-  using Items = std::map<std::pair<uint64_t, std::string>, Item>;
+  using Items = std::map<Name, Item>;
 
   Items::iterator Put(NamedCache& cache, const Invalidation& invalidation);
   bool AnyOf(uint64_t hash, absl::FunctionRef<bool(const Item&)> test) const;
+  Names& NamesIn(State state) { return by_state_[static_cast<size_t>(state)]; }
+  void SetState(Item& item, State state);
   void Keep(Items::iterator it, State state);
   Items::iterator Remove(Items::iterator it);
-  void Collapse();
+  void Collapse(NamedCache& cache);
 
   Items items_;
+  // The items of each state, oldest first. There can be a million undelivered items, so the
+  // periodic work must not visit them all.
+  std::array<Names, 3> by_state_;
   size_t kept_bytes_ = 0;
 };
 
