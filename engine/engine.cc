@@ -200,6 +200,11 @@ void Engine::RelaxMemoryLimit(size_t max_memory, bool evicts) {
 bool Engine::evicts() const { return parts_->memory.evicts(); }
 size_t Engine::max_memory() const { return parts_->memory.max_memory(); }
 
+size_t Engine::free_memory() const {
+  const size_t limit = max_memory();
+  return limit - std::min(limit, parts_->data.used_bytes() + parts_->resyncer.bytes());
+}
+
 Eviction Engine::eviction() const { return parts_->memory.policy(); }
 
 void Engine::SetLimits(int databases, size_t max_key_bytes, size_t max_value_bytes,

@@ -95,6 +95,8 @@ class Engine {
   // Returns true if the engine has a memory limit, and as a master would evict keys at that limit.
   bool evicts() const;
   size_t max_memory() const;  // Returns the current limit, or 0 if there is none.
+  // Returns the part of max_memory() that neither the data nor a full sync use.
+  size_t free_memory() const;
   // Returns the eviction policy of the most recently set options.
   Eviction eviction() const;
   // Returns the current write limits, which initially come from the options. A later SetLimits()

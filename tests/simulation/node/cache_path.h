@@ -49,7 +49,8 @@ class CachePath final : public CacheBackend {
   // --- CacheBackend
   const Clock& clock() const override { return with_.clock; }
   CacheLimits limits() const override {
-    return CacheLimits::OfNode(with_.engine.limits(), with_.engine.max_memory());
+    return CacheLimits::OfNode(with_.engine.limits(), with_.engine.max_memory(),
+                               with_.engine.free_memory());
   }
   void Warn(const std::string& text) override { with_.world.trace.Say(with_.host.name(), text); }
   void Post(absl::Duration delay, std::function<void()> task) override;

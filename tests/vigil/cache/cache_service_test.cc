@@ -365,7 +365,7 @@ INSTANTIATE_TEST_SUITE_P(, CacheInvalidation, testing::Range(0, 3), [](const aut
 });
 
 TEST_F(CacheInVirtualTime, TooManyUndeliveredInvalidationsClearOnlyTheCacheWithTheMost) {
-  EXPECT_EQ(CacheLimits::OfNode({}, 512 << 20).invalidation_bytes_max, 32u << 20);
+  EXPECT_EQ(CacheLimits::OfNode({}, 512 << 20, 0).invalidation_bytes_max, 32u << 20);
   node_.allowed.invalidation_bytes_max = 1 << 20;
   const auto other = service_->Register("other").value();
   Get();

@@ -345,6 +345,21 @@ TEST(CacheInAGroup, EntriesThatNothingEvictsLeaveRoomForKeys) {
   EXPECT_EQ(SetKeys(*node, "key", 50, value), absl::OkStatus());
 }
 
+TEST(CacheInAGroup, PendingFillsUseFreeMemoryUntilTheDataNeedIt) {
+  Group group(2, InMemory([](Options& o) {
+                o.max_memory = 8 << 20;
+                o.forward_writes = false;  // The replica's fills stay pending.
+                o.sentinel.down_after = absl::Seconds(10);
+              }));
+  const Pages pages(Replica(group), "pages");
+  const std::string value(10'000, 'v');
+  for (int i = 0; i < 600; ++i) Load(pages, std::to_string(i), value);
+  EXPECT_EQ(pages.status().pending_fills, 600u);
+  EXPECT_EQ(SetKeys(Master(group), "key", 550, value), absl::OkStatus());
+  EXPECT_TRUE(Eventually([&] { return pages.status().pending_bytes < (4u << 20); }));
+  EXPECT_TRUE(Has(pages, "599", value));
+}
+
 TEST(CacheInAGroup, AValueThatWasLoadedInAnEarlierEpochIsNotStored) {
   Group group(3);
   const Pages pages(Replica(group), "pages");

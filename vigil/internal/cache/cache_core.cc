@@ -18,6 +18,8 @@ constexpr absl::Duration kBackoffMin = absl::Milliseconds(100);
 constexpr absl::Duration kBackoffMax = absl::Seconds(10);
 // Limits the back-offs to about 1 MB. Dropping a back-off only makes the next load start sooner.
 constexpr size_t kBackoffsMax = 16384;
+// A failover can outdate millions of fills. Removing them in one sweep would stall all misses.
+constexpr int kSweptFillsMax = 16384;
 constexpr size_t kEncodedFillOverheadBytes = 32;
 // The delay before a failed batch of fills is resent. A fill is the write that stores a loaded
 // value.
@@ -37,10 +39,11 @@ bool IsUnparsable(const KeyRead& read, const CacheEntry& entry) {
 
 }  // namespace
 
-CacheLimits CacheLimits::OfNode(const engine::WriteLimits& limits, size_t max_memory) {
+CacheLimits CacheLimits::OfNode(const engine::WriteLimits& limits, size_t max_memory,
+                                size_t free_memory) {
   const size_t share =
       max_memory == 0 ? size_t{64} << 20 : std::max<size_t>(max_memory / 16, 1 << 20);
-  return {.pending_bytes_max = share,
+  return {.pending_bytes_max = share + free_memory,
           .invalidation_bytes_max = share,
           .batch_bytes_max = std::min(kBatchBytesMax, limits.record_bytes_max / 2),
           .max_key_bytes = limits.max_key_bytes,
@@ -305,14 +308,17 @@ void CacheCore::OnInvalidationAnswered(const Invalidation& invalidation,
   invalidations_.OnAnswer(invalidation, record, end, [this](uint64_t hash) { NoteChange(hash); });
 }
 
-void CacheCore::Sweep(const std::optional<LogEnd>& end, WallTime now) {
+void CacheCore::Sweep(const std::optional<LogEnd>& end, const CacheLimits& limits, WallTime now) {
   RemoveArrivedFills(end);
   if (end) invalidations_.OnLogEnd(*end, [this](uint64_t hash) { NoteChange(hash); });
   // Remove expired fills, and fills from an earlier epoch, which can never become valid again. Keep
   // fills from a later epoch than `end`, because `end` may have been read before they were added.
+  int visited = 0;
   pending_.RemoveWhile([&](const Fill& fill) {
+    if (++visited > kSweptFillsMax) return false;
     return fill.entry->expires_at <= now || (end && fill.stamp.end.epoch < end->epoch);
   });
+  pending_.EvictDownTo(limits.pending_bytes_max);
 }
 
 }  // namespace vigil

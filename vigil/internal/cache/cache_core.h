@@ -41,7 +41,8 @@ struct CacheLimits {
   // Batches of fills are kept small, because they delay the application's forwarded writes.
   static constexpr size_t kBatchBytesMax = 256 << 10;
 
-  static CacheLimits OfNode(const engine::WriteLimits& limits, size_t max_memory);
+  static CacheLimits OfNode(const engine::WriteLimits& limits, size_t max_memory,
+                            size_t free_memory);
   // Returns an error if `key`, a full key in kCacheDatabase, is too long.
   absl::Status CheckKey(std::string_view key) const;
 
@@ -140,9 +141,9 @@ class CacheCore {
   // Removes the fills whose records have reached this node's log. Call this after
   // OnFillsAnswered().
   void RemoveArrivedFills(const std::optional<LogEnd>& end);
-  // Removes fills and invalidations that are no longer needed. Call this regularly unless idle() is
-  // true.
-  void Sweep(const std::optional<LogEnd>& end, WallTime now);
+  // Removes fills and invalidations that are no longer needed, and fills whose memory the stored
+  // data need. Call this regularly unless idle() is true.
+  void Sweep(const std::optional<LogEnd>& end, const CacheLimits& limits, WallTime now);
   bool idle() const { return pending_.empty() && invalidations_.empty() && loads_.empty(); }
 
  private:

@@ -428,12 +428,13 @@ uint64_t CacheService::TakeDueCall(MonoTime now) {
 void CacheService::Sweep(MonoTime now) {
   const std::optional<LogEnd> end = backend_.log_end();
   const WallTime wall = backend_.clock().Wall();
+  const CacheLimits limits = backend_.limits();
   std::vector<std::pair<std::shared_ptr<Load>, uint64_t>> claims;
   {
     const MutexLock lock(mu_);
     if (now < timer_.sweep_at) return;
     timer_.sweep_at = now + kSweepPeriod / 2;
-    core_.Sweep(end, wall);
+    core_.Sweep(end, limits, wall);
     if (now >= timer_.renew_at) {
       timer_.renew_at = now + kRenewalPeriod;
       for (const auto& load : core_.ClaimedLoads(now)) claims.emplace_back(load, load->claim);

@@ -24,8 +24,6 @@ void PendingFills::Add(Fill fill, bool is_local, size_t bytes_max) {
     Remove(earlier->second, /*counts_as_dropped=*/false);
   }
   const size_t bytes = kFillOverheadBytes + fill.key.size() + fill.entry->encoded_bytes();
-  while (!slots_.empty() && bytes_ + bytes > bytes_max)
-    Remove(slots_.begin(), /*counts_as_dropped=*/true);
 
   // Build the list element in a temporary list, and move it to slots_ only after by_key_ refers to
   // it. A failed allocation then leaves slots_ and by_key_ consistent.
@@ -38,6 +36,7 @@ void PendingFills::Add(Fill fill, bool is_local, size_t bytes_max) {
   ++status.pending_fills;
   status.pending_bytes += bytes;
   if (!is_local) unsent_.emplace(sequence, slot);
+  EvictDownTo(bytes_max);
 }
 
 void PendingFills::VisitUnsent(absl::FunctionRef<Visit(const Fill&)> visit) {
@@ -69,6 +68,10 @@ void PendingFills::RemoveUpTo(uint64_t index, absl::FunctionRef<void(const Fill&
 void PendingFills::RemoveWhile(absl::FunctionRef<bool(const Fill&)> is_useless) {
   while (!slots_.empty() && is_useless(slots_.front().fill))
     Remove(slots_.begin(), /*counts_as_dropped=*/true);
+}
+
+void PendingFills::EvictDownTo(size_t bytes_max) {
+  RemoveWhile([&](const Fill&) { return bytes_ > bytes_max && slots_.size() > 1; });
 }
 
 void PendingFills::Remove(Slots::iterator slot, bool counts_as_dropped) {

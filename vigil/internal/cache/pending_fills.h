@@ -59,6 +59,8 @@ class PendingFills {
   void RemoveUpTo(uint64_t index, absl::FunctionRef<void(const Fill&)> removed);
   // Removes fills, least recently used first, until `is_useless` returns false.
   void RemoveWhile(absl::FunctionRef<bool(const Fill&)> is_useless);
+  // Evicts the least recently used fills until the rest fit into `bytes_max`, or one is left.
+  void EvictDownTo(size_t bytes_max);
 
   bool empty() const { return slots_.empty(); }
   bool has_unsent() const { return !unsent_.empty(); }

@@ -33,7 +33,8 @@ class NodeCacheBackend final : public CacheBackend {
 
   const Clock& clock() const override { return ports_.clock; }
   CacheLimits limits() const override {
-    return CacheLimits::OfNode(ports_.engine.limits(), ports_.engine.max_memory());
+    return CacheLimits::OfNode(ports_.engine.limits(), ports_.engine.max_memory(),
+                               ports_.engine.free_memory());
   }
   void Warn(const std::string& text) override {
     LogMessage(ports_.logger, LogSeverity::kWarning, text);
