@@ -186,6 +186,7 @@ class Node : public Store {
   // return kCancelled. Only the destructor releases the memory and the directory. Idempotent.
   //   kDeadlineExceeded    the disk did not answer within close_timeout
   //   kFailedPrecondition  called from a callback; the node stays open
+  //   kUnavailable         the data are synced, but invalidations of a Cache could not be delivered
   //   others               the disk failed, or is full
   absl::Status Close();
 

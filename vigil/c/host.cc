@@ -33,9 +33,6 @@ namespace {
 constexpr absl::Duration kHostTick = absl::Milliseconds(20);
 // How long to wait for another host to load its data or to close.
 constexpr absl::Duration kOtherHostTimeout = absl::Minutes(5);
-// How long a closing host waits for the group to accept cache invalidations that would otherwise be
-// lost with this process.
-constexpr absl::Duration kDeliveryTimeout = absl::Seconds(2);
 constexpr off_t kLogBytesMax = 8 << 20;
 // The size of the buffer for a spawned host's options. They arrive as one socket message, which
 // cannot be this large.
@@ -157,17 +154,11 @@ std::string AwaitEnd(Owner& owner, const NodeConfig& config, bool foreground) {
 
 absl::Status ServeAndClose(Owner& owner, const NodeConfig& config, bool foreground) {
   LogLine(LogSeverity::kNotice, "the host closes: " + AwaitEnd(owner, config, foreground));
-  const MonoTime deadline = SystemClock().Mono() + kDeliveryTimeout;
-  while (HasUndeliveredInvalidations(owner.node()) && SystemClock().Mono() < deadline)
-    absl::SleepFor(kHostTick);
-  for (const CacheStatus& cache : owner.node().status().caches) {
-    if (cache.undelivered_invalidations == 0) continue;
-    LogLine(LogSeverity::kWarning,
-            absl::StrCat("the group has not taken invalidations of the cache '", cache.name,
-                         "'. Those of the Python package are kept; others are lost"));
-  }
   absl::Status status = Hooks(owner.node()).ReasonToRestart();
-  status.Update(owner.Close());
+  const absl::Status closed = owner.Close();
+  if (absl::IsUnavailable(closed))
+    LogLine(LogSeverity::kNotice, "the Python package keeps its invalidations for the next host");
+  status.Update(closed);
   return status;
 }
 

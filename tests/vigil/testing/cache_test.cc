@@ -306,6 +306,24 @@ TEST(CacheInAGroup, TheLastNodeAndAClientContinueAsLocalCaches) {
   EXPECT_EQ(Load(on_node, "before", "2"), "2");
 }
 
+TEST(CacheInAGroup, CloseDeliversKeptInvalidationsOrReportsThem) {
+  Group group(3, InMemory([](Options& o) { o.close_timeout = absl::Seconds(30); }));
+  const int master = group.master(), connected = group.replicas()[0], last = group.replicas()[1];
+  const Pages on_master(group[master], "pages", kPatientCache);
+  ASSERT_TRUE(on_master.Set("k", "old").ok());
+  // A Set that fails is kept as an invalidation.
+  const CacheEntryOptions invalid{.ttl = absl::Seconds(-1)};
+  ASSERT_FALSE(Pages(group[connected], "pages").Set("k", "new", invalid).ok());
+  EXPECT_EQ(group[connected].Close(), absl::OkStatus());
+  EXPECT_FALSE(Has(on_master, "k", "old"));
+
+  group.Kill(master);
+  ASSERT_FALSE(Pages(group[last], "pages").Set("k", "new", invalid).ok());
+  EXPECT_TRUE(absl::IsUnavailable(group[last].Close()));
+  EXPECT_TRUE(Eventually(
+      [&] { return group.log(last).find("closing with invalidations") != std::string::npos; }));
+}
+
 TEST(CacheInAGroup, AClientThatHasJustBeenCutOffSeesItsOwnInvalidation) {
   Group group(1);
   Client& client = group.Connect();

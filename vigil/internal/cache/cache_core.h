@@ -131,6 +131,11 @@ class CacheCore {
   std::optional<std::string> ShrinkInvalidations(size_t bytes_max) {
     return invalidations_.Shrink(bytes_max);
   }
+  uint64_t last_sequence() const { return sequence_; }
+  // See LocalInvalidations::HasUnacknowledged().
+  bool HasUnacknowledged(uint64_t sequence) const {
+    return invalidations_.HasUnacknowledged(sequence);
+  }
   bool has_invalidations() const { return !invalidations_.empty(); }
   // Returns a batch of invalidations that must be resent. The caller must later call
   // OnInvalidationAnswered() for each.

@@ -22,10 +22,43 @@ constexpr absl::Duration kClaimLength = absl::Seconds(2);
 constexpr absl::Duration kRenewalPeriod = absl::Milliseconds(500);
 // The pause before a failed allocation is repeated. Other threads may free memory meanwhile.
 constexpr absl::Duration kAllocationPause = absl::Milliseconds(10);
+constexpr absl::Duration kDrainPollPeriod = absl::Milliseconds(5);
+
+bool IsPermanentRefusal(const absl::Status& status) {
+  return absl::IsInvalidArgument(status) || absl::IsPermissionDenied(status) ||
+         absl::IsFailedPrecondition(status);
+}
 
 KeyName InCacheDatabase(std::string_view key) { return {key, {engine::kCacheDatabase}}; }
 
 }  // namespace
+
+// The timer resends the invalidations, as at any other time.
+absl::Status CacheService::Drain(absl::Duration timeout) {
+  const MonoTime deadline = SystemClock().Mono() + timeout;
+  uint64_t last = 0;
+  {
+    const MutexLock lock(mu_);
+    last = core_.last_sequence();
+    timer_.was_refused = false;
+  }
+  absl::Status drained;
+  const auto drain = [&](CacheBackend& backend) {
+    for (;; absl::SleepFor(kDrainPollPeriod)) {
+      {
+        const MutexLock lock(mu_);
+        if (!core_.HasUnacknowledged(last)) return;
+        if (timer_.was_refused) break;
+      }
+      if (SystemClock().Mono() >= deadline || !backend.CheckDeliverable().ok()) break;
+    }
+    drained = absl::UnavailableError(
+        "closing with invalidations of caches that the group has not confirmed. The old values may "
+        "be served until they expire; to prevent that, clear the caches on another node");
+    backend.Warn(std::string(drained.message()));
+  };
+  return CatchBadAlloc([&] { WithBackend(drain); }) ? drained : OutOfMemoryError();
+}
 
 void CacheService::Stop() {
   {
@@ -302,9 +335,7 @@ void CacheService::OnFillsAnswered(size_t count, const absl::StatusOr<Outcome>& 
   CatchBadAlloc([&] {
     if (outcome.ok()) results = outcome->As<std::vector<FillResult>>();
     // Give up on the fills after a permanent error. Resending them would only delay other fills.
-    if (absl::IsInvalidArgument(outcome.status()) || absl::IsPermissionDenied(outcome.status()) ||
-        absl::IsFailedPrecondition(outcome.status()))
-      results.assign(count, FillResult::kRefused);
+    if (IsPermanentRefusal(outcome.status())) results.assign(count, FillResult::kRefused);
   });
   const std::optional<LogEnd> end = backend_.log_end();
   const MonoTime mono = backend_.clock().Mono();
@@ -361,6 +392,7 @@ void CacheService::Redeliver() {
     {
       const MutexLock lock(self->mu_);
       self->timer_.is_redelivering = false;
+      self->timer_.was_refused = IsPermanentRefusal(outcome.status());
     }
     for (const Invalidation& each : *batch) self->EndInvalidation(each, outcome);
     if (outcome.ok()) self->WithBackend([&](CacheBackend&) { self->Redeliver(); });

@@ -45,6 +45,10 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
   CacheService(CacheBackend& backend, uint64_t seed)
       : backend_(backend), core_(seed), random_(seed) {}
 
+  // Waits until the group has acknowledged the invalidations that were made before this call. Gives
+  // up after `timeout`, or as soon as waiting is futile, and then logs a warning and returns
+  // kUnavailable. Does nothing after Stop().
+  absl::Status Drain(absl::Duration timeout);
   // Wakes all calls, which then fail with kCancelled, and waits until no thread is using the
   // backend. Idempotent.
   void Stop();
@@ -142,6 +146,7 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
     MonoTime sweep_at;
     MonoTime renew_at;
     bool is_redelivering = false;
+    bool was_refused = false;  // True if the last redelivery failed with a permanent error.
   } timer_ ABSL_GUARDED_BY(mu_);
 };
 

@@ -107,6 +107,14 @@ bool LocalInvalidations::IsMissingAt(uint64_t hash, const LogEnd& end) const {
   return AnyOf(hash, [&](const Item& item) { return !item.IsIn(end); });
 }
 
+bool LocalInvalidations::HasUnacknowledged(uint64_t sequence) const {
+  return !NamesIn(State::kUndelivered).empty() ||
+         std::ranges::any_of(NamesIn(State::kSending), [&](const Name* name) {
+           const Item& item = items_.at(*name);
+           return item.has_failed || item.sequence <= sequence;
+         });
+}
+
 void LocalInvalidations::SetState(Item& item, State state) {
   NamesIn(state).splice(NamesIn(state).end(), NamesIn(item.state), item.place);
   item.state = state;

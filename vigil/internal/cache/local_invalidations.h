@@ -61,6 +61,9 @@ class LocalInvalidations {
   bool IsLaterThan(uint64_t hash, uint64_t sequence) const;
   // Returns true if a log that ends at `end` may lack an invalidation of `hash`.
   bool IsMissingAt(uint64_t hash, const LogEnd& end) const;
+  // Returns true if the group has yet to acknowledge an invalidation that has failed before, or
+  // whose sequence number is at most `sequence`.
+  bool HasUnacknowledged(uint64_t sequence) const;
   bool empty() const { return items_.empty(); }
 
  private:
@@ -89,6 +92,7 @@ class LocalInvalidations {
   Items::iterator Put(NamedCache& cache, const Invalidation& invalidation);
   bool AnyOf(uint64_t hash, absl::FunctionRef<bool(const Item&)> test) const;
   Names& NamesIn(State state) { return by_state_[static_cast<size_t>(state)]; }
+  const Names& NamesIn(State state) const { return by_state_[static_cast<size_t>(state)]; }
   void SetState(Item& item, State state);
   void Keep(Items::iterator it, State state);
   Items::iterator Remove(Items::iterator it);

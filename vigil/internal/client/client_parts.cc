@@ -74,7 +74,9 @@ ClientParts::ClientParts(const ClientOptions& options, ClientNetwork network)
       async_(*this, callbacks_.executor(), clock_, options.default_ack) {}
 
 ClientParts::~ClientParts() {
-  forwarder_->Drain(clock_.Mono() + absl::Seconds(1));
+  const MonoTime deadline = clock_.Mono() + absl::Seconds(1);
+  caches_->Drain(deadline - clock_.Mono()).IgnoreError();  // Drain() logs its error.
+  forwarder_->Drain(deadline);
   // Close before waiting for the callbacks, because a callback may be blocked in a call that
   // Close() cancels.
   Close();

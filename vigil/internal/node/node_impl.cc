@@ -176,6 +176,7 @@ absl::Status NodeImpl::Stop() {
     closed_ = closer_->Await();
     // If no thread could be started, stop the parts on this thread.
     if (absl::IsResourceExhausted(closed_)) closed_ = parts_->Stop();
+    closed_.Update(parts_->caches_drained);
   });
   return closed_;
 }

@@ -176,6 +176,8 @@ absl::Status NodeParts::Start(const OpenStorage& open_storage, const Limit& limi
 absl::Duration NodeParts::DrainWrites() {
   const absl::Duration half = options.close_timeout / 2;
   const MonoTime begun = clock.Mono();
+  // Invalidations come first, because resending one is a new write.
+  if (started_) caches_drained.Update(caches->Drain(half / 2));
   if (started_) commands->forwarder().Drain(begun + half);
   return drained_for_ = std::min(clock.Mono() - begun, half);
 }

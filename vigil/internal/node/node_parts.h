@@ -123,8 +123,8 @@ class NodeParts {
   // Builds and starts the parts. Must be called only once. After an error only some of the parts
   // exist, and the caller must destroy this object.
   absl::Status Start(const OpenStorage& open_storage, const Limit& limit);
-  // Waits up to half of close_timeout for forwarded writes to finish, and returns the time spent.
-  // Call this before the destructor.
+  // Waits up to half of close_timeout for invalidations of caches and forwarded writes to finish,
+  // and returns the time spent. Call this before the destructor.
   absl::Duration DrainWrites();
   // Runs the first steps of the shutdown, which do not wait for the disk: cancels waiting calls and
   // stops the callback thread. Idempotent.
@@ -183,6 +183,7 @@ class NodeParts {
   std::optional<Transactions> transactions;
   std::optional<NodeCacheBackend> cache_backend;
   std::shared_ptr<CacheService> caches;
+  absl::Status caches_drained;  // An error if DrainWrites() left invalidations undelivered.
   ExclusiveTask backups{"vigil-backup", "backup"};
   ExclusiveTask checkpoints{"vigil-save", "checkpoint"};
   ExclusiveTask syncs{"vigil-save", "sync of the log"};
