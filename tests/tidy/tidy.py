@@ -133,6 +133,10 @@ DISABLED = r"\bDISABLED_"
 SKIP = (r"(?P<condition>\bif \((?:[^;{}]*;)?[^;{}]*\)\s*\{?\s*)?"
         r"\b(?P<skip>GTEST_SKIP\(\))(?P<reason>\s*<<)?")
 EXPORT = "#pragma GCC visibility push(default)"
+OWNING_MEMBER = r"^  (std::optional<)?std::(string|vector|map|set|function|\w+_ptr)\b[^=]* \w+ ="
+# No asynchronous call takes these options, or those of the Redis port.
+NEVER_AWAITED = ["ClientOptions", "GroupOptions", "Options", "ScanOptions",
+                 "SecurityOptions", "TlsOptions", "WatchOptions", "WitnessOptions"]
 PUBLIC_INCLUDE = re.compile(
     r'<[a-z_0-9]+>|<std(def|int)\.h>|"absl/(status|time)/[a-z_]+\.h"|"vigil/(recipes/|types/|redis/)?[a-z_]+\.h"'
     r'|"absl/(types/span|functional/(function_ref|any_invocable))\.h"')
@@ -374,6 +378,9 @@ def public_header(tree, source):
         above = source.code.count("\n", 0, options.start())
         for number, _ in source.find(r"^  [^(=]*(string_view|Span<|Items<|KeyName|char\*)[^(=]* \w+ =", options[0]):
             yield above + number, "options own their strings: a view of a temporary would dangle"
+        if options[0].split()[1] not in NEVER_AWAITED and not source.path.startswith("vigil/redis"):
+            for number, _ in source.find(OWNING_MEMBER, options[0]):
+                yield above + number, "wrap it in Owned<>, or g++ 12 frees it twice in a co_await"
     for options in re.finditer(r"^struct \w*Options \{.*?^\};", source.code, re.M | re.S):
         above = source.code.count("\n", 0, options.start())
         for number, _ in source.find(r"^  \w[^=]* \w+(?<! const);", options[0]):

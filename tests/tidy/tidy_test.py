@@ -72,6 +72,7 @@ SEEDED = {
         ("vigil/cli/main.cc", "std::jthread t;\n", 1),
     ],
     "public-header": [
+        ("vigil/node.h", "struct TagOptions {\n  std::vector<int> tags = {};\n};\n", 2),
         ("vigil/private.h", "", 1),
         ("vigil/node.h", "\nstruct GetOptions {\n  std::string_view prefix = {};\n};\n", 3),
         ("vigil/node.h", "\n  enum Level { kLow };\n", 2),
