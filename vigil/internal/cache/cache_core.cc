@@ -1,6 +1,7 @@
 #include "vigil/internal/cache/cache_core.h"
 
 #include <algorithm>
+#include <cassert>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -70,6 +71,7 @@ void CacheCore::Prepare(KeyRead& read) {
 }
 
 CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, MonoTime mono) {
+  assert(0 < read.began && read.began <= read.prepared && read.prepared <= sequence_);
   const uint64_t hash = HashOfCacheKey(read.query.key);
   const uint64_t cache = read.cache.hash;
   const bool is_outdated =
@@ -86,6 +88,7 @@ CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, M
   // this read is joined only if the key has not been invalidated since the load began.
   const auto running = loads_.find(read.query.key);
   const Load* const load = running == loads_.end() ? nullptr : running->second.get();
+  assert(load == nullptr || !load->ended);
   const bool may_join = load != nullptr && mono < load->hung_at &&
                         (load->stamp.sequence > read.began ||
                          (!is_outdated && IsCurrent(load->stamp, {hash, cache}, seen)));
@@ -170,6 +173,7 @@ bool CacheCore::IsCurrent(const LoadStamp& stamp, const Marks& marks,
 // not check the value's tags, which are known only when the loader returns. Such a read therefore
 // must not use a value that has tags.
 bool CacheCore::MayTake(const KeyRead& read, const Load& load) {
+  assert(load.ended);
   if (!load.result) return false;
   return !load.result->ok() || (**load.result)->tags.empty() || load.stamp.sequence > read.began;
 }
@@ -179,6 +183,7 @@ bool CacheCore::MayTake(const KeyRead& read, const Load& load) {
 void CacheCore::Finish(Load& load, absl::StatusOr<CacheEntry> loaded, const CacheLimits& limits,
                        WallTime now, MonoTime mono) {
   if (load.ended) return;
+  assert(!load.result);
   Abandon(load);
   CacheStatus& status = load.cache.status;
   ++status.loads;
@@ -232,6 +237,7 @@ void CacheCore::PostponeReload(const Load& load, MonoTime mono) {
 CacheCore::Backoff& CacheCore::BackoffOf(uint64_t hash) {
   if (backoffs_.size() == kBackoffsMax && !backoffs_.contains(hash))
     backoffs_.erase(backoffs_.begin());
+  assert(backoffs_.size() <= kBackoffsMax);
   return backoffs_[hash];
 }
 
@@ -264,6 +270,7 @@ std::vector<Fill> CacheCore::TakeFills(size_t bytes_max, const std::optional<Log
     bytes += kEncodedFillOverheadBytes + fill.key.size() + fill.entry->encoded_bytes();
     if (!batch.empty() && (bytes > bytes_max || !fill.stamp.end.SameEpochAs(batch[0].stamp.end)))
       return Visit::kStop;
+    assert(fill.stamp.end.epoch && fill.entry->load_index == fill.stamp.end.index);
     batch.push_back(fill);
     sequences.push_back(fill.stamp.sequence);
     return Visit::kNext;
@@ -305,6 +312,7 @@ Invalidation CacheCore::Invalidate(NamedCache& cache, std::string key) {
 void CacheCore::OnInvalidationAnswered(const Invalidation& invalidation,
                                        std::optional<Position> record,
                                        const std::optional<LogEnd>& end) {
+  assert(0 < invalidation.sequence && invalidation.sequence <= sequence_);
   invalidations_.OnAnswer(invalidation, record, end, [this](uint64_t hash) { NoteChange(hash); });
 }
 

@@ -9,6 +9,12 @@
 //
 // Each optional LogEnd parameter is the end of this node's log. A client passes nullopt.
 //
+// Invariants, which are asserted here, in PendingFills and in LocalInvalidations:
+// - A load that callers can join has not ended, and a load gets at most one result.
+// - A fill that is sent carries the log position at which its load began.
+// - A key has at most one pending fill. Each fill and invalidation is in exactly one state, and is
+//   counted in its NamedCache.
+//
 // Pure: no thread, lock or clock. Time: passed by the caller. Thread-safety: thread-compatible.
 // Lifetime: a NamedCache outlives its reads, loads, fills and invalidations.
 #ifndef VIGIL_INTERNAL_CACHE_CACHE_CORE_H_

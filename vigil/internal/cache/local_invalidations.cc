@@ -1,6 +1,7 @@
 #include "vigil/internal/cache/local_invalidations.h"
 
 #include <algorithm>
+#include <cassert>
 
 namespace vigil {
 namespace {
@@ -29,6 +30,7 @@ LocalInvalidations::Items::iterator LocalInvalidations::Put(NamedCache& cache,
   }
   it->second.sequence = std::max(it->second.sequence, invalidation.sequence);
   SetState(it->second, State::kSending);
+  AssertInvariants(it);
   return it;
 }
 
@@ -128,9 +130,11 @@ void LocalInvalidations::Keep(Items::iterator it, State state) {
   const bool has_failed = state == State::kUndelivered;
   item.cache->status.undelivered_invalidations +=
       has_failed - std::exchange(item.has_failed, has_failed);
+  AssertInvariants(it);
 }
 
 LocalInvalidations::Items::iterator LocalInvalidations::Remove(Items::iterator it) {
+  AssertInvariants(it);
   const Item& item = it->second;
   if (item.is_kept) kept_bytes_ -= kInvalidationOverheadBytes + it->first.second.size();
   item.cache->status.undelivered_invalidations -= item.has_failed;
@@ -165,6 +169,18 @@ void LocalInvalidations::Collapse(NamedCache& cache) {
     Keep(Put(cache, {cache.clear_key, it->second.sequence}), State::kUndelivered);
     it = Remove(it);
   }
+}
+
+void LocalInvalidations::AssertInvariants(Items::const_iterator it) const {
+  [[maybe_unused]] const Item& item = it->second;
+  assert(items_.size() == by_state_[0].size() + by_state_[1].size() + by_state_[2].size());
+  assert(*item.place == &it->first);
+  // Otherwise the fast path for hits would ignore the invalidation.
+  assert(item.cache->local_invalidations > 0);
+  assert(item.state != State::kUndelivered || item.has_failed);
+  assert(!item.has_failed || (item.is_kept && item.cache->status.undelivered_invalidations > 0));
+  assert(item.cache->status.undelivered_invalidations <= item.cache->local_invalidations);
+  assert(!item.is_kept || kept_bytes_ >= kInvalidationOverheadBytes + it->first.second.size());
 }
 
 }  // namespace vigil

@@ -97,6 +97,7 @@ class LocalInvalidations {
   void Keep(Items::iterator it, State state);
   Items::iterator Remove(Items::iterator it);
   void Collapse(NamedCache& cache);
+  void AssertInvariants(Items::const_iterator it) const;
 
   Items items_;
   // The items of each state, oldest first. There can be a million undelivered items, so the

@@ -1,5 +1,7 @@
 #include "vigil/internal/cache/pending_fills.h"
 
+#include <cassert>
+
 namespace vigil {
 namespace {
 
@@ -37,6 +39,7 @@ void PendingFills::Add(Fill fill, bool is_local, size_t bytes_max) {
   status.pending_bytes += bytes;
   if (!is_local) unsent_.emplace(sequence, slot);
   EvictDownTo(bytes_max);
+  AssertInvariants(*slot);
 }
 
 void PendingFills::VisitUnsent(absl::FunctionRef<Visit(const Fill&)> visit) {
@@ -55,6 +58,7 @@ void PendingFills::AwaitRecord(uint64_t sequence, uint64_t record, bool is_store
   awaiting_.emplace(std::pair(record, sequence), found.mapped());
   found.mapped()->record = record;
   found.mapped()->is_stored = is_stored;
+  AssertInvariants(*found.mapped());
 }
 
 void PendingFills::RemoveUpTo(uint64_t index, absl::FunctionRef<void(const Fill&)> removed) {
@@ -75,6 +79,7 @@ void PendingFills::EvictDownTo(size_t bytes_max) {
 }
 
 void PendingFills::Remove(Slots::iterator slot, bool counts_as_dropped) {
+  AssertInvariants(*slot);
   const uint64_t sequence = slot->fill.stamp.sequence;
   CacheStatus& status = slot->fill.cache->status;
   --status.pending_fills;
@@ -85,6 +90,17 @@ void PendingFills::Remove(Slots::iterator slot, bool counts_as_dropped) {
   awaiting_.erase({slot->record, sequence});
   by_key_.erase(slot->fill.key);
   slots_.erase(slot);
+}
+
+void PendingFills::AssertInvariants([[maybe_unused]] const Slot& slot) const {
+  assert(by_key_.size() == slots_.size() && Find(slot.fill.key) == &slot.fill);
+  // A fill is unsent, awaits its record, or is local.
+  assert(unsent_.size() + awaiting_.size() <= slots_.size());
+  assert(slot.record == 0 || (awaiting_.contains({slot.record, slot.fill.stamp.sequence}) &&
+                              !unsent_.contains(slot.fill.stamp.sequence)));
+  assert(slot.bytes <= slot.fill.cache->status.pending_bytes);
+  assert(slot.fill.cache->status.pending_bytes <= bytes_);
+  assert(slots_.size() > 1 || bytes_ == slot.bytes);
 }
 
 }  // namespace vigil

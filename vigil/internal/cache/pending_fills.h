@@ -79,6 +79,7 @@ class PendingFills {
   };
 
   void Remove(Slots::iterator slot, bool counts_as_dropped);
+  void AssertInvariants(const Slot& slot) const;
 
   Slots slots_;  // Ordered from least to most recently used.
   std::unordered_map<std::string_view, Slots::iterator, SeededHash> by_key_;
