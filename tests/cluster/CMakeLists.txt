@@ -107,8 +107,8 @@ if(VIGIL_BUILD_REDIS)
     server_test(dashboard_test.slow slow dashboard_test.py InChromium)
     server_test(redis_demo slow ../../examples/redis_deployment/demo.py)
 
-    # The release that a group must be able to upgrade from: 0.4. It is built once.
-    set(old_commit 32b5f11c6ded2e2cc51372e54f394864a5f399da)
+    # The release that a group must be able to upgrade from: 0.5. It is built once.
+    set(old_commit 2896e2759cc97a076076afa40df0e443b52aacf7)
     set(old_folder ${PROJECT_BINARY_DIR}/old/${old_commit})
     set(old_server ${old_folder}/build/bin/vigil-server)
     set(old_application ${old_folder}/build/upgrade_application)

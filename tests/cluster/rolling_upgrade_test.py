@@ -25,7 +25,7 @@ NEW, OLD = os.path.abspath(PROGRAM), os.path.abspath(sys.argv.pop(1))
 NEW_APPLICATION, OLD_APPLICATION = (os.path.abspath(sys.argv.pop(1)) for _ in range(2))
 PIPELINES = 1, 1, 12  # the commands in flight on each connection to a server
 COUNTER = "counter"
-OLD_PROTOCOL, NEW_PROTOCOL = 7, 8
+OLD_PROTOCOL, NEW_PROTOCOL = 8, 9
 
 # A write of each type, a read of it, and the reply to that read if the write was applied once.
 # KEY stands for a new name in each write, so that most kinds show a write that is applied twice,
@@ -195,7 +195,7 @@ class Servers(WithFiles):
 
     def start_old_group(self):
         self.deployment.program = OLD
-        self.servers = self.group_of_three(self.hosts(3, "--write-ack", "quorum"))
+        self.servers = self.group_of_three()
         self.deployment.program = NEW  # which tearDown stops
         for server in self.servers:
             server.redis.config_set("replica-forward-writes", "yes")
@@ -376,10 +376,8 @@ class Application(Test):
         self.deploy(OLD_APPLICATION)
         self.kill_master()
         self.deploy(NEW_APPLICATION)
-        self.assertEqual(self.lines("stored"), [], "a cache has stored entries too early")
         self.assertEqual(cli(self.nodes[0], "upgrade", "finish").returncode, 0)
         self.stage("the upgrade is finished")
-        until(lambda: all(self.lines("stored", [node]) for node in self.nodes))
 
         last = self.nodes[-1]
         last.stop(signal.SIGTERM)
@@ -430,7 +428,7 @@ class Application(Test):
         print(f"stage: {name}")
         self.await_group()
         before = {(kind, node): len(self.lines(kind, [node]))
-                  for kind in ("pushed", "handled", "counted", "wrote", "cached")
+                  for kind in ("pushed", "handled", "counted", "wrote", "cached", "invalidated")
                   for node in self.nodes}
         for (kind, node), count in before.items():
             until(lambda: len(self.lines(kind, [node])) >= count + 5)

@@ -1,6 +1,6 @@
 // An application with a queue, a lock, a cache and quorum writes of every type, for
 // rolling_upgrade_test.py. It compiles against this version and against the previous release, so
-// except for the cache it must use only names that both have. SIGTERM closes it.
+// it must use only names that both have. SIGTERM closes it.
 //
 //   upgrade_application INDEX PORT PORT PORT
 //
@@ -11,7 +11,7 @@
 //   counted TOKEN VALUE   the holder of the lock has raised the counter to VALUE
 //   wrote ID              each type has got a write; the file ./written keeps the ID, too
 //   cached KEY            the cache has returned the right value
-//   stored COUNT          the data of this node have so many entries of a vigil::Cache
+//   invalidated KEY       an entry was set, and the invalidation of its tag has removed it
 //   verified COUNT        after a start: the group has the writes of all IDs in that file
 //   error TEXT            something is wrong
 #include <signal.h>
@@ -23,6 +23,7 @@
 #include <stop_token>
 #include <string>
 #include <thread>
+#include <tuple>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -80,9 +81,7 @@ void Count(vigil::Node& node, std::stop_token stop) {
 
 std::string Render(const std::string& key) { return "the page " + key; }
 
-#if __has_include("vigil/cache.h")
-// Makes each kind of write that a cache has. The previous release knows none of them, so they must
-// not reach the log until the upgrade is finished. Until then the invalidations return an error.
+// Makes each kind of write that a cache has.
 absl::StatusOr<std::string> GetPage(vigil::Node& node, const std::string& key,
                                     bool once_per_group) {
   const vigil::Cache<std::string> pages(node, "pages",
@@ -92,17 +91,25 @@ absl::StatusOr<std::string> GetPage(vigil::Node& node, const std::string& key,
   others.Invalidate("key").IgnoreError();
   others.InvalidateTag("tag").IgnoreError();
   others.Clear().IgnoreError();
-  if (const uint64_t stored = node.status().cache_entries; stored > 0) Print("stored ", stored);
   return pages.Get(key, [&] { return Render(key); });
 }
-#else
-// A newer master refuses the lease for which a miss asks.
-absl::StatusOr<std::string> GetPage(vigil::Node& node, const std::string& key,
-                                    bool once_per_group) {
-  return node.GetOrLoad(key, [&] { return Render(key); },
-                        {.ttl = 1s, .once_per_group = once_per_group});
+
+// The marks of these tags share a bucket, which they overflow. If the master sealed that bucket
+// before the upgrade is finished, a node of the previous release would miss the invalidations.
+void InvalidateTags(vigil::Node& node, std::stop_token stop) {
+  constexpr int kTags[] = {440,  854,   1773,  2624,  2781,  3173,  5324,  7596, 8713,
+                           8951, 12042, 12157, 13388, 13835, 13875, 14784, 15036};
+  const vigil::Cache<int> cache(node, "tagged");
+  for (size_t i = 0; !stop.stop_requested(); ++i) {
+    const std::string key = absl::StrCat(::getpid(), "-", i);
+    const std::string tag = absl::StrCat(kTags[i % std::size(kTags)]);
+    const bool is_invalidated =
+        cache.Set(key, 1, {.tags = {tag}}).ok() && cache.InvalidateTag(tag).ok();
+    std::this_thread::sleep_for(100ms);
+    if (is_invalidated)
+      Print(cache.GetIfPresent(key).ok() ? "error still cached: " : "invalidated ", key);
+  }
 }
-#endif
 
 // Asks for each page twice, so that there are misses and hits.
 void Browse(vigil::Node& node, std::stop_token stop) {
@@ -121,6 +128,8 @@ void Browse(vigil::Node& node, std::stop_token stop) {
 // The hash, the set, the sorted set and the places grow to many pages. The other keys are new, and
 // most of them would show a write that is applied twice.
 bool WriteEveryType(vigil::Node& node, const vigil::RateLimiter& limiter, const std::string& id) {
+  // On a replica, several forwarded writes are in flight here, and some of them change nothing.
+  for (int i = 0; i < 3; ++i) std::ignore = node.async().Delete("absent:" + id).Then(nullptr);
   return node.Set("string:" + id, id).ok() && node.Increment("number:" + id).ok() &&
          node.Hash("hash").Set(id, id).ok() && node.UnorderedSet("set").Add(id).ok() &&
          node.SortedSet("ranks").Add(id, 1.5).ok() &&
@@ -199,13 +208,13 @@ int main(int argc, char** argv) {
     Print("refused ", node.status().ToString());
     return 1;
   }
-  // The lease, the number of attempts and the back-off, by their order.
-  const vigil::Queue queue(**node, "jobs", {absl::Seconds(2), 100, absl::Milliseconds(50)});
+  const vigil::Queue queue(**node, "jobs", {.lease = 2s, .max_attempts = 100, .backoff = 50ms});
   const std::jthread producer([&](std::stop_token stop) { Produce(queue, stop); });
   const std::jthread consumer([&](std::stop_token stop) { Consume(queue, stop); });
   const std::jthread counter([&](std::stop_token stop) { Count(**node, stop); });
   const std::jthread writer([&](std::stop_token stop) { VerifyAndWrite(**node, stop); });
   const std::jthread browser([&](std::stop_token stop) { Browse(**node, stop); });
+  const std::jthread tagger([&](std::stop_token stop) { InvalidateTags(**node, stop); });
   int signal = 0;
   sigwait(&end, &signal);
 }
