@@ -1,6 +1,6 @@
 // CommitWaiters: when a replica's acknowledgement changes the CommitPoint, wakes only the waiting
 // writers that the change affects. About half of all acknowledgements do not advance the commit
-// index. These wake writers only if one has called WantHeld or WantDurable.
+// index. These wake writers only if one has called WantHeld, WantDurable or WantInSync.
 //
 // Thread-safe.
 #ifndef VIGIL_REPLICATION_COMMIT_WAITERS_H_
@@ -25,7 +25,10 @@ class CommitWaiters {
   // WantDurable before waiting for a quorum to sync `index`.
   void WantHeld(uint64_t index) { Raise(held_wanted_, index); }
   void WantDurable(uint64_t index) { Raise(durable_wanted_, index); }
-  void ForgetWanted() { held_wanted_ = durable_wanted_ = 0; }
+  // A writer calls WantInSync before waiting for the in-sync replicas to apply `index`.
+  void WantInSync(uint64_t index) { Raise(in_sync_wanted_, index); }
+  uint64_t in_sync_wanted() const { return in_sync_wanted_; }
+  void ForgetWanted() { held_wanted_ = durable_wanted_ = in_sync_wanted_ = 0; }
   IndexSignal& moved() const { return moved_; }
 
   // Wakes the writers that are affected by the change from `before` to `now`. Returns false if the
@@ -35,7 +38,8 @@ class CommitWaiters {
       moved_.Notify();
       return true;
     }
-    if (now.index == before.index) return false;
+    if (now.in_sync != before.in_sync) moved_.Notify(before.in_sync, now.in_sync);
+    if (now.index == before.index) return now.in_sync != before.in_sync;
     moved_.Notify(before.index, now.index);
     return true;
   }
@@ -57,6 +61,7 @@ class CommitWaiters {
   }
 
   std::atomic<uint64_t> held_wanted_{0};
+  std::atomic<uint64_t> in_sync_wanted_{0};
   std::atomic<uint64_t>& durable_wanted_;  // FeedMarks::sync, which is sent to the replicas.
   mutable IndexSignal moved_;
 };

@@ -46,7 +46,8 @@ CoreDriver::CoreDriver(const Options& options, MemberState state, uint64_t nonce
 void CoreDriver::ReportProgress() {
   // Read the byte count before the index, so that the count includes no later record. A node
   // without a disk reports nothing as durable, whatever the engine says.
-  LogProgressed log{.bytes = engine_.appended_bytes()};
+  LogProgressed log{.bytes = engine_.appended_bytes(),
+                    .awaited = publisher_.waiters().in_sync_wanted()};
   log.last = engine_.last_index();
   log.held = engine_.persisted_index();
   log.durable = engine_.memory_only() ? 0 : engine_.durable_index();
@@ -57,7 +58,7 @@ void CoreDriver::ReportProgress() {
   }
   if (!engine_.health().ok()) Step(StorageFailed{});
   if (log.last == log_.last && log.held == log_.held && log.durable == log_.durable &&
-      log.loading == log_.loading)
+      log.loading == log_.loading && log.awaited == log_.awaited)
     return;
   log_ = log;
   Step(log);

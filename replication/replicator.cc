@@ -197,6 +197,12 @@ void Replicator::AskHeld(uint64_t index) {
   links_.SendLogNow();
 }
 
+void Replicator::AskInSync(uint64_t index) {
+  publisher_.waiters().WantInSync(index);
+  links_.SendLogNow();
+  engine_.progress().Notify();  // The core must see the request even if no replica answers.
+}
+
 void Replicator::AskQuorum() {
   // With replicas, the Feeder also flushes the local log. Without replicas, flush it here.
   if (commit_point().replicas > 0) return links_.SendToQuorumNow();

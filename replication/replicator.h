@@ -125,6 +125,9 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   // also asks the replicas to sync.
   void AskHeld(uint64_t index);
   void AskDurable(uint64_t index);
+  // Call this before waiting for CommitPoint::in_sync to reach `index`. It immediately sends the log
+  // to all replicas, including those without a vote.
+  void AskInSync(uint64_t index);
   // Call this before waiting for the current log to be committed. It immediately sends the log to
   // the fastest replicas and writes it to the local disk.
   void AskQuorum();
@@ -141,8 +144,8 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   }
   // Identifies this start of the node. Never 0.
   uint64_t nonce() const { return nonce_; }
-  // Notified when the epoch or the index of commit_point() has changed, or a value that AskHeld or
-  // AskDurable asked for. If only the index has changed, only the waiters whose records are now
+  // Notified when the epoch or the index of commit_point() has changed, or a value that AskHeld,
+  // AskDurable or AskInSync asked for. If only the index has changed, only the waiters whose records are now
   // committed wake up.
   IndexSignal& commit_moved() const { return publisher_.waiters().moved(); }
 

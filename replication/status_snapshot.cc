@@ -108,6 +108,13 @@ CommitPoint StatusSnapshot::SetCommitPoint(const CommitPoint& now, const MasterC
     unreplicated_ = master->unreplicated();
     durable_as_master_ = master->local_durable();
   }
+  // A write that has stopped waiting for a replica must not find that replica reported as in sync.
+  if (now.in_sync != commit_point_.in_sync || now.epoch != commit_point_.epoch) {
+    for (auto& [member, progress] : status_.replicas) {
+      progress.in_sync = master != nullptr && master->replicas().contains(member.id) &&
+                         master->replicas().at(member.id).in_sync;
+    }
+  }
   const CommitPoint before = std::exchange(commit_point_, now);
   StoreTerms();
   return before;

@@ -70,8 +70,8 @@ namespace vigil {
 class CacheInTransaction {
  public:
   // Use this constructor where no Cache object is available, such as in a procedure. The
-  // transaction waits for `ack`.
-  CacheInTransaction(Transaction& transaction, std::string_view name, Ack ack = Ack::kQuorum)
+  // transaction waits for `ack`: by default, for a quorum and for every node that is in sync.
+  CacheInTransaction(Transaction& transaction, std::string_view name, Ack ack = Ack::kDefault)
       : transaction_(transaction), name_(name), ack_(ack) {}
 
   absl::Status Invalidate(std::string_view key) const;

@@ -62,6 +62,9 @@ struct CacheOptions {
   // The Ack that Set and the invalidations wait for. The default combines the store's default_ack
   // with kQuorum, so that no failover brings an old value back. In a group that does not offer
   // quorum Acks (SentinelOptions::takeover_after), the default is default_ack alone.
+  //
+  // The default also waits until every node that is in sync has applied the write. A node that takes
+  // more than 250 ms is no longer in sync. Any other Ack waits only for what it names.
   Ack ack = Ack::kDefault;
 };
 

@@ -2,6 +2,7 @@
 #ifndef VIGIL_OPERATION_H_
 #define VIGIL_OPERATION_H_
 
+#include <bit>
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -56,7 +57,7 @@ inline constexpr int kProtectedDatabase = 126;
 // *combined Ack*: its level() is the other level, and its replicas() is n.
 class Ack {
  public:
-  enum class Level : int {
+  enum class Level : int16_t {
     // Applied on the master. A crash of the master may lose the write.
     kMemory = 0,
     // Synced to the master's disk. A crash of the master or a power cut does not lose the write; a
@@ -98,13 +99,18 @@ class Ack {
   // Returns the number of replicas that a kReplicas or combined Ack waits for, and 0 for other
   // Acks.
   constexpr int replicas() const { return replicas_; }
-  friend constexpr bool operator==(const Ack&, const Ack&) = default;
+  friend constexpr bool operator==(const Ack& a, const Ack& b) {
+    return std::bit_cast<uint64_t>(a) == std::bit_cast<uint64_t>(b);
+  }
 
  private:
   friend struct internal::AckAccess;
   friend struct internal::Command;
 
   Level level_;
+  // Not 0 in the default Ack of a cache's writes, which also wait for the replicas that are in sync
+  // (CacheOptions::ack). It is not a bool, so that an Ack is one word without padding.
+  int16_t in_sync_ = 0;
   int replicas_;
 };
 

@@ -47,8 +47,18 @@ struct AckAccess {
     if (level != Ack::kMemory) ack.replicas_ = replicas;
     return ack;
   }
+  static int16_t& InSync(Ack& ack) { return ack.in_sync_; }
 };
 inline Ack AckOf(Ack::Level level, int replicas) { return AckAccess::Make(level, replicas); }
+
+// These get and set whether a write also waits until every in-sync replica has applied it
+// (replication/core/in_sync_replicas.h). A receipt's Ack never has this flag, and the encoding of a
+// Command omits it.
+inline bool AwaitsInSync(Ack ack) { return AckAccess::InSync(ack) != 0; }
+inline Ack WithInSync(Ack ack, bool awaits = true) {
+  AckAccess::InSync(ack) = awaits;
+  return ack;
+}
 
 // Returns true if `ack` asks for a number of replicas in addition to another level.
 inline bool IsCombined(Ack ack) {
@@ -60,14 +70,16 @@ inline Ack AckForBoth(Ack a, Ack b) {
   if (a == b || b == Ack::kMemory) return a;
   if (a == Ack::kMemory) return b;
   Ack::Level level = a.level();
-  if (level == Ack::kReplicas) {
-    level = b.level();
-  } else if (b.level() != Ack::kReplicas && b.level() != level) {
+  const Ack::Level other = b.level() == Ack::kMemory ? level : b.level();
+  if (level == Ack::kMemory || level == Ack::kReplicas) {
+    level = other;
+  } else if (other != Ack::kReplicas && other != level) {
     // The two levels differ, and each is kDisk, kQuorum or kQuorumDurable. Only kQuorumDurable
     // satisfies both.
     level = Ack::kQuorumDurable;
   }
-  return AckOf(level, std::max(a.replicas(), b.replicas()));
+  return WithInSync(AckOf(level, std::max(a.replicas(), b.replicas())),
+                    AwaitsInSync(a) || AwaitsInSync(b));
 }
 
 // Returns the Ack that a call waits for. This is `ack`, unless `ack` is kDefault. The result is

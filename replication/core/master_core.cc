@@ -54,6 +54,22 @@ void MasterCore::OnAppended(uint64_t last, uint64_t bytes, MonoTime now) {
   unreplicated_.OnAppended(last, bytes, now);
 }
 
+void MasterCore::OnAwaited(uint64_t last, uint64_t awaited, MonoTime now) {
+  in_sync_.OnLog(last, awaited, now);
+  point_.in_sync = in_sync_.released();
+}
+
+std::vector<NodeId> MasterCore::ExcludeLaggingReplicas(MonoTime now) {
+  std::vector<NodeId> lagging = in_sync_.OnTick(now);
+  for (const NodeId id : lagging) CopyInSyncState(id);
+  return lagging;
+}
+
+void MasterCore::CopyInSyncState(NodeId id) {
+  replicas_.at(id).in_sync = in_sync_.IsInSync(id);
+  point_.in_sync = in_sync_.released();
+}
+
 bool MasterCore::OnAck(NodeId from, const ReplicaAck& ack, MonoTime now) {
   const auto it = replicas_.find(from);
   if (it == replicas_.end() || ack.epoch != epoch()) return false;
@@ -76,6 +92,9 @@ bool MasterCore::OnAck(NodeId from, const ReplicaAck& ack, MonoTime now) {
   // These indexes never decrease, because a replica keeps what it has acknowledged in this epoch.
   replica.held = std::max(replica.held, ack.held);
   replica.durable = std::max(replica.durable, ack.durable);
+  // A replica applies a record before it acknowledges the record.
+  in_sync_.OnApplied(from, ack.held, now);
+  CopyInSyncState(from);
   return Recompute();
 }
 
@@ -102,6 +121,8 @@ void MasterCore::OnUnlinked(NodeId id, bool silent) {
   const auto it = replicas_.find(id);
   if (it == replicas_.end()) return;
   it->second.linked = false;
+  in_sync_.OnUnlinked(id);
+  CopyInSyncState(id);
   if (!silent) it->second.formed = false;
   if (!Votes(id)) replicas_.erase(it);
 }

@@ -23,6 +23,7 @@
 
 #include "absl/time/time.h"
 #include "engine/concurrency/clock.h"
+#include "replication/core/in_sync_replicas.h"
 #include "replication/core/read_index.h"
 #include "replication/core/unreplicated.h"
 #include "replication/protocol/commit_point.h"
@@ -47,6 +48,7 @@ struct ReplicaProgress {
   // date.
   int fruitless_streams = 0;
   MonoTime linked_at;
+  bool in_sync = false;  // See InSyncReplicas.
 
   // True if at least one whole stream delivered nothing. The count includes the current stream.
   bool streams_fail() const { return fruitless_streams >= 2; }
@@ -71,6 +73,9 @@ class MasterCore {
   void OnLocalDurable(uint64_t durable);
   // See Unreplicated::OnAppended.
   void OnAppended(uint64_t last, uint64_t bytes, MonoTime now);
+  // See InSyncReplicas::OnLog and InSyncReplicas::OnTick.
+  void OnAwaited(uint64_t last, uint64_t awaited, MonoTime now);
+  std::vector<NodeId> ExcludeLaggingReplicas(MonoTime now);
   // Registers a replica's new stream. If `continues` is true, no resync is needed and a formed
   // replica stays formed. Otherwise the replica counts as unformed until it reports otherwise on
   // this stream.
@@ -126,6 +131,7 @@ class MasterCore {
 
  private:
   bool Recompute();
+  void CopyInSyncState(NodeId id);
   int Holders(uint64_t index) const;  // Counts the voting replicas that hold `index`.
   uint64_t OfThisEpoch(uint64_t index) const;
 
@@ -140,6 +146,7 @@ class MasterCore {
   CommitPoint point_;
   Unreplicated unreplicated_;
   ReadIndex reads_;
+  InSyncReplicas in_sync_{first_index_};
   std::map<NodeId, ReplicaProgress> replicas_;
 };
 

@@ -52,6 +52,7 @@ void MasterRole::Advance(uint64_t last, MonoTime now, Actions& actions) {
 
 void MasterRole::OnProgress(const LogProgressed& log, MonoTime now) {
   core_.OnAppended(log.last, log.bytes, now);
+  core_.OnAwaited(log.last, log.awaited, now);
   core_.OnLocalDurable(log.durable);
   core_.OnLocalHeld(log.held);
 }
@@ -60,6 +61,14 @@ void MasterRole::OnTick(MonoTime now, Actions& actions) {
   // Evaluate the isolation timeout as of the next tick, so that isolation is never detected late.
   isolated_ = core_.IsIsolated(now + options_.tick(), options_.isolation_timeout);
   CountReplicas(now, actions);
+  const std::vector<NodeId> lagging = core_.ExcludeLaggingReplicas(now);
+  for (const auto& [link, replica] : links_) {
+    if (std::ranges::count(lagging, replica.id) == 0) continue;
+    actions.push_back(Report{
+        .line = absl::StrCat(
+            "replica '", replica.name,
+            "' is out of sync: cache invalidations do not wait for it until it keeps up again")});
+  }
 }
 
 void MasterRole::CountReplicas(MonoTime now, Actions& actions) {

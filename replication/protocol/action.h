@@ -49,6 +49,8 @@ struct LogProgressed {
   uint64_t bytes = 0;  // The bytes appended by writers. Never includes records after `last`.
   // True while the data are only on disk and not in memory (Engine::loading).
   bool loading = false;
+  // The last index for which a write has waited for the in-sync replicas (InSyncReplicas).
+  uint64_t awaited = 0;
 };
 // The outcome of a CloseGate action: no writer's record follows `last`.
 struct GateClosed {

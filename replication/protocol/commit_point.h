@@ -21,6 +21,9 @@ struct CommitPoint {
   int replicas = 0;  // The number of members other than the master.
   // held_by[n - 1] is the highest index that at least n voting replicas hold.
   std::array<uint64_t, kMembersMax - 1> held_by{};
+  // Every in-sync replica has applied the log up to this index. It advances only as far as writes
+  // have asked for (Replicator::AskInSync).
+  uint64_t in_sync = 0;
 
   friend bool operator==(const CommitPoint&, const CommitPoint&) = default;
 };

@@ -89,6 +89,8 @@ class Checks {
     Fail(formed_.OnMaster(machine, epoch, branch.history.PositionAt(branch.last), how.was_unformed,
                           how.all_members, how.members));
   }
+  // Returns true if no later epoch has had a master.
+  bool IsNewest(const Epoch& epoch) const { return one_master_.IsNewest(epoch); }
   void OnPromoteAsked(const Epoch& epoch, int machine) {
     Fail(one_master_.OnPromoteAsked(epoch, machine));
   }

@@ -21,6 +21,7 @@ class OneMaster {
     if (asked_.emplace(epoch, machine).first->second == machine) return {};
     return absl::StrCat("1: Promote of epoch ", ToString(epoch), " was sent to two members");
   }
+  bool IsNewest(const Epoch& epoch) const { return masters_.upper_bound(epoch) == masters_.end(); }
 
  private:
   std::map<Epoch, int> masters_;

@@ -77,6 +77,12 @@ void Member::AskDurable(uint64_t index) {
   links_.SendLogNow();
 }
 
+void Member::AskInSync(uint64_t index) {
+  publisher_.waiters().WantInSync(index);
+  links_.SendLogNow();
+  Wake();
+}
+
 void Member::AskRead(MonoTime deadline, ReadAnswered answer) {
   Submit<ReadAsked>({.read = std::move(answer)}, deadline);
 }

@@ -82,6 +82,7 @@ class Member final : public replication::MemberPort,
   replication::WriteTerms write_terms() const { return publisher_.snapshot().write_terms(); }
   replication::EndedEpoch ended_epoch() const { return publisher_.snapshot().ended_epoch(); }
   void AskDurable(uint64_t index);
+  void AskInSync(uint64_t index);
   bool SendLogTo(uint64_t nonce, std::string attachment, bool acknowledge) {
     return links_.SendLogTo(nonce, std::move(attachment), acknowledge);
   }

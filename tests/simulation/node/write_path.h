@@ -81,6 +81,7 @@ class WritePath final : private ReplicationPort {
   void RequestSync(uint64_t index) override { disk_.RequestSync(index); }
   void AskHeld(uint64_t) override {}  // Member reports every acknowledgement
   void AskDurable(uint64_t index) override { member_.AskDurable(index); }
+  void AskInSync(uint64_t index) override { member_.AskInSync(index); }
   void AwaitCommits(MonoTime, absl::FunctionRef<bool()> done) override { done(); }
 
   Host& host_;

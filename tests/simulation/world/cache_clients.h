@@ -6,6 +6,8 @@
 //   - Without once_per_group, a call waits for loads only. So it calls its loader, and ends, in the
 //     instant in which it began, or in which a load of one of its keys ended in its process.
 //   - A call fails only with the loader's error, or when a load outlasts the call's time-out.
+//   - A node that the newest master reports as in sync has applied each acknowledged invalidation
+//     that this master has. FreshValues then allows that node no older value.
 //   - After the healing, the living processes deliver all their invalidations, and then keep none.
 //
 // Thread-compatible.
@@ -71,6 +73,8 @@ class CacheClients {
   std::function<void(const Receipt&)> OnSent(const Application& application,
                                              const Command& command);
 
+  void CheckInSyncNodes();
+
   bool Await(const char* otherwise, absl::FunctionRef<bool()> done);
   void Fail(const Application& application, const std::string& what);
 
@@ -79,7 +83,8 @@ class CacheClients {
   const Clients& others_;
   FreshValues fresh_{[this](const Position& at) { return world_.checks.Excused(at); }};
   std::map<FreshValues::ProcessId, Application> applications_;
-  std::map<std::string, uint64_t> source_;  // the version of each key
+  std::map<std::string, uint64_t> source_;       // the version of each key
+  std::map<Epoch, uint64_t> last_invalidation_;  // the highest acknowledged index of each epoch
   bool has_healed_ = false;
   int64_t last_calls_ = 0;  // that began after the healing, and still run
 };

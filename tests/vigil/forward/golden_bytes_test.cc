@@ -61,6 +61,8 @@ TEST(GoldenBytes, OfACallOfAProcedure) {
 TEST(GoldenBytes, OfAProceduresAnswer) {
   EXPECT_EQ(HexOf(ProcedureAnswer{Ack::Replicas(5), "result", true}), "040a020000726573756c74");
   EXPECT_EQ(HexOf(ProcedureAnswer{Ack::kQuorumDurable, Refusal()}), "0800001216776879");
+  EXPECT_EQ(HexOf(ProcedureAnswer{internal::WithInSync(Ack::kQuorum), "", true}),
+            "0600ffffffffffffffffffff060102020000");
 }
 
 TEST(GoldenBytes, OfAnAnswerAndItsAttachment) {

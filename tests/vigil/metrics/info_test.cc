@@ -28,9 +28,13 @@ NodeStatus Master() {
   s.evicted_keys = 5;
   s.hits = 90;
   s.misses = 10;
-  s.replicas = {
-      {.name = "b", .address = "127.0.0.1:7002", .linked = true, .match_index = 119, .lag = 1},
-      {.name = "c", .address = "[::1]:7003", .lag = 120}};
+  s.replicas = {{.name = "b",
+                 .address = "127.0.0.1:7002",
+                 .linked = true,
+                 .match_index = 119,
+                 .lag = 1,
+                 .in_sync = true},
+                {.name = "c", .address = "[::1]:7003", .lag = 120}};
   s.good_replicas = 1;
   s.unreplicated = {.operations = 2, .bytes = 80, .age = absl::Milliseconds(7)};
   s.peers = {{.name = "b", .address = "127.0.0.1:7002", .last_seen = absl::Milliseconds(40)},
@@ -193,8 +197,8 @@ dropped_records_unread:0
 # Replication
 role:master
 connected_slaves:1
-slave0:ip=127.0.0.1,port=7002,state=online,offset=119,lag=0,name=b,records_behind=1,kind=member
-slave1:ip=[::1],port=7003,state=offline,offset=0,lag=0,name=c,records_behind=120,kind=member
+slave0:ip=127.0.0.1,port=7002,state=online,offset=119,lag=0,name=b,records_behind=1,kind=member,in_sync=1
+slave1:ip=[::1],port=7003,state=offline,offset=0,lag=0,name=c,records_behind=120,kind=member,in_sync=0
 member_kind:member
 members_version:0
 master_replid:00000000000000ff

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
@@ -448,6 +449,23 @@ TEST_F(RedisRecipesInAGroup, AnInvalidationInExecIsForwarded) {
               "*2\r\n+OK\r\n+OK\r\n");
     EXPECT_TRUE(absl::IsNotFound(cache.GetIfPresent("k").status()));
     master.emplace(test::Master(group_), Forwarding());
+  }
+}
+
+TEST_F(RedisRecipesInAGroup, AnInvalidationWaitsForEveryReplicaThatIsInSync) {
+  Node& master = test::Master(group_);
+  Node& slow = test::Replica(group_, 1);
+  NodePort on_master(master, Forwarding()), on_replica(test::Replica(group_, 0), Forwarding());
+  const auto all_in_sync = [&] {
+    return std::ranges::all_of(master.status().replicas, &ReplicaStatus::in_sync);
+  };
+  ASSERT_TRUE(test::Eventually(all_in_sync));
+  group_.Delay(group_.master(), group_.replicas()[1], absl::Milliseconds(10));
+  for (NodePort* port : {&on_master, &on_replica}) {
+    EXPECT_EQ(port->client("cache.set c k v"), kDone);
+    EXPECT_TRUE(slow.status().cache_entries == 1 || !all_in_sync());
+    EXPECT_EQ(Exec(port->client, {"cache.invalidate c k"}), "*1\r\n+OK\r\n");
+    EXPECT_TRUE(slow.status().cache_entries == 0 || !all_in_sync());
   }
 }
 

@@ -251,6 +251,35 @@ TEST(CacheInAGroup, AValueThatOneNodeHasLoadedServesAllEvenIfAnotherLoadFails) {
   EXPECT_TRUE(Has(Pages(group.Connect(), "pages"), "k", "good"));
 }
 
+TEST(CacheInAGroup, AnInvalidationWaitsForEveryReplicaThatIsInSync) {
+  Group group(3, InMemory([](Options& o) { o.sentinel.down_after = absl::Seconds(10); }));
+  Node& master = Master(group);
+  const int slow = group.replicas()[1];
+  const auto is_in_sync = [&] {
+    return std::ranges::any_of(master.status().replicas, [&](const ReplicaStatus& each) {
+      return each.name == group.options(slow).node_id && each.in_sync;
+    });
+  };
+  // A busy machine may delay the replica for so long that the replica is no longer in sync.
+  const auto is_applied = [&](const absl::StatusOr<Receipt>& receipt) {
+    return group[slow].status().last_index >= receipt.value().index || !is_in_sync();
+  };
+  ASSERT_TRUE(Eventually(is_in_sync));
+  group.Delay(group.master(), slow, absl::Milliseconds(10));
+  for (Store* store : std::array<Store*, 3>{&master, &Replica(group, 0), &group.Connect()}) {
+    const Pages pages(*store, "pages", kPatientCache);
+    EXPECT_TRUE(is_applied(pages.Set("k", "v")));
+    EXPECT_TRUE(is_applied(pages.Invalidate("k")));
+    EXPECT_TRUE(is_applied(store->Update({pages.key("k")}, [&](Transaction& t) {
+      return CacheInTransaction(t, "pages").Invalidate("k");
+    })));
+  }
+  group.Pause(slow);
+  EXPECT_TRUE(Pages(master, "pages", kPatientCache).Clear().ok());
+  EXPECT_FALSE(is_in_sync());
+  group.Resume(slow);
+}
+
 TEST(CacheInAGroup, EachMissOfAReplicaCountsOnce) {
   Group group(3);
   const Pages pages(Replica(group), "pages");

@@ -343,6 +343,7 @@ class SteppingDown final : public ReplicationPort {
   }
   void RequestSync(uint64_t) override {}
   void AskHeld(uint64_t) override {}
+  void AskInSync(uint64_t) override {}
   void AskDurable(uint64_t) override {}
   void AskQuorum() override {}
   void AwaitCommits(MonoTime, absl::FunctionRef<bool()>) override {}

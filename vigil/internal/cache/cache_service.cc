@@ -400,7 +400,7 @@ void CacheService::Redeliver() {
   const absl::Status begun = CatchOutOfMemory([&] {
     internal::Request request({.rule = "cache.invalidate",
                                .key = InCacheDatabase(batch->front().key),
-                               .ack = backend_.keeps_quorum_acks() ? Ack::kQuorum : Ack::kMemory,
+                               .ack = backend_.invalidation_ack(),
                                .timeout = kBackgroundTimeout});
     for (size_t i = 1; i < batch->size(); ++i) request.AddKey(InCacheDatabase((*batch)[i].key));
     return backend_.Begin(request.command(), done).status();

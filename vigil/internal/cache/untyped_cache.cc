@@ -45,6 +45,7 @@ namespace {
 absl::Status InvalidateIn(Transaction& transaction, std::string_view name, const CacheKey& key,
                           Ack ack) {
   if (absl::Status s = CheckCacheName(name); !s.ok()) return s;
+  ack = internal::Resolve(ack, internal::WithInSync(Ack::kQuorum));
   Outcome outcome;
   return internal::Access::Execute(
       transaction,
@@ -85,9 +86,8 @@ absl::StatusOr<std::shared_ptr<CacheCall>> CacheHandle::CallFor(
 // --- Writes
 
 Ack CacheHandle::ResolveAck() const {
-  const bool has_quorum = ref->service->backend().keeps_quorum_acks();
   return internal::Access::Resolve(store, ref->options.ack,
-                                   has_quorum ? Ack::kQuorum : Ack::kMemory);
+                                   ref->service->backend().invalidation_ack());
 }
 
 SharedCommand CacheHandle::InvalidateCommand(const KeyName& key) const {

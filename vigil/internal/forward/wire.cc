@@ -37,6 +37,7 @@ void ToProto(const ForwardRequest& from, v1::ForwardRequest* to) {
   to->set_time_left(absl::ToInt64Nanoseconds(from.time_left));
   to->set_command(EncodeCommand(*from.command));
   to->set_receipt_leader(from.command->receipt.leader);
+  to->set_awaits_in_sync(internal::AwaitsInSync(from.command->ack));
   const WriteId predecessor = from.predecessor.value_or(WriteId{});
   to->set_predecessor_slot(predecessor.slot);
   to->set_predecessor_sequence(predecessor.sequence);
@@ -45,7 +46,8 @@ void ToProto(const ForwardRequest& from, v1::ForwardRequest* to) {
 absl::StatusOr<ForwardRequest> FromProto(v1::ForwardRequest&& from) {
   if (const auto why = replication::ProtocolRefusal(from.protocol()); !why.empty())
     return absl::UnimplementedError("the master refuses this client: " + why);
-  auto command = DecodeCommand(std::move(*from.mutable_command()), from.receipt_leader());
+  auto command = DecodeCommand(std::move(*from.mutable_command()), from.receipt_leader(),
+                               from.awaits_in_sync());
   if (!command.ok()) return command.status();
   if (from.slot() >= kSessionSlots || from.sequence() == 0 ||
       from.predecessor_slot() >= kSessionSlots)

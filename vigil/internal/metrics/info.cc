@@ -170,7 +170,7 @@ void Replication(const NodeStatus& s, Lines& lines) {
     lines.Add(Sprintf("slave%d", i), "ip=", at.host, ",port=", at.port, ",state=", StateOf(replica),
               ",offset=", replica.match_index, ",lag=", absl::ToInt64Seconds(replica.heartbeat_age),
               ",name=", replica.name, ",records_behind=", replica.lag,
-              ",kind=", View(ToString(replica.kind)));
+              ",kind=", View(ToString(replica.kind)), ",in_sync=", replica.in_sync ? 1 : 0);
   }
   lines.Add("member_kind", View(ToString(s.kind)));
   lines.Add("members_version", s.members_version);

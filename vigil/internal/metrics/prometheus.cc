@@ -212,6 +212,10 @@ void ExposeSentinel(const NodeStatus& s, Exposition& out) {
             1 + std::ranges::count_if(s.replicas, [](const ReplicaStatus& each) {
               return each.linked && !each.syncing;
             }));
+    for (const ReplicaStatus& replica : s.replicas) {
+      out.Add(Gauge("replica_in_sync", "Whether cache invalidations wait for this replica."),
+              replica.in_sync, {{"replica", replica.name}});
+    }
   }
   out.Add(Gauge("differing_copies", "Copies that differed in the last check."),
           DifferingCopies(s.last_check).size());

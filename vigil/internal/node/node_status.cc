@@ -58,7 +58,8 @@ void ReportReplicas(const replication::ReplicatorStatus& from, MonoTime now, Nod
                            // the replica's progress.
                            .lag = Behind(from.view.position.index, progress.held),
                            .heartbeat_age = now - progress.heard,
-                           .durable_index = progress.durable});
+                           .durable_index = progress.durable,
+                           .in_sync = progress.in_sync});
   }
 }
 

@@ -33,6 +33,7 @@ class ReplicatorPort final : public ReplicationPort {
   void RequestSync(uint64_t index) override { engine_.RequestSync(index); }
   void AskHeld(uint64_t index) override { replicator_.AskHeld(index); }
   void AskDurable(uint64_t index) override { replicator_.AskDurable(index); }
+  void AskInSync(uint64_t index) override { replicator_.AskInSync(index); }
   void AskQuorum() override { replicator_.AskQuorum(); }
 
   void AwaitCommits(MonoTime deadline, absl::FunctionRef<bool()> done) override {

@@ -80,7 +80,7 @@ VIGIL_FIELDS(UpgradeHold, F(name), F(cause), F(remaining))
 VIGIL_FIELDS(DifferingKey, F(database), F(key))
 VIGIL_FIELDS(CheckReport, F(index), F(copies), F(majority), F(keys))
 VIGIL_FIELDS(ReplicaStatus, F(name), F(address), F(kind), F(linked), F(syncing), F(match_index),
-             F(lag), F(heartbeat_age), F(durable_index))
+             F(lag), F(heartbeat_age), F(durable_index), F(in_sync))
 VIGIL_FIELDS(PeerStatus, F(name), F(address), F(sdown), F(last_seen), F(refusal), F(down_reason),
              F(refusal_reason))
 VIGIL_FIELDS(ServerStatus, F(version), F(group), F(node_id), F(address), F(port), F(process_id),

@@ -58,6 +58,7 @@ std::string ToString(const Ack& ack) {
 
 size_t WatermarkOf(const PendingAck& ack) {
   if (ack.to_disk) return kDiskWatermark;
+  if (ack.is_safe()) return kInSyncWatermark;
   switch (ack.to_group.level()) {
     case Ack::kReplicas:
       return kReplicasWatermark + static_cast<size_t>(ack.to_group.replicas()) - 1;
@@ -80,6 +81,8 @@ uint64_t IndexAt(size_t mark, const AckProgress& progress) {
       return progress.group.index;
     case kQuorumDurableWatermark:
       return progress.group.durable;
+    case kInSyncWatermark:
+      return progress.group.in_sync;
     default:
       return progress.group.held_by[mark - kReplicasWatermark];
   }
@@ -88,12 +91,13 @@ uint64_t IndexAt(size_t mark, const AckProgress& progress) {
 void UpdateAck(PendingAck& ack, const AckProgress& progress) {
   if (ack.reached() || progress.group.epoch != ack.epoch) return;
   const uint64_t index = ack.receipt.index;
+  if (progress.group.in_sync >= index) ack.to_in_sync = false;
   if (ack.to_disk) {
     if (progress.durable < index) return;
     ack.to_disk = false;
     ack.receipt.reached = Ack::kDisk;
-    if (ack.reached()) return;
   }
+  if (ack.is_safe()) return;
   const bool combined = ack.combined != Ack::kMemory;
   while (IndexAt(WatermarkOf(ack), progress) >= index) {
     ack.receipt.reached = std::exchange(ack.to_group, Ack::kMemory);
@@ -119,6 +123,7 @@ std::optional<absl::StatusOr<Receipt>> Evaluate(PendingAck& ack, const AckProgre
     UpdateAck(ack, {.durable = progress.ended.durable, .group = progress.ended.group});
   if (ack.reached()) return AnswerOf(ack);
   if (progress.group.epoch != ack.epoch) {
+    if (ack.is_safe()) return AnswerOf(ack);
     if (!ack.applied && progress.health.ok()) return Unconfirmed("this node lost its role");
     // If the storage has failed, report that error, because it is why this node is no longer
     // master.
@@ -137,7 +142,8 @@ std::optional<absl::StatusOr<Receipt>> Evaluate(PendingAck& ack, const AckProgre
 }
 
 absl::Status TimedOut(const PendingAck& ack) {
-  const char* const why = ack.to_disk ? "the disk did not sync it in time"
+  const char* const why = ack.to_disk     ? "the disk did not sync it in time"
+                          : ack.is_safe() ? "a replica that is in sync did not apply it in time"
                           : ack.to_group.level() == Ack::kReplicas
                               ? "too few replicas acknowledged in time"
                               : "the quorum did not acknowledge in time";

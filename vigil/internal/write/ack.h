@@ -4,8 +4,11 @@
 //   1. If PendingAck::to_disk is set, the write waits until this node has synced its record.
 //   2. If PendingAck::to_group requires replication, the write then waits until enough members have
 //      its record.
+//   3. If PendingAck::to_in_sync is set, the write then waits until every in-sync replica has
+//      applied its record.
 //
-// If the epoch changes or the storage fails during either wait, the write's outcome is unknown.
+// If the epoch changes or the storage fails during the first two waits, the write's outcome is
+// unknown. The third wait ends with the epoch, because the set of in-sync replicas does.
 //
 // Pure: no thread, lock or clock.
 #ifndef VIGIL_INTERNAL_WRITE_ACK_H_
@@ -53,10 +56,12 @@ struct PendingAck {
   // False if the write changed nothing. Its errors then carry no receipt, because a receipt means
   // that the write was applied.
   bool applied = true;
+  bool to_in_sync = false;  // True while the write must wait for the in-sync replicas.
   // If not OK, the caller receives this error once the Ack is reached.
   absl::Status result_status;
 
-  bool reached() const { return !to_disk && to_group == Ack::kMemory; }
+  bool is_safe() const { return !to_disk && to_group == Ack::kMemory; }
+  bool reached() const { return is_safe() && !to_in_sync; }
 };
 
 // Returns the number of replicas that hold the record `index`.
@@ -69,11 +74,13 @@ std::string ToString(const Ack& ack);
 //   kDiskWatermark            synced by this node
 //   kQuorumWatermark          held by a quorum
 //   kQuorumDurableWatermark   synced by a quorum
+//   kInSyncWatermark          applied by every in-sync replica
 //   kReplicasWatermark + n    held by n + 1 replicas
 inline constexpr size_t kDiskWatermark = 0;
 inline constexpr size_t kQuorumWatermark = 1;
 inline constexpr size_t kQuorumDurableWatermark = 2;
-inline constexpr size_t kReplicasWatermark = 3;
+inline constexpr size_t kInSyncWatermark = 3;
+inline constexpr size_t kReplicasWatermark = 4;
 inline constexpr size_t kWatermarks =
     kReplicasWatermark + std::tuple_size_v<decltype(replication::CommitPoint::held_by)>;
 // Returns the watermark that the write waits for next. REQUIRES: !ack.reached().

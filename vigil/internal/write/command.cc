@@ -15,12 +15,13 @@ constexpr char kPoppedPayload[] = "vigil/popped";
 
 // Decodes `bytes` into a command that takes ownership of them. Returns null if bytes remain after
 // the last member of Command that this version knows.
-std::shared_ptr<Command> Own(std::string bytes, uint64_t receipt_leader) {
+std::shared_ptr<Command> Own(std::string bytes, uint64_t receipt_leader, bool awaits_in_sync) {
   const auto owner = std::make_shared<std::pair<std::string, Command>>(std::move(bytes), Command{});
   internal::TupleReader in(owner->first);
   in.Read(owner->second);
   if (!in.read_all()) return nullptr;
   owner->second.receipt.leader = receipt_leader;
+  owner->second.ack = internal::WithInSync(owner->second.ack, awaits_in_sync);
   return {owner, &owner->second};
 }
 
@@ -33,8 +34,9 @@ std::string EncodeCommand(const Command& command) {
   return bytes;
 }
 
-absl::StatusOr<SharedCommand> DecodeCommand(std::string bytes, uint64_t receipt_leader) {
-  SharedCommand command = Own(std::move(bytes), receipt_leader);
+absl::StatusOr<SharedCommand> DecodeCommand(std::string bytes, uint64_t receipt_leader,
+                                            bool awaits_in_sync) {
+  SharedCommand command = Own(std::move(bytes), receipt_leader, awaits_in_sync);
   if (command == nullptr) return engine::UnknownArgumentsError();
   if (command->kind > Command::kLastKind || command->ack.level() < Ack::kMemory ||
       command->ack.level() > Ack::kQuorumDurable)
@@ -44,7 +46,8 @@ absl::StatusOr<SharedCommand> DecodeCommand(std::string bytes, uint64_t receipt_
 }
 
 std::shared_ptr<const Command> CopyCommand(const Command& command) {
-  const std::shared_ptr<Command> copy = Own(EncodeCommand(command), command.receipt.leader);
+  const std::shared_ptr<Command> copy =
+      Own(EncodeCommand(command), command.receipt.leader, internal::AwaitsInSync(command.ack));
   copy->timeout = command.timeout;
   copy->wait = command.wait;
   return copy;

@@ -21,13 +21,14 @@ using engine::CheckDatabase;
 using internal::Command;
 using internal::Outcome;
 
-// Returns the wire form of a command, which is a tuple of its members. `receipt.leader` is not
-// included, and must be sent separately.
+// Returns the wire form of a command, which is a tuple of its members. `receipt.leader` and
+// AwaitsInSync(ack) are not included, and must be sent separately.
 std::string EncodeCommand(const Command& command);
 // Decodes and validates a command from the network. Returns kInvalidArgument if `bytes` is not a
 // command, and kUnimplemented if the command has members or arguments that this version does not
 // know.
-absl::StatusOr<SharedCommand> DecodeCommand(std::string bytes, uint64_t receipt_leader = 0);
+absl::StatusOr<SharedCommand> DecodeCommand(std::string bytes, uint64_t receipt_leader = 0,
+                                            bool awaits_in_sync = false);
 // Returns an upper bound on the size of `command` including the keys, arguments and value that it
 // points to, both in memory and on the wire.
 size_t BytesOf(const Command& command);

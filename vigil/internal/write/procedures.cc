@@ -12,11 +12,19 @@
 #include "vigil/internal/tasks/callback_gate.h"
 
 namespace vigil {
+namespace {
+
+// The number of an added field (tuple.h). Version 0.5 skips the field.
+constexpr uint64_t kInSyncField = 6;
+
+}  // namespace
 
 std::string ProcedureAnswer::Encode() const {
   const absl::Status& status = result.status();
   std::string tuple;
-  engine::TupleWriter(tuple).Add(ack.level(), ack.replicas(), changed, status.code(),
+  const bool in_sync = internal::AwaitsInSync(ack);
+  engine::TupleWriter(tuple).Add(ack.level(), ack.replicas(),
+                                 internal::Added{kInSyncField, in_sync}, changed, status.code(),
                                  engine::ReasonIn(status));
   if (result.ok()) return tuple + *result;
   return absl::StrCat(tuple, status.message());
@@ -26,7 +34,9 @@ ProcedureAnswer ProcedureAnswer::Decode(std::string_view tuple) {
   engine::TupleReader in(tuple);
   const auto level =
       static_cast<Ack::Level>(std::min(in.Unsigned(), static_cast<uint64_t>(Ack::kQuorumDurable)));
-  const Ack needed = internal::AckOf(level, in.Read<int>());
+  const int replicas = in.Read<int>();
+  const bool in_sync = !in.AddedField(kInSyncField).empty();
+  const Ack needed = internal::WithInSync(internal::AckOf(level, replicas), in_sync);
   const bool wrote = in.Bool();
   const auto code = static_cast<absl::StatusCode>(in.Integer());
   const Reason reason = engine::ToReason(in.Unsigned());

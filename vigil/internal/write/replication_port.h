@@ -35,6 +35,7 @@ class ReplicationPort {
   virtual void RequestSync(uint64_t index) = 0;
   virtual void AskHeld(uint64_t index) = 0;
   virtual void AskDurable(uint64_t index) = 0;
+  virtual void AskInSync(uint64_t index) = 0;
   virtual void AskQuorum() = 0;
 
   // Calls `done` now and whenever the commit point has moved, until `done` returns true or the

@@ -305,11 +305,14 @@ absl::StatusOr<Ack> Writer::RunProcedure(const Command& call, absl::Span<const K
   return answer.ack;
 }
 
-void Writer::RequestAck(const Ack& ack, uint64_t index, bool defer_send, PendingAck& pending) {
+void Writer::RequestAck(const Ack& wanted, uint64_t index, bool defer_send, PendingAck& pending) {
   pending.receipt.epoch = pending.epoch.number;
   pending.receipt.leader = pending.epoch.leader.value;
   pending.receipt.index = index;
-  if (!Waits(ack)) return;
+  if (!Waits(wanted)) return;
+  pending.to_in_sync = internal::AwaitsInSync(wanted);
+  if (pending.to_in_sync) port_.AskInSync(index);
+  const Ack ack = internal::WithInSync(wanted, false);
   pending.to_disk = ack.level() == Ack::kDisk || SyncsAll();
   if (internal::IsCombined(ack)) {
     pending.combined = ack;

@@ -164,7 +164,7 @@ class Writer {
   absl::Status Refusal(const absl::Status& error, const Command& command);
   // Records in `pending` what the record `index` must wait for, and requests the necessary sync and
   // acknowledgements. REQUIRES: pending.epoch is set.
-  void RequestAck(const Ack& ack, uint64_t index, bool defer_send, PendingAck& pending);
+  void RequestAck(const Ack& wanted, uint64_t index, bool defer_send, PendingAck& pending);
 
   engine::Engine& engine_;
   ReplicationPort& port_;

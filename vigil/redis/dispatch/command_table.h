@@ -56,6 +56,8 @@ enum CommandFlag : uint32_t {
   // Used with kRecipe. By default the command waits until a quorum has its write. A group that may
   // fail over without a majority then refuses the command, instead of weakening that guarantee.
   kNeedsQuorum = 1 << 27,
+  // Used with kRecipe. By default the command also waits for the replicas that are in sync.
+  kAwaitsInSync = 1 << 26,
   kIsData = 1 << 28,  // Marks a data command. The table sets this flag.
 
   kNoAuth = 1 << 5,      // Allowed before AUTH.

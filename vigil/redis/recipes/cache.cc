@@ -261,7 +261,7 @@ void CacheClear(Call& call) {
 
 void AddCacheCommands(CommandTable& table) {
   constexpr KeySpec kName{1, 1, 1};
-  constexpr uint32_t kAny = kRecipe | kNoScript | kStale;
+  constexpr uint32_t kAny = kRecipe | kAwaitsInSync | kNoScript | kStale;
   // Builds a command that takes part in loading values. The ACL treats it as a write, because the
   // loading client decides what others read. CLIENT PAUSE WRITE treats it as a read, because it
   // never waits for the loaded values to be stored.
