@@ -133,6 +133,12 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   void AskQuorum();
   // Sends the current log to all replicas without the usual batching delay.
   void ReplicateNow() { links_.SendLogNow(); }
+  // The records that are appended between these two calls share a message, unless a writer waits for
+  // the replicas meanwhile, or the batch takes longer than kPaceMax.
+  void BeginBatch() { links_.BeginBatch(); }
+  void EndBatch() { links_.EndBatch(); }
+  // True if this node streams its log to any other node.
+  bool has_followers() const { return links_.feeds(); }
   // Sends the current log to the replica with this nonce(), which is waiting for it. Returns true
   // if `attachment` was sent in the same message. The attachment can still be lost if the stream
   // ends. `acknowledge` is true if a caller is waiting for that replica's acknowledgement.

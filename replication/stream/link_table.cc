@@ -48,7 +48,7 @@ void LinkTable::Execute(Feed action) {
   engine_.progress().Notify();  // Wake the replicator's thread, which must now call Pace().
 }
 
-LinkTable::FeederList LinkTable::Feeders(bool quick) {
+LinkTable::FeederList LinkTable::Feeders(bool quick) const {
   FeederList feeders;
   MutexLock lock(mu_);
   for (const auto& [id, inbound] : inbound_) {
@@ -90,6 +90,11 @@ MonoTime LinkTable::Pace(absl::Duration heartbeat, absl::Duration early) {
   FeederList feeders;
   {
     MutexLock lock(mu_);
+    if (batches_ > 0) {
+      deferred_since_ = std::min(deferred_since_, now);
+      if (now - deferred_since_ < kPaceMax) return now + kPace;
+    }
+    deferred_since_ = MonoTime::InfiniteFuture();
     if (now < slow_until_) pace = slow_pace_;
     const bool paces_all = now >= non_voters_due_;
     if (paces_all) non_voters_due_ = now + kPaceMax;

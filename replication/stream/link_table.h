@@ -3,13 +3,14 @@
 // A closed stream is destroyed only once its destructor would not block, so the replicator never
 // waits for a peer.
 //
-// Thread-safety: Accept(), Acknowledged(), SendLogNow(), SendToQuorumNow(), SendLogTo(), feeds()
-// and Pace() may be called from any thread, the rest by the thread that runs the core.
+// Thread-safety: Accept(), Acknowledged(), SendLogNow(), SendToQuorumNow(), SendLogTo(), feeds(),
+// BeginBatch(), EndBatch() and Pace() may be called from any thread, the rest by the thread that runs the core.
 // Lifetime: the arguments of the constructor must outlive it. The destructor closes everything and
 // waits for the threads.
 #ifndef VIGIL_REPLICATION_STREAM_LINK_TABLE_H_
 #define VIGIL_REPLICATION_STREAM_LINK_TABLE_H_
 
+#include <atomic>
 #include <map>
 #include <memory>
 #include <string>
@@ -59,7 +60,10 @@ class LinkTable final : public Links {
   LinkId Accept(std::shared_ptr<Link> link);
   void Acknowledged(LinkId link, const ReplicaAck& ack);
   // True if this node is streaming to any replica.
-  bool feeds() { return !Feeders().empty(); }
+  bool feeds() const { return !Feeders().empty(); }
+  // Between these calls, Pace() sends nothing for up to kPaceMax. Batches may overlap.
+  void BeginBatch() { ++batches_; }
+  void EndBatch() { --batches_; }
   // Sends the replicas their batched records and heartbeats (Feeder::Pace). Non-voters are served
   // only every kPaceMax, because no quorum waits for them. But a non-voter that has just forwarded
   // a write or asked for a read index is served like a voter, because its caller may be waiting for
@@ -101,7 +105,7 @@ class LinkTable final : public Links {
   std::shared_ptr<Feeder> FeederOf(LinkId link);
   // Returns all feeders. If `quick` is true, returns only the feeders selected by SetQuick(), or
   // those of all voters if none is selected.
-  FeederList Feeders(bool quick = false);
+  FeederList Feeders(bool quick = false) const;
 
   engine::Engine& engine_;
   Transport& transport_;
@@ -116,13 +120,17 @@ class LinkTable final : public Links {
   std::vector<std::unique_ptr<AckSender>> ending_senders_;
   std::vector<std::shared_ptr<Feeder>> ending_feeders_;
 
-  Mutex mu_;
+  std::atomic<int> batches_{0};
+
+  mutable Mutex mu_;
   Options options_ ABSL_GUARDED_BY(mu_);
   std::map<LinkId, Inbound> inbound_ ABSL_GUARDED_BY(mu_);
   std::vector<LinkId> quick_ ABSL_GUARDED_BY(mu_);
   absl::Duration slow_pace_ ABSL_GUARDED_BY(mu_);
   MonoTime slow_until_ ABSL_GUARDED_BY(mu_);
   MonoTime non_voters_due_ ABSL_GUARDED_BY(mu_){INT64_MIN};
+  // Since when batches have kept Pace() from sending.
+  MonoTime deferred_since_ ABSL_GUARDED_BY(mu_) = MonoTime::InfiniteFuture();
   LinkId accepted_ ABSL_GUARDED_BY(mu_) = 0;
   bool closed_ ABSL_GUARDED_BY(mu_) = false;
 };

@@ -95,6 +95,7 @@ class VirtualNode final : public CacheBackend {
     });
   }
   bool reaches_master() const override { return is_connected; }
+  bool fills_need_messages() const override { return delays_fills; }
   absl::Status CheckDeliverable() const override {
     return is_connected ? absl::OkStatus() : NoQuorumError();
   }
@@ -110,6 +111,7 @@ class VirtualNode final : public CacheBackend {
   Epoch epoch{1, NodeId{7}};
   bool is_connected = true;
   bool is_unloaded = false;
+  bool delays_fills = false;
   bool next_post_fails = false;
   // If true, a lookup is answered only when the test calls `answer_observation`, as on a client.
   bool observes_late = false;
@@ -280,6 +282,49 @@ TEST_F(CacheInVirtualTime, PendingFillsKeepTheirBoundAndAreSentAfterTheOutage) {
   EXPECT_EQ(status().pending_bytes, 0u);
   EXPECT_EQ(status().dropped_fills, 100 - pending);
   EXPECT_EQ(Get("99"), "load 100");
+}
+
+TEST_F(CacheInVirtualTime, TheFirstFillLeavesAtOnceAndLaterFillsShareABatch) {
+  node_.delays_fills = true;
+  Get("first");
+  EXPECT_EQ(node_.messages.size(), 1u);
+  node_.AnswerAll();
+  for (int i = 0; i < 49; ++i) {
+    Get(absl::StrCat(i));
+    node_.Pass(absl::Milliseconds(1));
+  }
+  EXPECT_TRUE(node_.messages.empty());
+  node_.Pass(absl::Milliseconds(1));
+  EXPECT_EQ(node_.messages.size(), 1u);
+  node_.AnswerAll();
+  EXPECT_EQ(status().pending_fills, 0u);
+}
+
+TEST_F(CacheInVirtualTime, ABatchLeavesEarlyIfItIsFullOrEndsAClaim) {
+  node_.delays_fills = true;
+  node_.allowed.batch_bytes_max = 1000;
+  Get("first");
+  node_.AnswerAll();
+  Get(std::string(1000, 'k'));
+  node_.AnswerAll();
+  EXPECT_EQ(status().pending_fills, 0u);
+  options_.once_per_group = true;
+  BeginGet();
+  node_.AnswerAll();
+  EndLoad(2, "claimed");
+  EXPECT_EQ(node_.messages.size(), 1u);
+}
+
+TEST_F(CacheInVirtualTime, AValueThatIsTooLargeCountsAsDroppedOnce) {
+  options_.once_per_group = true;
+  node_.allowed.max_value_bytes = 100;
+  BeginGet();
+  node_.AnswerAll();
+  node_.is_connected = false;
+  EndLoad(0, std::string(200, 'v'));
+  node_.Pass(absl::Seconds(2));
+  EXPECT_EQ(status().pending_fills, 0u);
+  EXPECT_EQ(status().dropped_fills, 1u);
 }
 
 TEST_F(CacheInVirtualTime, UnloadingTheMarksBringsNoInvalidatedFillBack) {

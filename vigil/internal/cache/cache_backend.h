@@ -65,6 +65,8 @@ class CacheBackend {
   // --- The group.
   // Returns true if the master seems reachable, so that fills and claims are worth sending.
   virtual bool reaches_master() const = 0;
+  // Returns false on a master without replicas, which gains nothing by delaying a fill.
+  virtual bool fills_need_messages() const { return true; }
   // Returns an error if the group is known to be unable to accept an invalidation, even after a
   // failover.
   virtual absl::Status CheckDeliverable() const = 0;

@@ -220,6 +220,8 @@ void CacheCore::AddFill(const Load& load, SharedEntry entry, const CacheLimits& 
                    .load_index = entry->load_index,
                    .expires_at = std::max(load.stale_until, After(now, absl::Seconds(1)))});
   }
+  next_batch_.bytes += kEncodedFillOverheadBytes + load.key.size() + entry->encoded_bytes();
+  if (load.claim != 0 || next_batch_.bytes >= limits.batch_bytes_max) ExpediteFills();
   pending_.Add({&load.cache, load.key, load.stamp, std::move(entry), load.claim != 0},
                /*is_local=*/!load.stamp.end.epoch, limits.pending_bytes_max);
 }
@@ -251,13 +253,19 @@ std::vector<std::shared_ptr<Load>> CacheCore::ClaimedLoads(MonoTime mono) const 
 
 // --- Fills
 
-std::vector<Fill> CacheCore::TakeFills(size_t bytes_max, const std::optional<LogEnd>& end,
-                                       MonoTime mono) {
+MonoTime CacheCore::FillsDueAt() const {
+  if (!pending_.has_unsent() || !fills_in_flight_.empty()) return MonoTime::InfiniteFuture();
+  return std::max(fills_paused_until_, next_batch_.due_at);
+}
+
+std::vector<Fill> CacheCore::TakeFills(size_t bytes_max, absl::Duration period,
+                                       const std::optional<LogEnd>& end, MonoTime mono) {
   using Visit = PendingFills::Visit;
   std::vector<Fill> batch;
-  if (!HasFillsToSend(mono)) return batch;
+  if (mono < FillsDueAt()) return batch;
   std::vector<uint64_t> sequences;
   size_t bytes = 0;
+  bool has_more = false;
   pending_.VisitUnsent([&](const Fill& fill) {
     // Do not send a fill that an outstanding invalidation covers. The invalidation would remove the
     // stored entry again, and would hide the entry from this node in the meantime.
@@ -268,14 +276,16 @@ std::vector<Fill> CacheCore::TakeFills(size_t bytes_max, const std::optional<Log
         Marks{HashOfCacheKey(fill.key), fill.cache->hash, fill.entry->tags}.AnyOf(is_invalidated))
       return Visit::kKeepLocal;
     bytes += kEncodedFillOverheadBytes + fill.key.size() + fill.entry->encoded_bytes();
-    if (!batch.empty() && (bytes > bytes_max || !fill.stamp.end.SameEpochAs(batch[0].stamp.end)))
-      return Visit::kStop;
+    has_more =
+        !batch.empty() && (bytes > bytes_max || !fill.stamp.end.SameEpochAs(batch[0].stamp.end));
+    if (has_more) return Visit::kStop;
     assert(fill.stamp.end.epoch && fill.entry->load_index == fill.stamp.end.index);
     batch.push_back(fill);
     sequences.push_back(fill.stamp.sequence);
     return Visit::kNext;
   });
   fills_in_flight_ = std::move(sequences);
+  next_batch_ = {.due_at = batch.empty() || has_more ? MonoTime{} : mono + period};
   return batch;
 }
 

@@ -117,13 +117,17 @@ class CacheCore {
   // except loads that are considered hung.
   std::vector<std::shared_ptr<Load>> ClaimedLoads(MonoTime mono) const;
 
-  // --- Fills. One batch is in flight at a time.
+  // --- Fills. One batch is in flight at a time. The next batch is due `period` after this one, or as
+  // soon as it is full or another process waits for one of its fills.
   // Returns the next batch. All its loads began in the same epoch. If the batch is not empty, the
   // caller must later call OnFillsAnswered().
-  std::vector<Fill> TakeFills(size_t bytes_max, const std::optional<LogEnd>& end, MonoTime mono);
-  bool HasFillsToSend(MonoTime mono) const {
-    return pending_.has_unsent() && fills_in_flight_.empty() && mono >= fills_paused_until_;
-  }
+  std::vector<Fill> TakeFills(size_t bytes_max, absl::Duration period,
+                              const std::optional<LogEnd>& end, MonoTime mono);
+  // Returns when the next batch is due. Returns the infinite future if there is nothing to send, or
+  // while a batch is in flight.
+  MonoTime FillsDueAt() const;
+  // Makes the next batch due without waiting for the end of the period.
+  void ExpediteFills() { next_batch_.due_at = {}; }
   // Records the master's answer to the batch in flight. `record` is the log index in that answer.
   // `results` may be shorter than the batch. Fills without a result are resent after a pause.
   void OnFillsAnswered(absl::Span<const FillResult> results, uint64_t record, MonoTime mono);
@@ -197,6 +201,10 @@ class CacheCore {
   std::array<uint64_t, 1024> changed_at_ = {};
   std::vector<uint64_t> fills_in_flight_;  // The sequence numbers of the fills in flight.
   MonoTime fills_paused_until_;
+  struct {
+    MonoTime due_at;
+    size_t bytes = 0;  // The size of the fills that were added since the last batch.
+  } next_batch_;
 };
 
 }  // namespace vigil

@@ -14,6 +14,9 @@ namespace {
 // The size limit of one reply of ObserveForClient(). The client resends the unanswered queries.
 constexpr size_t kObservedBytesMax = 4 << 20;
 constexpr absl::Duration kSweepPeriod = absl::Milliseconds(100);
+// The interval between batches of fills. The messages of a batch cost the group much more processor
+// time than a fill in the batch does.
+constexpr absl::Duration kFillPeriod = absl::Milliseconds(50);
 // The timeout of background writes. Closing the store may wait this long for such a write.
 constexpr absl::Duration kBackgroundTimeout = absl::Seconds(1);
 // A claim (the exclusive right to load a key) lasts for four renewal periods, so that it survives
@@ -44,6 +47,7 @@ absl::Status CacheService::Drain(absl::Duration timeout) {
   }
   absl::Status drained;
   const auto drain = [&](CacheBackend& backend) {
+    FlushFills();
     for (;; absl::SleepFor(kDrainPollPeriod)) {
       {
         const MutexLock lock(mu_);
@@ -298,11 +302,14 @@ void CacheService::SendFills() {
   static constinit thread_local bool is_sending = false;
   // Do not send from the body of a transaction, which may hold locks that a fill needs.
   if (is_sending || guard_.would_refuse() || !backend_.reaches_master()) return;
-  const std::optional<LogEnd> end = backend_.log_end();
   const MonoTime mono = backend_.clock().Mono();
+  if (const MonoTime due = WithCore(std::mem_fn(&CacheCore::FillsDueAt)); mono < due)
+    return ScheduleTick(due);
+  const std::optional<LogEnd> end = backend_.log_end();
+  const absl::Duration period = backend_.fills_need_messages() ? kFillPeriod : absl::ZeroDuration();
   const size_t bytes_max = backend_.limits().batch_bytes_max;
   const std::vector<Fill> fills =
-      WithCore([&](CacheCore& core) { return core.TakeFills(bytes_max, end, mono); });
+      WithCore([&](CacheCore& core) { return core.TakeFills(bytes_max, period, end, mono); });
   if (fills.empty()) return;
 
   is_sending = true;
@@ -323,11 +330,16 @@ void CacheService::SendFills() {
     });
   });
   is_sending = false;
-  const bool has_more = WithCore([&](CacheCore& core) {
+  const MonoTime due = WithCore([&](CacheCore& core) {
     if (!sent) core.OnFillsAnswered({}, 0, mono);
-    return core.HasFillsToSend(mono);
+    return core.FillsDueAt();
   });
-  if (has_more) ScheduleTick(mono + absl::Milliseconds(1));
+  ScheduleTick(std::max(due, mono + absl::Milliseconds(1)));
+}
+
+void CacheService::FlushFills() {
+  WithCore(std::mem_fn(&CacheCore::ExpediteFills));
+  WithBackend([&](CacheBackend&) { SendFills(); });
 }
 
 void CacheService::OnFillsAnswered(size_t count, const absl::StatusOr<Outcome>& outcome) {

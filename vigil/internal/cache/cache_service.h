@@ -2,7 +2,7 @@
 // waiting calls, and sends invalidations and fills (the writes that store loaded values).
 //
 // The service has no thread of its own. The thread that finishes a load, or that delivers the
-// answer to a batch, sends the next batch of fills unless one is in flight. A timer on the callback
+// answer to a batch, sends the next batch of fills if one is due. A timer on the callback
 // thread does the remaining work until the core is idle.
 //
 // Thread-safety: thread-safe. The lock is never held while a loader runs. Post() is the only
@@ -99,6 +99,8 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
   void Finish(absl::Span<const std::shared_ptr<Load>> loads, const CacheOptions& options,
               absl::StatusOr<internal::LoadedEntries> loaded);
   void Abandon(Load& load);
+  // Sends the pending fills without waiting for more fills to join their batch.
+  void FlushFills();
 
   // --- Invalidations. The caller sends the write between BeginInvalidation() and
   // EndInvalidation().

@@ -84,7 +84,9 @@ void PendingFills::Remove(Slots::iterator slot, bool counts_as_dropped) {
   CacheStatus& status = slot->fill.cache->status;
   --status.pending_fills;
   status.pending_bytes -= slot->bytes;
-  status.dropped_fills += counts_as_dropped && !slot->is_stored;
+  // A tombstone stands for a value that was already counted as dropped, or was not to be cached.
+  status.dropped_fills += counts_as_dropped && !slot->is_stored &&
+                          slot->fill.entry->kind != engine::CacheEntry::Kind::kTombstone;
   bytes_ -= slot->bytes;
   unsent_.erase(sequence);
   awaiting_.erase({slot->record, sequence});

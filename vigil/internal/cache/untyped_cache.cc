@@ -305,6 +305,8 @@ Deferred<UntypedCache::Updated> UntypedCache::DeferUpdate(std::string_view key, 
     if (!deletion && cache.status().undelivered_invalidations > 0)
       return OperationOf(
           absl::UnavailableError("this node has yet to deliver invalidations of the cache"));
+    // The update may concern a value that this process has just loaded.
+    handle.ref->service->FlushFills();
     Request request({.rule = "cache.update",
                      .key = entry,
                      .value = bytes,

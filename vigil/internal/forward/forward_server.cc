@@ -158,7 +158,9 @@ MonoTime ForwardServer::ReleaseHeldReplies() {
 
 bool ForwardServer::AnswerWithLog(const ForwardBatch& batch, Served& served) {
   if (!served.needs_log || batch.replica == 0) return false;
-  const bool acknowledge = served.waits || writer_.admission().has_bounds();
+  // No write soon follows a batch of fills, so a deferred acknowledgement would cost a message more.
+  const bool ends_with_fills = batch.requests.back().command->kind == Command::Kind::kCacheFills;
+  const bool acknowledge = served.waits || ends_with_fills || writer_.admission().has_bounds();
   if (!replicator_.SendLogTo(batch.replica,
                              EncodeAttachment(batch.requests.front().session, served.answer),
                              acknowledge, batch.round_trip))

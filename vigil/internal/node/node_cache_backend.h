@@ -51,6 +51,9 @@ class NodeCacheBackend final : public CacheBackend {
   void NoteLocalInvalidation(std::string_view key) override;
 
   bool reaches_master() const override;
+  bool fills_need_messages() const override {
+    return !ports_.replicator.write_terms().epoch || ports_.replicator.has_followers();
+  }
   absl::Status CheckDeliverable() const override;
   bool keeps_quorum_acks() const override { return ports_.replicator.write_terms().strict; }
   void Send(const Command& command, Done<Outcome> done) override {

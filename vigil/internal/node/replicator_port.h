@@ -35,6 +35,8 @@ class ReplicatorPort final : public ReplicationPort {
   void AskDurable(uint64_t index) override { replicator_.AskDurable(index); }
   void AskInSync(uint64_t index) override { replicator_.AskInSync(index); }
   void AskQuorum() override { replicator_.AskQuorum(); }
+  void BeginBatch() override { replicator_.BeginBatch(); }
+  void EndBatch() override { replicator_.EndBatch(); }
 
   void AwaitCommits(MonoTime deadline, absl::FunctionRef<bool()> done) override {
     for (;;) {

@@ -38,6 +38,10 @@ class ReplicationPort {
   virtual void AskInSync(uint64_t index) = 0;
   virtual void AskQuorum() = 0;
 
+  // Hints that the records between the two calls should be replicated in one message.
+  virtual void BeginBatch() {}
+  virtual void EndBatch() {}
+
   // Calls `done` now and whenever the commit point has moved, until `done` returns true or the
   // deadline passes. Used only for writes with OnFull::kWait.
   virtual void AwaitCommits(MonoTime deadline, absl::FunctionRef<bool()> done) = 0;

@@ -4,6 +4,7 @@
 #include <cassert>
 #include <vector>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "engine/transaction/transaction.h"
@@ -219,6 +220,8 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack, absl::Duration t
     const bool is_of_this_epoch = began.SameEpochAs({port_.lineage(), admitted.epoch});
     internal::TupleWriter<> results(outcome.tuple);
     uint64_t last = 0;
+    port_.BeginBatch();
+    const absl::Cleanup end_batch = [this] { port_.EndBatch(); };
     for (internal::TupleReader fills(command.value); !fills.done();) {
       const auto fill = fills.Read<EncodedFill>();
       const absl::StatusOr<FillResult> result =
