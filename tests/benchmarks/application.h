@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <ctime>
 #include <random>
 #include <string>
 #include <string_view>
@@ -13,6 +14,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "tests/benchmarks/harness/stopwatch.h"
 #include "tests/benchmarks/harness/zipf.h"
 
@@ -28,6 +30,7 @@ inline std::string ApplicationValue() { return std::string(100, 'v'); }
 inline constexpr int kCacheKeys = 300'000;
 inline constexpr int kCacheMib = 64;
 inline constexpr int kCacheTtlSeconds = 600;
+inline constexpr int kKeysPerPage = 5;  // At a fixed rate, a thread sleeps after so many reads.
 inline constexpr char kCacheName[] = "pages";
 inline std::string CacheValue() { return std::string(1000, 'v'); }
 inline Zipf CacheRanks() { return {kCacheKeys, 1.0, std::random_device()()}; }
@@ -40,15 +43,19 @@ struct Work {
   bool quorum = false;
   int in_flight = 0;   // if not 0, a write is so many asynchronous ones
   bool cache = false;  // each call reads through a cache, whose loader takes no time
+  int rate = 0;        // the reads of a cache per second and thread, or 0 for no limit
   int seconds = 0;
-  auto Fields() { return std::tie(threads, write_percent, quorum, in_flight, cache, seconds); }
+  auto Fields() {
+    return std::tie(threads, write_percent, quorum, in_flight, cache, rate, seconds);
+  }
 };
 
 struct Worked {
   static constexpr std::string_view kVerb = "worked";
   double per_second = 0;
   double loads_per_second = 0;  // the misses of a cache
-  auto Fields() { return std::tie(per_second, loads_per_second); }
+  double cpu_seconds = 0;       // of the threads that read a cache
+  auto Fields() { return std::tie(per_second, loads_per_second, cpu_seconds); }
 };
 
 // Calls `read` and `write` with the number of a thread, and a key.
@@ -76,21 +83,29 @@ inline Worked RunWork(const Work& work, Access read, Access write) {
 // The same for Work::cache. `get` returns whether it had to load the value.
 inline Worked RunCacheWork(const Work& work, absl::FunctionRef<bool(int, const std::string&)> get) {
   std::atomic<uint64_t> operations{0}, loads{0};
+  std::atomic<int64_t> cpu_ns{0};
   std::vector<std::jthread> threads;
   const Stopwatch watch;
   for (int thread = 0; thread < work.threads; ++thread) {
     threads.emplace_back([&, thread] {
       Zipf ranks = CacheRanks();
       uint64_t done = 0, loaded = 0;
-      for (; watch.seconds() < work.seconds; ++done)
+      for (; watch.seconds() < work.seconds; ++done) {
+        if (work.rate > 0 && done % kKeysPerPage == 0)
+          absl::SleepFor(absl::Seconds(static_cast<double>(done) / work.rate - watch.seconds()));
         loaded += get(thread, ApplicationKey(ranks.Next()));
+      }
+      timespec cpu{};
+      clock_gettime(CLOCK_THREAD_CPUTIME_ID, &cpu);
+      cpu_ns += absl::ToInt64Nanoseconds(absl::DurationFromTimespec(cpu));
       operations += done;
       loads += loaded;
     });
   }
   threads.clear();
   const double seconds = watch.seconds();
-  return {static_cast<double>(operations) / seconds, static_cast<double>(loads) / seconds};
+  return {static_cast<double>(operations) / seconds, static_cast<double>(loads) / seconds,
+          static_cast<double>(cpu_ns) / 1e9};
 }
 
 }  // namespace vigil::bench

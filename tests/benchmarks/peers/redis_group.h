@@ -46,6 +46,9 @@ class RedisGroup {
   Redis& connection(int user) { return *users_[user]; }
   // A connection to the master that is never delayed.
   Redis& master() { return *servers_[0]; }
+  std::vector<pid_t> pids() const {
+    return {servers_[0]->pid(), servers_[1]->pid(), servers_[2]->pid()};
+  }
 
   std::string Load(const std::string& script) {
     return servers_[0]->Command({"SCRIPT", "LOAD", script});

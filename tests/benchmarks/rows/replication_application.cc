@@ -1,4 +1,7 @@
 // Rows about the two processes of a group of three that are not its master.
+#include <unistd.h>
+
+#include <deque>
 #include <functional>
 #include <span>
 #include <string>
@@ -11,6 +14,8 @@
 #include "tests/benchmarks/application.h"
 #include "tests/benchmarks/harness/alternating.h"
 #include "tests/benchmarks/harness/must.h"
+#include "tests/benchmarks/harness/process_meter.h"
+#include "tests/benchmarks/peers/near_cache.h"
 #include "tests/benchmarks/peers/redis_group.h"
 #include "tests/benchmarks/replicated.h"
 #include "tests/benchmarks/rows/replication_rows.h"
@@ -23,6 +28,7 @@ struct ApplicationRow {
   const char* what;
   Work work;
   double ratio_min = 0;  // 0: no target
+  bool near = false;     // whether each of the peer's processes has a NearCache
 };
 
 constexpr int kProcesses = 2;
@@ -66,9 +72,14 @@ constexpr ApplicationRow kDistantRows[] = {
 };
 constexpr char kOneReader[] = "1 thread reads through a Cache (GET; after a miss SET)";
 constexpr char kEightReaders[] = "8 threads read through a Cache (GET; after a miss SET)";
+constexpr char kSteadyReaders[] = "4 threads read through a Cache, 500 times a second each";
+constexpr Work kSteadyReads{.threads = 4, .cache = true, .rate = 500};
 constexpr ApplicationRow kCacheRows[] = {
     {"cache_1_thread", kOneReader, {.cache = true}, 5},
     {"cache_8_threads", kEightReaders, {.threads = 8, .cache = true}, 5},
+    {"cache_1_thread_near", kOneReader, {.cache = true}, 0, /*near=*/true},
+    {"cache_cpu", kSteadyReaders, kSteadyReads, 1.5},
+    {"cache_cpu_near", kSteadyReaders, kSteadyReads, 0, /*near=*/true},
 };
 constexpr ApplicationRow kDistantCacheRows[] = {
     {"cache_1_thread_1ms", kOneReader, {.cache = true}, 30},
@@ -88,9 +99,26 @@ Worked OurWork(Replicated& group, const Work& work) {
   return sum;
 }
 
-Worked ReadThroughRedis(RedisGroup& redis, const Work& work) {
+// Returns a full cache for each process.
+std::vector<NearCache> WarmNearCaches() {
+  std::vector<NearCache> caches(kProcesses);
+  Zipf ranks = CacheRanks();
+  for (NearCache& cache : caches) {
+    for (int i = 0; i < 500'000; ++i) {
+      const std::string key = ApplicationKey(ranks.Next());
+      if (!cache.Get(key)) cache.Put(key, CacheValue());
+    }
+  }
+  return caches;
+}
+
+Worked ReadThroughRedis(RedisGroup& redis, std::span<NearCache> near, const Work& work) {
   const std::string value = CacheValue();
   return RunCacheWork(work, [&](int user, const std::string& key) {
+    if (!near.empty()) {
+      if (near[user % kProcesses].Get(key)) return false;
+      near[user % kProcesses].Put(key, value);
+    }
     if (redis.connection(user).Get(key)) return false;
     redis.connection(user).RunLines(
         absl::StrCat("SET ", key, " ", value, " EX ", kCacheTtlSeconds, "\r\n"));
@@ -98,9 +126,9 @@ Worked ReadThroughRedis(RedisGroup& redis, const Work& work) {
   });
 }
 
-Worked RedisWork(RedisGroup& redis, Work work) {
+Worked RedisWork(RedisGroup& redis, std::span<NearCache> near, Work work) {
   work.threads *= kProcesses;
-  if (work.cache) return ReadThroughRedis(redis, work);
+  if (work.cache) return ReadThroughRedis(redis, near, work);
   const std::string value = ApplicationValue();
   const auto read = [&](int user, const std::string& key) { redis.connection(user).Get(key); };
   const auto write = [&](int user, const std::string& key) {
@@ -116,6 +144,21 @@ double HitPercent(const Worked& worked) {
   return 100 - 100 * worked.loads_per_second / worked.per_second;
 }
 
+// Returns the processor time that these processes use while `run` runs.
+double CpuSecondsDuring(const std::vector<pid_t>& pids, absl::FunctionRef<void()> run) {
+  std::deque<ProcessMeter> meters;
+  for (const pid_t pid : pids) meters.emplace_back(pid, /*counts_system_calls=*/false);
+  run();
+  double seconds = 0;
+  for (ProcessMeter& meter : meters) seconds += meter.Stop().cpu_seconds;
+  return seconds;
+}
+
+// Returns thousands of calls for each second, or at a fixed rate for each second of processor time.
+double FigureOf(const Work& work, const Worked& worked, double cpu_seconds) {
+  return worked.per_second / 1e3 * (work.rate == 0 ? 1 : work.seconds / cpu_seconds);
+}
+
 void Compare(Rows rows, Replicated& group, RedisGroup& redis, const Settings& settings,
              Report& report) {
   group.AwaitInSync();
@@ -124,9 +167,20 @@ void Compare(Rows rows, Replicated& group, RedisGroup& redis, const Settings& se
     Work work = row.work;
     work.seconds = settings.Choose(2, 1);
     Worked ours, peer;  // of the last round
-    const Medians rates = Alternate(
-        settings.Choose(3, 1), [&] { return (ours = OurWork(group, work)).per_second / 1e3; },
-        [&] { return (peer = RedisWork(redis, work)).per_second / 1e3; });
+    std::vector<NearCache> near = row.near ? WarmNearCaches() : std::vector<NearCache>();
+    const auto run_ours = [&] {
+      const double cpu =
+          CpuSecondsDuring({getpid(), group.replica(0).pid(), group.replica(1).pid()},
+                           [&] { ours = OurWork(group, work); });
+      return FigureOf(work, ours, cpu);
+    };
+    // This process also runs Vigil's master, so the peer is charged only for its own threads here.
+    const auto run_peer = [&] {
+      const double cpu =
+          CpuSecondsDuring(redis.pids(), [&] { peer = RedisWork(redis, near, work); });
+      return FigureOf(work, peer, cpu + peer.cpu_seconds);
+    };
+    const Medians rates = Alternate(settings.Choose(3, 1), run_ours, run_peer);
     Numbers numbers{.ours = rates.ours, .peer = rates.peer};
     if (work.cache) {
       numbers.note =
@@ -184,8 +238,9 @@ Measurement Describe(decltype(MeasureStore) measure, Rows rows, absl::Duration r
   for (const ApplicationRow& row : rows) {
     measurement.rows.push_back(
         {row.name,
-         "k calls/s",
-         absl::StrCat("in each of two replicas: ", row.what, network, "; peer: Redis over TCP"),
+         row.work.rate == 0 ? "k calls/s" : "k calls/CPU-s",
+         absl::StrCat("in each of two replicas: ", row.what, network, "; peer: Redis over TCP",
+                      row.near ? ", behind a near cache" : ""),
          {row.ratio_min == 0 ? Bound::kNone : Bound::kRatioAtLeast, row.ratio_min}});
   }
   return measurement;
