@@ -111,8 +111,11 @@ void CoreDriver::WatchDisk(MonoTime now, bool stalled) {
 
 // Periodically requests a read index, so that local reads know how stale the data are even if there
 // are no linearizable reads. Nobody receives the answer, which only advances fresh_as_of().
+//
+// A replica's probe waits for a master, and completes as soon as the replica has caught up. An
+// isolated master's probe would fail at once, so that probe is put off until the isolation ends.
 void CoreDriver::ProbeFreshness(MonoTime now) {
-  if (now - probed_at_ < kProbePeriod) return;
+  if (now - probed_at_ < kProbePeriod || core_.is_isolated()) return;
   probed_at_ = now;
   Step(ReadAsked{.token = 0, .deadline = now + kProbeTimeout});
 }

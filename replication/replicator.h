@@ -162,6 +162,8 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   // Returns a time such that this node has every write acknowledged before it, or {} if unknown.
   // The time advances with each successful AskRead, and automatically about once a second.
   MonoTime fresh_as_of() const { return snapshot().fresh_as_of(); }
+  // Like fresh_as_of(), but InfiniteFuture() on the only member of a group, which misses no write.
+  MonoTime confirmed_at() const { return snapshot().confirmed_at(); }
   // True once a node that started empty has received its group's data. It is set before the node's
   // promotion, its first acknowledgement or a successful AskRead becomes visible, so a caller that
   // has seen one of these never reads false.

@@ -21,6 +21,12 @@ auto OfChecks(const ReplicatorStatus& s) {
   return std::pair(DifferingCopies(s.check), s.counters.repairs);
 }
 
+bool IsSoleMember(const MemberView& view) {
+  const Configuration& group = view.configuration;
+  return group.size() == 1 && !group.joint() &&
+         (view.role == Role::kMaster || (group.Find(view.id) != nullptr && view.master.empty()));
+}
+
 }  // namespace
 
 MemberView StatusSnapshot::ViewAt(uint64_t last_index) const {
@@ -134,6 +140,7 @@ void StatusSnapshot::SetHistory(const History& history) {
 StatusSnapshot::Changes StatusSnapshot::SetStatus(ReplicatorStatus status,
                                                   const std::string& reason,
                                                   const History& history) {
+  is_sole_member_ = IsSoleMember(status.view);
   isolated_ = status.isolated;
   MutexLock lock(mu_);
   const Changes changes{.role = Noticeable(status) != Noticeable(status_),

@@ -91,6 +91,9 @@ class StatusSnapshot {
   // See the Replicator methods of the same names.
   uint64_t switches() const { return switches_; }
   MonoTime fresh_as_of() const { return {fresh_as_of_ns_}; }
+  MonoTime confirmed_at() const {
+    return is_sole_member_ ? MonoTime::InfiniteFuture() : fresh_as_of();
+  }
   bool has_caught_up() const { return has_caught_up_ || fresh_as_of_ns_ != 0; }
   void NoteCaughtUp() { has_caught_up_ = true; }
   // Sets MemberView::application_healthy. Returns true if the value changed.
@@ -139,6 +142,7 @@ class StatusSnapshot {
   FollowedLog followed_ ABSL_GUARDED_BY(mu_);
   std::atomic<bool> isolated_{false};
   std::atomic<bool> interim_{false};
+  std::atomic<bool> is_sole_member_{false};
   std::atomic<bool> application_healthy_{true};
   std::atomic<bool> has_caught_up_{false};
   std::atomic<uint64_t> switches_{0};

@@ -13,10 +13,11 @@
 // group, unless once_per_group is set. A Client reads from the master. If the master does not
 // answer within a second, the client behaves like a node that is cut off.
 //
-// The promise: once a node has applied an invalidation, no call that begins on that node returns a
-// value whose load began before the source changed. This holds for stale values, too. The node on
-// which Invalidate is called applies it at once. Other nodes serve the old value until the log
-// reaches them, and a node that is cut off serves it until it expires. docs/caching.md has more.
+// The promise: after Invalidate has returned OK, no node that is in sync serves the old value. No
+// other node serves it for longer than CacheOptions::max_staleness. The price is that a node
+// without a quorum reloads each key that often. Once a node has applied an invalidation, it does
+// not even serve the old value as a stale one. The node on which Invalidate is called applies it at
+// once. docs/caching.md lists the exceptions.
 //
 // T is a Protocol Buffers message, a number or a std::string; other types need a codec (codec.h).
 // A stored value that the codec cannot parse is a miss.

@@ -24,8 +24,8 @@
 namespace vigil {
 
 struct CacheOptions {
-  // How long a value is fresh, from the end of its load or from its Set, by the wall clock. It also
-  // bounds how long a node that is cut off serves an invalidated value. Range: positive.
+  // How long a value is fresh, from the end of its load or from its Set, by the wall clock.
+  // Range: positive.
   Duration ttl = absl::Minutes(5);
 
   // Each time to live is shortened by a random fraction of at most `jitter`, so that entries which
@@ -66,6 +66,13 @@ struct CacheOptions {
   // The default also waits until every node that is in sync has applied the write. A node that takes
   // more than 250 ms is no longer in sync. Any other Ack waits only for what it names.
   Ack ack = Ack::kDefault;
+
+  // How long a node that is cut off, lags or has restarted may serve an invalidated value. A quorum
+  // confirms each node's data about once a second. If the last confirmation is older than this, the
+  // node serves only values that it has loaded itself within this time. So without a quorum, each
+  // node reloads each key this often. Only stale_if_error can cover an older value. Range: 3 s or
+  // more, or infinite for no bound.
+  Duration max_staleness = absl::Seconds(10);
 };
 
 // The options of one entry, which a loader or a Set can provide.

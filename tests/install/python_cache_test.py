@@ -160,6 +160,14 @@ class LocalCopy(CacheTest):
         threading.Timer(0.1, signal.pthread_kill, [threading.get_ident(), signal.SIGUSR1]).start()
         self.assertEqual((cache.get_if_present("k"), cache.get_if_present("l")), (None, b""))
 
+    def test_a_copy_does_not_serve_a_cache_with_a_lower_max_staleness(self):
+        lax, strict = (vigil.Cache(self.node, "c", max_staleness=bound) for bound in (float("inf"), 60))
+        lax.set("k", "v")
+        self.assertEqual([cache.get("k", None) for cache in (lax, strict, strict, lax)], [b"v"] * 4)
+        self.assertEqual(self.calls_of("cache.peek"), 2)
+        with self.assertRaisesRegex(vigil.InvalidArgumentError, "max_staleness"):
+            vigil.Cache(self.node, "c", max_staleness=1).get("k", None)
+
     def test_it_is_bounded(self):
         cache = vigil.Cache(self.open(local_cache_bytes=20_000), "c")
         for key in map(str, range(30)):

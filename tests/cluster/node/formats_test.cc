@@ -134,7 +134,9 @@ void ExpectDataOfFormats(Node& node) {
 }
 
 void ExpectCachesOfFormats(Node& node) {
-  const Cache<std::string> pages(node, "pages"), cleared(node, "cleared");
+  // No quorum confirms a member that is opened without its group.
+  const CacheOptions options{.max_staleness = absl::InfiniteDuration()};
+  const Cache<std::string> pages(node, "pages", options), cleared(node, "cleared", options);
   EXPECT_EQ(pages.GetIfPresent("valid").value_or("missing"), "v");
   EXPECT_TRUE(absl::IsNotFound(pages.GetIfPresent("by key").status()));
   EXPECT_TRUE(absl::IsNotFound(pages.GetIfPresent("by tag").status()));

@@ -56,6 +56,7 @@ class CachePath final : public CacheBackend {
   void Post(absl::Duration delay, std::function<void()> task) override;
   const engine::CacheReader* data() const override { return &with_.engine.caches(); }
   std::optional<LogEnd> log_end() const override { return with_.member.log_end(); }
+  MonoTime confirmed_at() const override { return with_.member.confirmed_at(); }
   void NoteHit(std::string_view) override {}  // no reads are sent to the master
   bool reaches_master() const override;
   absl::Status CheckDeliverable() const override;

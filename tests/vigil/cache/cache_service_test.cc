@@ -85,10 +85,11 @@ class VirtualNode final : public CacheBackend {
   std::optional<LogEnd> log_end() const override {
     return LogEnd{Lineage{1}, epoch, engine_->last_index()};
   }
+  MonoTime confirmed_at() const override { return confirmed; }
   void NoteHit(std::string_view) override {}
   void Observe(absl::Span<const CacheQuery> queries, bool, Observed done) override {
     CacheBackend::Observe(queries, false, [&](std::vector<Observation> seen) {
-      if (is_unloaded) seen.assign(seen.size(), {*log_end()});
+      if (is_unloaded) seen.assign(seen.size(), {.end = *log_end(), .confirmed_at = confirmed});
       if (after_observing) std::exchange(after_observing, nullptr)();
       if (!observes_late) return done(std::move(seen));
       answer_observation = [answer = std::move(done), seen]() mutable { answer(std::move(seen)); };
@@ -109,6 +110,7 @@ class VirtualNode final : public CacheBackend {
   }
 
   Epoch epoch{1, NodeId{7}};
+  MonoTime confirmed = MonoTime::InfiniteFuture();
   bool is_connected = true;
   bool is_unloaded = false;
   bool delays_fills = false;
@@ -247,6 +249,15 @@ TEST_P(CacheInAnOutage, NoGetWaitsAndAKeyIsLoadedOncePerTtlEpochAndInvalidation)
   EXPECT_EQ(Get(), "load 6");
 }
 
+TEST_P(CacheInAnOutage, AnUnconfirmedNodeLoadsAKeyOncePerMaxStaleness) {
+  GetParam().begin(node_);
+  node_.confirmed = {};
+  for (int second = 0; second < 30; ++second) {
+    ASSERT_EQ(Get(), absl::StrCat("load ", second / 10 + 1));
+    node_.Pass(absl::Seconds(1));
+  }
+}
+
 INSTANTIATE_TEST_SUITE_P(, CacheInAnOutage, testing::ValuesIn(kOutages),
                          [](const auto& outage) { return outage.param.name; });
 
@@ -332,6 +343,74 @@ TEST_F(CacheInVirtualTime, UnloadingTheMarksBringsNoInvalidatedFillBack) {
   InvalidateOnAnotherNode(CacheKey::OfEntry("c", "k"));
   node_.is_unloaded = true;
   EXPECT_EQ(Get(), "load 2");
+}
+
+// --- The bound on staleness
+
+// The node has stored "load 1", and gets no further confirmation.
+class UnconfirmedCache : public CacheInVirtualTime {
+ protected:
+  UnconfirmedCache() {
+    Get();
+    node_.AnswerAll();
+    node_.confirmed = node_.clock().Mono();
+    node_.Pass(absl::Seconds(9));
+    EXPECT_EQ(Get(), "load 1");
+    node_.Pass(absl::Seconds(1));
+  }
+};
+
+TEST_F(UnconfirmedCache, ReloadsWithoutAMessageUntilItsEntriesCountAgain) {
+  options_.once_per_group = true;
+  EXPECT_EQ(Get(), "load 2");
+  node_.Pass(absl::Seconds(1));
+  EXPECT_EQ(Get(), "load 2");
+  EXPECT_TRUE(node_.messages.empty());
+  node_.confirmed = node_.clock().Mono();
+  EXPECT_EQ(Get(), "load 1");
+  node_.Pass(absl::Seconds(1));
+  EXPECT_EQ(status().pending_fills + status().dropped_fills, 0u);
+}
+
+TEST_F(UnconfirmedCache, StillSendsTheValueOfAMissingKey) {
+  Get("other");
+  EXPECT_EQ(node_.messages.size(), 1u);
+}
+
+TEST_F(UnconfirmedCache, OnlyStaleIfErrorCoversAnEntry) {
+  options_.stale_while_revalidate = absl::Hours(1);
+  const Result loading = BeginGet(), waiting = BeginGet();
+  EndLoad(1, absl::InternalError(""));
+  EXPECT_EQ(*loading, "INTERNAL");
+  EXPECT_EQ(*waiting, "INTERNAL");
+  options_.stale_if_error = absl::Seconds(1);
+  const Result covered = BeginGet();
+  EXPECT_EQ(*covered, "(waiting)");
+  EndLoad(2, absl::InternalError(""));
+  EXPECT_EQ(*covered, "load 1");
+}
+
+TEST_F(UnconfirmedCache, AfterARestartOnlyAnInfiniteBoundTrustsTheEntries) {
+  node_.confirmed = {};
+  options_.max_staleness = absl::InfiniteDuration();
+  EXPECT_EQ(Get(), "load 1");
+  options_.max_staleness = absl::Hours(1);
+  EXPECT_EQ(Get(), "load 2");
+}
+
+TEST_F(UnconfirmedCache, TellsAClientTheAgeOfItsData) {
+  const MonoTime asked_at{5};
+  const auto told = [&] {
+    Outcome outcome;
+    uint64_t age_ms = 0;
+    EXPECT_TRUE(service_->ObserveForClient({.value = EncodeQueries({})}, outcome, age_ms).ok());
+    return FromAgeMs(age_ms, asked_at);
+  };
+  EXPECT_EQ(asked_at - told(), absl::Milliseconds(10'001));
+  node_.confirmed = {};
+  EXPECT_EQ(told(), MonoTime{});
+  node_.confirmed = MonoTime::InfiniteFuture();
+  EXPECT_EQ(told(), asked_at);
 }
 
 // --- Invalidations

@@ -186,6 +186,14 @@ TEST_F(RedisCache, AnUpdateDependsOnThePresentValue) {
     EXPECT_THAT(client_(command), StartsWith(reply)) << command;
 }
 
+TEST_F(RedisCache, EachReadTakesMaxStalenessAndNoCopyOutlastsIt) {
+  client_("cache.set c k v");
+  EXPECT_THAT(client_("cache.peek c k"), HasSubstr(":10000\r"));
+  EXPECT_THAT(client_("cache.peek c k maxstaleness 3000"), HasSubstr(":3000\r"));
+  for (const std::string read : {"cache.get", "cache.getifpresent", "cache.peek"})
+    EXPECT_THAT(client_(read + " c k maxstaleness 2999"), HasSubstr("allowed: 3s or more"));
+}
+
 TEST_F(RedisCache, AnUpdateDiscardsALoad) {
   const std::string fill = FillOf("cache.get c k");
   client_("cache.update c k delete");

@@ -7,11 +7,13 @@
 namespace vigil {
 
 void CacheBackend::Observe(absl::Span<const CacheQuery> queries, bool, Observed done) {
+  const MonoTime confirmed = confirmed_at();
   const LogEnd end = log_end().value();
   const WallTime now = clock().Wall();
   std::vector<Observation> seen;
   seen.reserve(queries.size());
-  for (const CacheQuery& query : queries) seen.push_back(vigil::Observe(*data(), end, query, now));
+  for (const CacheQuery& query : queries)
+    seen.push_back(vigil::Observe(*data(), end, confirmed, query, now));
   done(std::move(seen));
 }
 

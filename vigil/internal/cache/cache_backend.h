@@ -48,6 +48,8 @@ class CacheBackend {
   // returns nullopt.
   virtual const engine::CacheReader* data() const = 0;
   virtual std::optional<LogEnd> log_end() const = 0;
+  // Returns Replicator::confirmed_at(), or {} on a client. Call this before reading the data.
+  virtual MonoTime confirmed_at() const = 0;
   // Reports a hit in data(), so that the master does not evict the entry.
   virtual void NoteHit(std::string_view key) = 0;
   // Reports that this process has invalidated a key, before the invalidation reaches the stored

@@ -227,7 +227,7 @@ void CacheCall::Decide(Key& key, Observation seen, CacheBackend& backend) {
       break;
   }
   if (absl::Status s = backend.limits().CheckKey(key.read.query.key); !s.ok()) return Fail(key, s);
-  if (!ref_->options.once_per_group) return;
+  if (!ref_->options.once_per_group || decision.load->is_stopgap) return;
   key.state = State::kClaiming;
   key.until = time_.now + CacheService::kClaimTimeout;
   key.claim = std::make_shared<Reply<bool>>();
@@ -251,7 +251,7 @@ void CacheCall::TakeClaim(Key& key) {
     return;
   }
   const bool revalidates =
-      key.decision.entry != nullptr &&
+      key.decision.revalidates &&
       time_.wall < After(key.decision.entry->fresh_until, ref_->options.stale_while_revalidate);
   ref_->service->WithCore([&](CacheCore& core) {
     key.decision.load->claim = 0;
@@ -321,7 +321,7 @@ bool CacheCall::ServeStale(Key& key) {
   WallTime now = engine::CacheEntry::kNever;
   if (stale != nullptr)
     ref_->service->WithBackend([&](CacheBackend& backend) { now = backend.clock().Wall(); });
-  return stale != nullptr && now < StaleUntil(*stale, ref_->options) &&
+  return stale != nullptr && now < key.decision.stale_until &&
          Serve(key, *stale, NamedCache::kStaleHit);
 }
 

@@ -81,7 +81,7 @@ CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, M
   read.repeats = 0;
 
   CacheDecision decision;
-  if (!is_outdated) decision = FindEntry(read, hash, seen, now);
+  if (!is_outdated) decision = FindEntry(read, hash, seen, now, mono);
   if (decision.kind == CacheDecision::kFresh || !read.may_load) return decision;
 
   // Join a running load of the key unless that load is considered hung. A load that began before
@@ -96,9 +96,11 @@ CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, M
   if (decision.entry != nullptr) {
     const auto found = backoffs_.find(hash);
     const Backoff backoff = found == backoffs_.end() ? Backoff{} : found->second;
+    const bool is_trusted = mono < decision.trusted_until;
     decision.revalidates =
-        now < After(decision.entry->fresh_until, read.options.stale_while_revalidate);
-    if (mono < backoff.until || (may_join && (decision.revalidates || backoff.failures > 0))) {
+        is_trusted && now < After(decision.entry->fresh_until, read.options.stale_while_revalidate);
+    const bool backs_off = mono < backoff.until && (is_trusted || backoff.failures > 0);
+    if (backs_off || (may_join && (decision.revalidates || backoff.failures > 0))) {
       decision.kind = CacheDecision::kStale;
       return decision;
     }
@@ -106,15 +108,16 @@ CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, M
   decision.kind = may_join ? CacheDecision::kWait : CacheDecision::kLoad;
   // A new load records the end of the log before the loader runs. Any invalidation at a later index
   // then makes the loaded value invalid (rule 2 in README.md).
-  decision.load =
-      may_join ? running->second
-               : std::make_shared<Load>(
-                     Load{.cache = read.cache,
-                          .key = read.query.key,
-                          .stamp = {seen.end, ++sequence_},
-                          .began_at = mono,
-                          .hung_at = mono + read.options.abandon_load_after,
-                          .stale_until = decision.entry ? decision.entry->expires_at : WallTime{}});
+  decision.load = may_join
+                      ? running->second
+                      : std::make_shared<Load>(Load{
+                            .cache = read.cache,
+                            .key = read.query.key,
+                            .stamp = {seen.end, ++sequence_},
+                            .began_at = mono,
+                            .hung_at = mono + read.options.abandon_load_after,
+                            .stale_until = decision.entry ? decision.entry->expires_at : WallTime{},
+                            .is_stopgap = decision.is_unconfirmed});
   decision.load->callers.insert(read.caller);
   if (!may_join) loads_.insert_or_assign(read.query.key, decision.load);
   return decision;
@@ -123,8 +126,11 @@ CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, M
 // Returns kFresh with the entry, or kMiss. A kMiss includes a stale entry if this caller may serve
 // one.
 CacheDecision CacheCore::FindEntry(const KeyRead& read, uint64_t hash, Observation& seen,
-                                   WallTime now) {
-  CacheDecision found;
+                                   WallTime now, MonoTime mono) {
+  const CacheOptions& options = read.options;
+  CacheDecision found{.trusted_until = TrustedUntil(seen.confirmed_at, options.max_staleness)};
+  const auto is_within_ttl = [&] { return found.entry && now < found.entry->fresh_until; };
+  const auto is_trusted = [&] { return mono < found.trusted_until; };
   // Ignore a stored entry that this process has invalidated, as long as the invalidation has not
   // reached this node's log (rule 6 in README.md).
   const auto is_hidden = [&](uint64_t mark) { return invalidations_.IsMissingAt(mark, seen.end); };
@@ -132,22 +138,31 @@ CacheDecision CacheCore::FindEntry(const KeyRead& read, uint64_t hash, Observati
       !Marks{hash, read.cache.hash, seen.stored->tags}.AnyOf(is_hidden))
     found.entry = std::make_shared<CacheEntry>(*std::move(seen.stored));
 
+  const bool is_stored = is_within_ttl();
   const Fill* const fill = pending_.Find(read.query.key);
-  if ((found.entry == nullptr || found.entry->fresh_until <= now) && fill != nullptr &&
-      !IsUnparsable(read, *fill->entry) && now < fill->entry->expires_at &&
+  if (!(is_stored && is_trusted()) && fill != nullptr && !IsUnparsable(read, *fill->entry) &&
+      now < fill->entry->expires_at &&
       IsCurrent(fill->stamp, {hash, read.cache.hash, fill->entry->tags}, seen)) {
     found.entry = fill->entry;
     found.is_pending = true;
+    found.trusted_until =
+        TrustedUntil(std::max(seen.confirmed_at, fill->loaded_at), options.max_staleness);
     pending_.Touch(read.query.key);
   }
 
   if (found.entry == nullptr) return found;
-  if (now < found.entry->fresh_until) {
+  if (is_within_ttl() && is_trusted()) {
     found.kind = CacheDecision::kFresh;
-  } else if (found.entry->kind != CacheEntry::Kind::kValue ||
-             now >= StaleUntil(*found.entry, read.options)) {
-    found.entry = nullptr;
+    return found;
   }
+  found.is_unconfirmed = is_stored || is_within_ttl();
+  if (is_trusted()) {
+    found.stale_until = StaleUntil(*found.entry, options);
+  } else if (options.stale_if_error > absl::ZeroDuration()) {
+    found.stale_until = After(found.entry->fresh_until, options.stale_if_error);
+  }
+  if (found.entry->kind != CacheEntry::Kind::kValue || now >= found.stale_until)
+    found.entry = nullptr;
   return found;
 }
 
@@ -202,11 +217,11 @@ void CacheCore::Finish(Load& load, absl::StatusOr<CacheEntry> loaded, const Cach
   loaded->load_index = load.stamp.end.index;
   load.result = std::make_shared<const CacheEntry>(*std::move(loaded));
   NoteChange(hash);
-  AddFill(load, **load.result, limits, now);
+  AddFill(load, **load.result, limits, now, mono);
 }
 
 void CacheCore::AddFill(const Load& load, SharedEntry entry, const CacheLimits& limits,
-                        WallTime now) {
+                        WallTime now, MonoTime mono) {
   const bool is_too_large = entry->encoded_bytes() > limits.max_value_bytes;
   load.cache.status.dropped_fills += is_too_large;
   if (is_too_large || entry->expires_at <= now) {
@@ -222,8 +237,9 @@ void CacheCore::AddFill(const Load& load, SharedEntry entry, const CacheLimits& 
   }
   next_batch_.bytes += kEncodedFillOverheadBytes + load.key.size() + entry->encoded_bytes();
   if (load.claim != 0 || next_batch_.bytes >= limits.batch_bytes_max) ExpediteFills();
-  pending_.Add({&load.cache, load.key, load.stamp, std::move(entry), load.claim != 0},
-               /*is_local=*/!load.stamp.end.epoch, limits.pending_bytes_max);
+  pending_.Add(
+      {&load.cache, load.key, load.stamp, std::move(entry), load.claim != 0, mono, load.is_stopgap},
+      /*is_local=*/load.is_stopgap || !load.stamp.end.epoch, limits.pending_bytes_max);
 }
 
 void CacheCore::Abandon(Load& load) {
@@ -326,7 +342,8 @@ void CacheCore::OnInvalidationAnswered(const Invalidation& invalidation,
   invalidations_.OnAnswer(invalidation, record, end, [this](uint64_t hash) { NoteChange(hash); });
 }
 
-void CacheCore::Sweep(const std::optional<LogEnd>& end, const CacheLimits& limits, WallTime now) {
+void CacheCore::Sweep(const std::optional<LogEnd>& end, MonoTime confirmed_at,
+                      const CacheLimits& limits, WallTime now) {
   RemoveArrivedFills(end);
   if (end) invalidations_.OnLogEnd(*end, [this](uint64_t hash) { NoteChange(hash); });
   // Remove expired fills, and fills from an earlier epoch, which can never become valid again. Keep
@@ -334,6 +351,8 @@ void CacheCore::Sweep(const std::optional<LogEnd>& end, const CacheLimits& limit
   int visited = 0;
   pending_.RemoveWhile([&](const Fill& fill) {
     if (++visited > kSweptFillsMax) return false;
+    // The stored data count again. If they lack the key, the next load is shared with the group.
+    if (fill.is_stopgap && fill.loaded_at < confirmed_at) return true;
     return fill.entry->expires_at <= now || (end && fill.stamp.end.epoch < end->epoch);
   });
   pending_.EvictDownTo(limits.pending_bytes_max);

@@ -91,6 +91,10 @@ struct CacheDecision {
   SharedEntry entry = nullptr;
   bool is_pending = false;   // True if `entry` comes from a pending fill, not from the stored data.
   bool revalidates = false;  // True if `entry` is within stale_while_revalidate.
+  // The time at which `entry` exceeds max_staleness. Afterwards only stale_if_error covers it.
+  MonoTime trusted_until = {};
+  WallTime stale_until = {};    // The time up to which `entry` may be served as a stale value.
+  bool is_unconfirmed = false;  // True if the read would be a hit on a confirmed node.
   std::shared_ptr<Load> load = nullptr;
 };
 
@@ -158,7 +162,8 @@ class CacheCore {
   void RemoveArrivedFills(const std::optional<LogEnd>& end);
   // Removes fills and invalidations that are no longer needed, and fills whose memory the stored
   // data need. Call this regularly unless idle() is true.
-  void Sweep(const std::optional<LogEnd>& end, const CacheLimits& limits, WallTime now);
+  void Sweep(const std::optional<LogEnd>& end, MonoTime confirmed_at, const CacheLimits& limits,
+             WallTime now);
   bool idle() const { return pending_.empty() && invalidations_.empty() && loads_.empty(); }
 
  private:
@@ -178,12 +183,14 @@ class CacheCore {
     absl::Span<const uint64_t> tags = {};
   };
 
-  CacheDecision FindEntry(const KeyRead& read, uint64_t hash, Observation& seen, WallTime now);
+  CacheDecision FindEntry(const KeyRead& read, uint64_t hash, Observation& seen, WallTime now,
+                          MonoTime mono);
   bool HasChangedSince(const Marks& marks, uint64_t sequence) const;
   bool IsCurrent(const LoadStamp& stamp, const Marks& marks, const Observation& seen) const;
   void NoteChange(uint64_t hash) { changed_at_[hash % changed_at_.size()] = ++sequence_; }
   Backoff& BackoffOf(uint64_t hash);
-  void AddFill(const Load& load, SharedEntry entry, const CacheLimits& limits, WallTime now);
+  void AddFill(const Load& load, SharedEntry entry, const CacheLimits& limits, WallTime now,
+               MonoTime mono);
 
   uint64_t sequence_ = 1;  // A counter that orders loads, invalidations and changes.
   PendingFills pending_;

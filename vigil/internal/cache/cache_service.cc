@@ -120,18 +120,21 @@ std::vector<CacheStatus> CacheService::status() const {
   return all;
 }
 
-absl::Status CacheService::ObserveForClient(const Command& read, Outcome& outcome) {
+absl::Status CacheService::ObserveForClient(const Command& read, Outcome& outcome,
+                                            uint64_t& age_ms) {
   const absl::StatusOr<std::vector<CacheQuery>> queries = DecodeQueries(read.value);
   if (!queries.ok()) return queries.status();
   absl::Status status = absl::CancelledError("the node is closing");
   WithBackend([&](CacheBackend& backend) {
     status = absl::OkStatus();
+    const MonoTime confirmed_at = backend.confirmed_at();
+    age_ms = ToAgeMs(confirmed_at, backend.clock().Mono());
     const LogEnd end = backend.log_end().value();
     const WallTime now = backend.clock().Wall();
     // Handle one query at a time, so that a client cannot make this node hold many copies of a
     // large value.
     for (const CacheQuery& query : *queries) {
-      const Observation seen = Observe(*backend.data(), end, query, now);
+      const Observation seen = Observe(*backend.data(), end, confirmed_at, query, now);
       const size_t bytes = outcome.tuple.size();
       if (bytes > 0 && bytes + (seen.stored ? seen.stored->encoded_bytes() : 0) > kObservedBytesMax)
         break;
@@ -470,6 +473,7 @@ uint64_t CacheService::TakeDueCall(MonoTime now) {
 }
 
 void CacheService::Sweep(MonoTime now) {
+  const MonoTime confirmed_at = backend_.confirmed_at();
   const std::optional<LogEnd> end = backend_.log_end();
   const WallTime wall = backend_.clock().Wall();
   const CacheLimits limits = backend_.limits();
@@ -478,7 +482,7 @@ void CacheService::Sweep(MonoTime now) {
     const MutexLock lock(mu_);
     if (now < timer_.sweep_at) return;
     timer_.sweep_at = now + kSweepPeriod / 2;
-    core_.Sweep(end, limits, wall);
+    core_.Sweep(end, confirmed_at, limits, wall);
     if (now >= timer_.renew_at) {
       timer_.renew_at = now + kRenewalPeriod;
       for (const auto& load : core_.ClaimedLoads(now)) claims.emplace_back(load, load->claim);

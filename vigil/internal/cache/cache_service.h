@@ -74,8 +74,8 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
   CacheStatus StatusOf(const NamedCache& cache) const;
   std::vector<CacheStatus> status() const;
   // Answers a client's kObserveRule read from this node's data. Returns kUnimplemented if the client
-  // uses the format of a later version.
-  absl::Status ObserveForClient(const Command& read, Outcome& outcome);
+  // uses the format of a later version. Sets `age_ms` to the result of ToAgeMs().
+  absl::Status ObserveForClient(const Command& read, Outcome& outcome, uint64_t& age_ms);
 
   // --- For CacheCall.
   uint64_t NewCallNumber() { return ++last_call_; }

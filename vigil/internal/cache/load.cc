@@ -40,6 +40,12 @@ absl::Status CheckCacheOptions(const CacheOptions& options) {
   valid.Update(CheckPeriod("not_found_ttl", options.not_found_ttl, true));
   valid.Update(CheckPeriod("timeout", options.timeout, false));
   valid.Update(CheckPeriod("abandon_load_after", options.abandon_load_after, false));
+  // A node is confirmed once a second. With a lower bound, a short delay would cause misses.
+  if (options.max_staleness < absl::Seconds(3)) {
+    valid.Update(absl::InvalidArgumentError(
+        absl::StrCat("max_staleness is ", absl::FormatDuration(options.max_staleness),
+                     "; allowed: 3s or more")));
+  }
   return valid;
 }
 

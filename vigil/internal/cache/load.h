@@ -38,6 +38,9 @@ struct Load {
   const MonoTime began_at;
   const MonoTime hung_at;      // From this time on, no caller joins the load.
   const WallTime stale_until;  // The expiry of the stale value, or zero if there is none.
+  // True if only the lack of a confirmation has caused the load. Such a load takes no claim, and its
+  // value is not sent to the master (rule 7 in README.md).
+  const bool is_stopgap = false;
 
   // The remaining fields are mutable state, protected by the same lock as CacheCore.
   //

@@ -14,15 +14,26 @@ auto NumbersOf(MaybeConst<Observation> auto& seen) {
 
 }  // namespace
 
-Observation Observe(const engine::CacheReader& data, const LogEnd& end, const CacheQuery& query,
-                    WallTime now) {
+uint64_t ToAgeMs(MonoTime confirmed_at, MonoTime now) {
+  if (confirmed_at == MonoTime{}) return UINT64_MAX;
+  return confirmed_at >= now ? 0 : absl::ToInt64Milliseconds(now - confirmed_at) + 1;
+}
+
+MonoTime FromAgeMs(uint64_t age_ms, MonoTime asked_at) {
+  if (age_ms > INT64_MAX) return {};
+  return asked_at + -absl::Milliseconds(static_cast<int64_t>(age_ms));
+}
+
+Observation Observe(const engine::CacheReader& data, const LogEnd& end, MonoTime confirmed_at,
+                    const CacheQuery& query, WallTime now) {
   using engine::MarkId;
   const MarkId cache =
       MarkId::Of(engine::CacheKeyOf(engine::CacheNameIn(query.key), engine::CacheScope::kCache));
   return {.end = end,
           .last_mark = std::max(data.Mark(MarkId::Of(query.key)), data.Mark(cache)),
           .last_tag_mark = data.MarkOfTags(query.tags),
-          .stored = data.Find(query.key, cache.hash, now)};
+          .stored = data.Find(query.key, cache.hash, now),
+          .confirmed_at = confirmed_at};
 }
 
 std::string EncodeQueries(absl::Span<const CacheQuery> queries) {

@@ -46,12 +46,30 @@ struct Observation {
   uint64_t last_mark = kUnknownMark;      // The later of the key's and the cache's marks.
   uint64_t last_tag_mark = kUnknownMark;  // The latest mark of any of the query's tags.
   std::optional<engine::CacheEntry> stored = {};
+
+  // The remaining fields are not encoded.
+  //
+  // The observed data have every invalidation that a quorum acknowledged before this time, which is
+  // on the reader's clock. {} if no such time is known.
+  MonoTime confirmed_at = {};
 };
 
-// Looks up `query` in `data`. `end` is the end of the log, and must have been read before this
-// call.
-Observation Observe(const engine::CacheReader& data, const LogEnd& end, const CacheQuery& query,
-                    WallTime now);
+// Returns the time until which a value may be served if it was known to be current at `as_of`,
+// which is {} for never (rule 7 in README.md).
+inline MonoTime TrustedUntil(MonoTime as_of, absl::Duration max_staleness) {
+  if (max_staleness == absl::InfiniteDuration()) return MonoTime::InfiniteFuture();
+  return as_of == MonoTime{} ? MonoTime{INT64_MIN} : as_of + max_staleness;
+}
+
+// Convert Observation::confirmed_at to an age and back, because a client has another clock than the
+// master. The age is rounded up.
+uint64_t ToAgeMs(MonoTime confirmed_at, MonoTime now);
+MonoTime FromAgeMs(uint64_t age_ms, MonoTime asked_at);
+
+// Looks up `query` in `data`. `end` is the end of the log. Both `end` and `confirmed_at` must have
+// been read before this call.
+Observation Observe(const engine::CacheReader& data, const LogEnd& end, MonoTime confirmed_at,
+                    const CacheQuery& query, WallTime now);
 
 // The name of the read that carries a client's queries. The engine has no operation of this name.
 inline constexpr internal::RuleId kObserveRule = "cache.observe";

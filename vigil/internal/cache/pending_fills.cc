@@ -85,7 +85,7 @@ void PendingFills::Remove(Slots::iterator slot, bool counts_as_dropped) {
   --status.pending_fills;
   status.pending_bytes -= slot->bytes;
   // A tombstone stands for a value that was already counted as dropped, or was not to be cached.
-  status.dropped_fills += counts_as_dropped && !slot->is_stored &&
+  status.dropped_fills += counts_as_dropped && !slot->is_stored && !slot->fill.is_stopgap &&
                           slot->fill.entry->kind != engine::CacheEntry::Kind::kTombstone;
   bytes_ -= slot->bytes;
   unsent_.erase(sequence);

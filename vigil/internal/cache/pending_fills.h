@@ -32,6 +32,8 @@ struct Fill {
   LoadStamp stamp;  // stamp.sequence identifies the fill.
   SharedEntry entry;
   bool ends_claim = false;
+  MonoTime loaded_at = {};  // The end of the load.
+  bool is_stopgap = false;  // See Load::is_stopgap.
 };
 
 class PendingFills {

@@ -27,7 +27,12 @@ namespace vigil {
   internal::SmallBuffer<128> stored_key(cache.entry_prefix);
   stored_key.append(key);
   CacheBackend& backend = ref.service->backend();
-  const WallTime now = backend.clock().Wall();
+  const Clock& clock = backend.clock();
+  const MonoTime confirmed_at = backend.confirmed_at();
+  if (confirmed_at != MonoTime::InfiniteFuture() &&
+      clock.Mono() >= TrustedUntil(confirmed_at, ref.options.max_staleness))
+    return false;
+  const WallTime now = clock.Wall();
   std::optional<engine::CacheEntry> entry = data->Find(stored_key.view(), cache.hash, now);
   if (!entry || entry->kind != engine::CacheEntry::Kind::kValue || entry->fresh_until <= now ||
       !ParsesAsValue(parse, index, entry->value))

@@ -1,5 +1,6 @@
 #include "vigil/untyped_cache.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "engine/command/cache_update.h"
@@ -259,6 +260,8 @@ absl::StatusOr<UntypedCache::Peeked> UntypedCache::Peek(std::string_view key) co
   const CacheRef& ref = *handle_->ref;
   CacheBackend& backend = ref.service->backend();
   const WallTime now = backend.clock().Wall();
+  const MonoTime mono = backend.clock().Mono();
+  const MonoTime confirmed_at = std::min(backend.confirmed_at(), mono);
   KeyRead read{.cache = *ref.cache,
                .options = ref.options,
                .query = {std::string(ref.cache->entry_prefix).append(key)},
@@ -266,9 +269,10 @@ absl::StatusOr<UntypedCache::Peeked> UntypedCache::Peek(std::string_view key) co
   CacheDecision found{CacheDecision::kObserveAgain};
   while (found.kind == CacheDecision::kObserveAgain) {
     ref.service->WithCore([&](CacheCore& core) { core.Prepare(read); });
-    Observation seen = Observe(*handle_->data, backend.log_end().value(), read.query, now);
+    Observation seen =
+        Observe(*handle_->data, backend.log_end().value(), confirmed_at, read.query, now);
     found = ref.service->WithCore(
-        [&](CacheCore& core) { return core.Decide(read, std::move(seen), now, {}); });
+        [&](CacheCore& core) { return core.Decide(read, std::move(seen), now, mono); });
   }
   if (found.kind != CacheDecision::kFresh || found.entry->kind != engine::CacheEntry::Kind::kValue)
     return absl::NotFoundError("");
@@ -276,8 +280,10 @@ absl::StatusOr<UntypedCache::Peeked> UntypedCache::Peek(std::string_view key) co
   // Report a TTL of zero for a value that this process has loaded but the group has not stored yet,
   // so that the caller does not keep the value. Such a value can become invalid without any change
   // to a stored entry, which the caller would not notice.
+  if (found.is_pending) return Peeked{found.entry->value, absl::ZeroDuration()};
   return Peeked{found.entry->value,
-                absl::Milliseconds(found.is_pending ? 0 : found.entry->fresh_until.ms - now.ms)};
+                std::min(absl::Milliseconds(found.entry->fresh_until.ms - now.ms),
+                         found.trusted_until - mono)};
 }
 
 void UntypedCache::CountAnswers(uint64_t hits, uint64_t misses) const {

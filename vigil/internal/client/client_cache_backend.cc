@@ -66,19 +66,23 @@ absl::Status ClientCacheBackend::AskOnce(absl::Span<const CacheQuery> queries,
   for (size_t bytes = 0; count < queries.size() && bytes < kQueriesBytesMax; ++count)
     bytes += 8 + queries[count].key.size() + 11 * queries[count].tags.size();
   const std::string encoded = EncodeQueries(queries.first(count));
+  const MonoTime asked_at = clock_.Mono();
   const absl::StatusOr<admin::Reply> reply = parts_.Call(
       {},
       admin::QueryRequest{
           CopyCommand({.kind = Command::Kind::kRead, .rule = kObserveRule, .value = encoded})},
       kObserveTimeout);
   if (!reply.ok()) return reply.status();
-  auto answered = DecodeObservations(std::get<admin::QueryReply>(*reply).result);
+  const auto& answer = std::get<admin::QueryReply>(*reply);
+  auto answered = DecodeObservations(answer.result);
   if (!answered.ok()) return answered.status();
   if (answered->empty() || answered->size() > count)
     return absl::InternalError("the master's answer does not fit the request");
   ++contacts_;
-  for (Observation& each : *answered)
+  for (Observation& each : *answered) {
+    each.confirmed_at = FromAgeMs(answer.age_ms, asked_at);
     seen.push_back(each.end.epoch ? std::move(each) : WithoutMaster());
+  }
   return absl::OkStatus();
 }
 

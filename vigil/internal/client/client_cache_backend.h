@@ -29,6 +29,7 @@ class ClientCacheBackend final : public CacheBackend {
 
   const engine::CacheReader* data() const override { return nullptr; }
   std::optional<LogEnd> log_end() const override { return std::nullopt; }
+  MonoTime confirmed_at() const override { return {}; }
   void NoteHit(std::string_view) override {}
   void Observe(absl::Span<const CacheQuery> queries, bool may_block, Observed done) override;
   Observation WithoutMaster() const override { return {.end = {.index = contacts_}}; }

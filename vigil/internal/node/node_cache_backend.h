@@ -45,6 +45,7 @@ class NodeCacheBackend final : public CacheBackend {
 
   const engine::CacheReader* data() const override { return &ports_.engine.caches(); }
   std::optional<LogEnd> log_end() const override { return ports_.replicator.log_end(); }
+  MonoTime confirmed_at() const override { return ports_.replicator.confirmed_at(); }
   void NoteHit(std::string_view key) override {
     ports_.commands.recent_reads().Note({key, {engine::kCacheDatabase}});
   }

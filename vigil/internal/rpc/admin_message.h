@@ -160,6 +160,7 @@ struct KeyCountRequest {
 
 struct QueryReply {
   std::string result;
+  uint64_t age_ms = 0;
 };
 
 // Runs a read command, such as the read methods of a hash or list handle.

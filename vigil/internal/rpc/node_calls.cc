@@ -89,13 +89,15 @@ NodeCalls::Result NodeCalls::operator()(const QueryRequest& request) const {
   internal::Command read = request.command != nullptr ? *request.command : internal::Command{};
   read.kind = internal::Command::Kind::kRead;
   internal::Outcome outcome;
-  const absl::Status executed = read.rule == kObserveRule
-                                    ? Hooks(node.async()).caches()->ObserveForClient(read, outcome)
-                                    : internal::Access::Execute(node, read, outcome);
+  uint64_t age_ms = 0;
+  const absl::Status executed =
+      read.rule == kObserveRule
+          ? Hooks(node.async()).caches()->ObserveForClient(read, outcome, age_ms)
+          : internal::Access::Execute(node, read, outcome);
   if (!executed.ok()) return executed;
   if (outcome.tuple.size() <= kQueryBytesMax) {
     if (absl::Status s = reservation->Acquire(outcome.tuple.size()); !s.ok()) return s;
-    return QueryReply{std::string(outcome.tuple.view())};
+    return QueryReply{std::string(outcome.tuple.view()), age_ms};
   }
   return engine::TooLargeError(absl::StrCat("the result has ", outcome.tuple.size(),
                                             " bytes; allowed for a client: ", kQueryBytesMax,

@@ -10,6 +10,7 @@ import typing
 from ._arguments import Ack, Bytes, Time, to_bytes, to_ms, to_seconds
 from ._cache_read import CacheEntry, CacheRead, awaited, entry_options
 from ._errors import Error, InvalidArgumentError, OutcomeUnknownError, is_transient
+from ._local_copy import DEFAULT_MAX_STALENESS, staleness_option
 from ._memoize import Memoized, memoize
 from ._node import Node
 from ._outbox import OF_CACHE, OF_KEY, OF_TAG
@@ -50,15 +51,16 @@ class Cache:
     def __init__(self, node: Node, name: Bytes, *, ttl: Time = 300, jitter: float = 0,
                  stale_while_revalidate: Time = 0, stale_if_error: Time = 0, not_found_ttl: Time = 0,
                  timeout: Time = 5, abandon_load_after: Time = 60, once_per_group: bool = False,
-                 ack: Ack | None = None, codec: Codec | None = None):
+                 ack: Ack | None = None, max_staleness: Time = DEFAULT_MAX_STALENESS, codec: Codec | None = None):
         self._node, self._name, self._timeout = node, to_bytes(name), to_seconds(timeout)
         if not re.fullmatch(rb"[^\0-\x1f\x7f]{1,128}", self._name):
             raise InvalidArgumentError("the name of a cache has 1 to 128 bytes, and no control characters")
-        self._ack, self._codec = ack, codec
+        self._ack, self._codec, self._max_staleness = ack, codec, to_seconds(max_staleness)
         self._lifetime = ("TTL", to_ms(ttl), "JITTER", jitter, "SWR", to_ms(stale_while_revalidate),
                           "SIE", to_ms(stale_if_error))
         self._read_options = (*self._lifetime, "NOTFOUNDTTL", to_ms(not_found_ttl), "TIMEOUT", to_ms(timeout),
-                              "ABANDON", to_ms(abandon_load_after), *(("ONCE",) if once_per_group else ()))
+                              "ABANDON", to_ms(abandon_load_after), *(("ONCE",) if once_per_group else ()),
+                              *staleness_option(self._max_staleness))
 
     # --- Reads
 
@@ -161,7 +163,8 @@ class Cache:
         await in_executor(self.clear)
 
     def _find(self, key, waits=True, counts_miss=False):
-        data = self._node._caches.read(self._name, to_bytes(key), waits=waits, counts_miss=counts_miss)
+        data = self._node._caches.read(self._name, to_bytes(key), self._max_staleness, waits=waits,
+                                       counts_miss=counts_miss)
         return _MISS if data is None else self._decode(data)
 
     async def _find_async(self, key, counts_miss=False):

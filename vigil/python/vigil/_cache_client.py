@@ -40,7 +40,8 @@ class CacheClient:
             raise ClosedError("the node is closed")
         return not self.outbox.is_host_down and not self.outbox.hides(cache, key)
 
-    def read(self, cache: bytes, key: bytes, *, waits: bool = True, counts_miss: bool = False) -> bytes | None:
+    def read(self, cache: bytes, key: bytes, max_staleness: float, *, waits: bool = True,
+             counts_miss: bool = False) -> bytes | None:
         """Returns a fresh value, or None. If `waits` is false, reads only this process' local copy."""
         copy = self._copy
         if not waits and self._is_reading:
@@ -53,8 +54,8 @@ class CacheClient:
                 copy.drop()
             try:
                 self._is_reading = True
-                if (value := copy.find(cache, key)) is None and waits:
-                    value = copy.fetch(cache, key, self.host_seconds)
+                if (value := copy.find(cache, key, max_staleness)) is None and waits:
+                    value = copy.fetch(cache, key, max_staleness, self.host_seconds)
                     copy.misses[cache] += counts_miss and value is None
                 return value
             except HOST_DOWN as error:

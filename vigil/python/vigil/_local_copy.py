@@ -6,6 +6,7 @@ import collections
 import threading
 import typing
 
+from ._arguments import to_ms
 from ._port import Connection, Port
 from ._waiting import now
 
@@ -15,6 +16,13 @@ _AGE_SECONDS_MAX = 10
 _ENTRY_OVERHEAD_BYTES = 300
 # The node sends an invalidation for this special key when a tag or a whole cache is invalidated.
 _ANY_ENTRY = b"\0"
+DEFAULT_MAX_STALENESS = 10
+
+
+def staleness_option(seconds: float) -> tuple[object, ...]:
+    """Returns the words for a read's max_staleness. The default is omitted, because a host of version 0.5 refuses the
+    option."""
+    return () if seconds == DEFAULT_MAX_STALENESS else ("MAXSTALENESS", to_ms(seconds))
 
 
 class LocalCopy:
@@ -26,34 +34,36 @@ class LocalCopy:
         self.mutex = threading.RLock()  # Reentrant, because a signal handler may use a cache.
         self._port, self._bytes_max, self._bytes = port, bytes_max, 0
         self._connection: Connection | None = None
-        # Maps the cache's name + a zero byte + the key to (value, expiry). The oldest entry comes first.
-        self._entries: collections.OrderedDict[bytes, tuple[bytes, float]] = collections.OrderedDict()
+        # Maps the cache's name + a zero byte + the key to (value, expiry, the max_staleness that the expiry obeys).
+        # The oldest entry comes first.
+        self._entries: collections.OrderedDict[bytes, tuple[bytes, float, float]] = collections.OrderedDict()
         # The hits and misses that have not been reported to the node yet, by the cache's name.
         self.hits: typing.DefaultDict[bytes, int] = collections.defaultdict(int)
         self.misses: typing.DefaultDict[bytes, int] = collections.defaultdict(int)
 
-    def find(self, cache: bytes, key: bytes) -> bytes | None:
+    def find(self, cache: bytes, key: bytes, max_staleness: float) -> bytes | None:
         """Returns the local value without blocking, or None if it is missing, expired or possibly invalidated."""
         entry, connection = self._entries.get(cache + b"\0" + key), self._connection
         if entry is None or connection is None or not connection.is_reusable:
             return None
-        if connection.has_input() or now() >= entry[1]:
+        if connection.has_input() or now() >= entry[1] or max_staleness < entry[2]:
             return None
         self.hits[cache] += 1
         return entry[0]
 
-    def fetch(self, cache: bytes, key: bytes, seconds: float) -> bytes | None:
+    def fetch(self, cache: bytes, key: bytes, max_staleness: float, seconds: float) -> bytes | None:
         """Fetches the value from the node, and applies the invalidations that have arrived."""
         asked = now()
         reply = self._connect(seconds).call("CACHE.PEEK", cache, key, "HITS", self.hits.pop(cache, 0),
-                                            "MISSES", self.misses.pop(cache, 0), seconds=seconds)
+                                            "MISSES", self.misses.pop(cache, 0), *staleness_option(max_staleness),
+                                            seconds=seconds)
         self.drop(name := cache + b"\0" + key)
         if reply is None:
             return None
         value, valid_ms = reply
         self.hits[cache] += 1
         if valid_ms > 0 and (size := len(name) + len(value) + _ENTRY_OVERHEAD_BYTES) <= self._bytes_max // 8:
-            self._entries[name] = value, asked + min(valid_ms / 1000, _AGE_SECONDS_MAX)
+            self._entries[name] = value, asked + min(valid_ms / 1000, _AGE_SECONDS_MAX), max_staleness
             self._bytes += size
             while self._entries and self._bytes > self._bytes_max:
                 self.drop(next(iter(self._entries)))

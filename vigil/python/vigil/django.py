@@ -16,6 +16,7 @@ from django.core.cache.backends.base import DEFAULT_TIMEOUT, BaseCache
 
 from ._arguments import to_ms
 from ._errors import Error, InvalidArgumentError, UnavailableError, is_transient
+from ._local_copy import DEFAULT_MAX_STALENESS
 from ._node import Node
 from ._outbox import OF_CACHE, OF_KEY
 from ._waiting import in_executor
@@ -100,8 +101,12 @@ class Cache(_Backend):
     """A cache backend whose entries are evicted at max_memory. In an outage only add, incr and touch raise an
     error."""
 
+    def __init__(self, location: str, params: dict[str, typing.Any]):
+        super().__init__(location, params)
+        self._max_staleness = float(params.get("MAX_STALENESS", DEFAULT_MAX_STALENESS))
+
     def get(self, key, default=None, version=None):
-        data = self.node._caches.read(self._name, self._key(key, version), counts_miss=True)
+        data = self.node._caches.read(self._name, self._key(key, version), self._max_staleness, counts_miss=True)
         try:
             return default if data is None else _loads(data)
         except Exception as error:  # A deployment may have removed the pickled value's class.

@@ -20,8 +20,17 @@ namespace {
 // its session alive after the client has left.
 constexpr absl::Duration kMaxTimeout = absl::Minutes(1);
 
+// The protocol has no infinite times. A MAXSTALENESS of at least this, about 30 years, means that
+// even a node that was never confirmed serves its entries.
+constexpr absl::Duration kNoStalenessBound = absl::Milliseconds(1'000'000'000'000);
+
+CacheOptions WithInfinity(CacheOptions options) {
+  if (options.max_staleness >= kNoStalenessBound) options.max_staleness = absl::InfiniteDuration();
+  return options;
+}
+
 ByteCache CacheOf(Call& call, const CacheOptions& options) {
-  return ByteCache(*call.service().node(), call[1], options);
+  return ByteCache(*call.service().node(), call[1], WithInfinity(options));
 }
 
 bool CheckTimeout(Call& call, const CacheOptions& options) {
@@ -44,6 +53,7 @@ void Read(Call& call, size_t i, std::vector<std::string> keys, bool many) {
                       {"notfoundttl", &options.not_found_ttl},
                       {"timeout", &options.timeout},
                       {"abandon", &options.abandon_load_after},
+                      {"maxstaleness", &options.max_staleness},
                       {"once", &options.once_per_group}}))
     return;
   if (!CheckTimeout(call, options)) return;
@@ -69,20 +79,26 @@ void CacheMGet(Call& call) {
   Read(call, 3 + count, {keys.begin(), keys.end()}, /*many=*/true);
 }
 
-// CACHE.GETIFPRESENT name key
+// CACHE.GETIFPRESENT name key [MAXSTALENESS ms]
 void CacheGetIfPresent(Call& call) {
-  Await(call, CacheOf(call, {}).async().GetIfPresent(call[2]),
+  CacheOptions options;
+  if (!ParseKeywords(call, 3, {{"maxstaleness", &options.max_staleness}})) return;
+  Await(call, CacheOf(call, options).async().GetIfPresent(call[2]),
         [](absl::StatusOr<std::string> found) -> WriteReply {
           if (absl::IsNotFound(found.status())) return &Reply::Null;
           return ReplyTo(std::move(found), std::mem_fn(&Reply::Bulk));
         });
 }
 
-// CACHE.PEEK name key [HITS count] [MISSES count]
+// CACHE.PEEK name key [HITS count] [MISSES count] [MAXSTALENESS ms]
 void CachePeek(Call& call) {
   uint64_t hits = 0, misses = 0;
-  if (!ParseKeywords(call, 3, {{"hits", &hits}, {"misses", &misses}})) return;
-  const internal::UntypedCache cache(*call.service().node(), call[1], {});
+  CacheOptions options;
+  if (!ParseKeywords(
+          call, 3,
+          {{"hits", &hits}, {"misses", &misses}, {"maxstaleness", &options.max_staleness}}))
+    return;
+  const internal::UntypedCache cache(*call.service().node(), call[1], WithInfinity(options));
   cache.CountAnswers(hits, misses);
   auto found = cache.Peek(call[2]);
   // Under CLIENT TRACKING, start tracking the entry if it exists. Then read it again, because a
@@ -290,7 +306,7 @@ void AddCacheCommands(CommandTable& table) {
                              [](Arguments words) { return CacheKey::OfEntry(words[1], words[2]); }),
                 invalidating("cache.invalidatetag", -3, CacheInvalidateTag,
                              [](Arguments words) { return CacheKey::OfTag(words[1], words[2]); }),
-                {"cache.getifpresent", 3, kAny | kReadOnly | kNoMulti, CacheGetIfPresent, kName},
+                {"cache.getifpresent", -3, kAny | kReadOnly | kNoMulti, CacheGetIfPresent, kName},
                 {"cache.peek", -3, kAny | kReadOnly | kNoMulti, CachePeek, kName},
                 {"cache.set", -4, kAny | kWrite | kNoMulti, CacheSet, kName},
             });
