@@ -402,6 +402,14 @@ struct CacheStatus {
   uint64_t pending_bytes = 0;
   // Invalidations that the group has not accepted yet. They are retried until they succeed.
   uint64_t undelivered_invalidations = 0;
+
+  // The `misses` that have one of the following causes (docs/caching.md, "Watching a cache"). In
+  // the other misses, the key was new, or its entry had expired or was evicted or invalidated.
+  uint64_t misses_unconfirmed = 0;  // The value exceeded CacheOptions::max_staleness.
+  uint64_t misses_cleared = 0;      // The whole cache was cleared.
+  uint64_t misses_other_tags = 0;   // Too many other tags were invalidated since the load.
+  uint64_t misses_slow_load = 0;    // Too many other keys were changed during the previous load.
+  uint64_t misses_no_room = 0;      // The value was pending, and was dropped for lack of memory.
 };
 
 // One of the largest entries found by the last background scan of all keys.
@@ -584,6 +592,9 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
   std::vector<CacheStatus> caches = {};
   // The stored entries of all caches. They do not count as `keys`.
   uint64_t cache_entries = 0;
+  // True if a quorum has confirmed this node's data within the default CacheOptions::max_staleness.
+  // Otherwise caches with that default do not serve their stored entries.
+  bool confirmed = false;
   // Distinguishes groups that have the same name. A failover does not change the id. Empty if the
   // node has not joined a group yet.
   std::string group_id = {};

@@ -59,4 +59,31 @@ uint64_t CacheReader::MarkOfTags(absl::Span<const uint64_t> tags) const {
   return last;
 }
 
+std::optional<CacheEntry> CacheReader::FindHeader(std::string_view key, WallTime now) const {
+  const uint64_t hash = data_.Hash(kCacheDatabase, key);
+  CacheEntry entry;
+  const bool found = data_.ReadHash(hash, [&](Shard& shard) {
+    return entry.DecodeHeader(StateOf(shard.Find(hash, kCacheDatabase, key, now))).has_value();
+  });
+  if (!found) return std::nullopt;
+  return entry;
+}
+
+bool CacheReader::IsMergedAfter(const MarkId& mark, uint64_t index) const {
+  const uint64_t last = Mark(mark);
+  if (last <= index) return false;
+  const BucketKey key(mark);
+  const uint64_t hash = data_.Hash(kOwnDatabase, key);
+  return data_.ReadHash(hash, [&](const Shard& shard) {
+    KeyState bucket = StateOf(shard.FindStored(hash, kOwnDatabase, key));
+    if (const uint8_t count = OverflowBucketsOf(bucket); count != 0) {
+      const BucketKey overflow(mark, count);
+      bucket =
+          StateOf(shard.FindStored(data_.Hash(kOwnDatabase, overflow), kOwnDatabase, overflow));
+    }
+    // The complement belongs to another bucket, so its mark in this one is the floor.
+    return FindMark(bucket, ~mark.hash) >= last;
+  });
+}
+
 }  // namespace vigil::engine

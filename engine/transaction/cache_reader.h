@@ -37,6 +37,12 @@ class CacheReader {
   // Returns the index of the last invalidation of any of `tags`, or 0 if there was none.
   uint64_t MarkOfTags(absl::Span<const uint64_t> tags) const;
 
+  // --- For statistics.
+  // Returns the entry of `key` without its value, even if the entry was invalidated.
+  std::optional<CacheEntry> FindHeader(std::string_view key, WallTime now) const;
+  // Returns true if Mark() is later than `index` only because its bucket has dropped marks.
+  bool IsMergedAfter(const MarkId& mark, uint64_t index) const;
+
  private:
   const DataSet& data_;
 };

@@ -55,6 +55,7 @@ CASES = {
                          {"memory_used_bytes": "95x60", "memory_limit_bytes": NEVER, "memory_evicts": NEVER}),
     "DeadLetters": ({"queue_jobs queue=q state=dead": JUST_NOW},
                     {"queue_jobs queue=q state=dead": NEVER, "queue_jobs queue=q state=ready": ALWAYS}),
+    "NodeUnconfirmed": ({"confirmed": "1x57 0x2"}, {"confirmed": "1x59 0"}, {"confirmed": JUST_NOW}),
     "UndeliveredInvalidations": ({"cache_undelivered_invalidations cache=c": "0x57 1x2"},
                                  {"cache_undelivered_invalidations cache=c": JUST_NOW},
                                  {"cache_undelivered_invalidations cache=c": "1x59 0"}),

@@ -47,6 +47,7 @@ class VirtualNode final : public CacheBackend {
     }
     clock_.Advance(end - clock_.Mono());
   }
+  void KeepMarkTablesSmall() { engine_->SetLimits(16, 1000, 1000, {.group_protocol = 8}); }
   void AnswerAll() {
     for (; !messages.empty(); Pass({})) {
       Message message = std::move(messages.front());
@@ -411,6 +412,55 @@ TEST_F(UnconfirmedCache, TellsAClientTheAgeOfItsData) {
   EXPECT_EQ(told(), MonoTime{});
   node_.confirmed = MonoTime::InfiniteFuture();
   EXPECT_EQ(told(), asked_at);
+}
+
+// --- The causes of misses
+
+TEST_F(UnconfirmedCache, MissesAreCountedByTheirCause) {
+  node_.allowed.pending_bytes_max = 1;
+  Get();
+  Get("other");
+  Get();
+  InvalidateOnAnotherNode(CacheKey::OfCache("c"));
+  Get();
+  EXPECT_EQ(status().misses, 5u);
+  EXPECT_EQ(status().misses_unconfirmed, 1u);
+  EXPECT_EQ(status().misses_no_room, 1u);
+  EXPECT_EQ(status().misses_cleared, 1u);
+}
+
+TEST_F(CacheInVirtualTime, AMissIsBlamedOnOtherInvalidationsOnlyIfTheirMarksWereMerged) {
+  node_.KeepMarkTablesSmall();
+  const auto overflow_bucket = [&](auto key_of, const char* name) {
+    const auto bucket_of = [](const CacheKey& key) {
+      return std::string(engine::BucketKey(engine::MarkId::Of(KeyName(key).name)));
+    };
+    const std::string bucket = bucket_of(key_of("c", name));
+    for (int i = 0, marks = 0; marks < 20; ++i) {
+      const CacheKey other = key_of("other", absl::StrCat(i));
+      if (bucket_of(other) != bucket) continue;
+      InvalidateOnAnotherNode(other);
+      ++marks;
+    }
+  };
+  for (const uint64_t merged : {0, 1}) {
+    Get("tagged", {.tags = {"t"}});
+    node_.Pass(absl::Seconds(1));
+    node_.AnswerAll();
+    BeginGet("slow");
+    if (merged) {
+      overflow_bucket(CacheKey::OfTag, "t");
+      overflow_bucket(CacheKey::OfEntry, "slow");
+    } else {
+      InvalidateOnAnotherNode(CacheKey::OfTag("c", "t"));
+      InvalidateOnAnotherNode(CacheKey::OfEntry("c", "slow"));
+    }
+    EndLoad(loads_.size() - 1, "late");
+    for (const char* key : {"tagged", "slow"}) Get(key, {.ttl = absl::ZeroDuration()});
+    EXPECT_EQ(status().misses_other_tags, merged);
+    EXPECT_EQ(status().misses_slow_load, merged);
+    node_.AnswerAll();
+  }
 }
 
 // --- Invalidations

@@ -329,6 +329,8 @@ void CacheCall::Conclude(Key& key, const absl::Status& status, NamedCache::Answe
   Leave(key);
   key.state = State::kDone;
   ref_->cache->answers.Add(counted_as);
+  if (counted_as == NamedCache::kMiss)
+    ref_->cache->answers.Add(NamedCache::CounterOf(key.decision.cause));
   if (!request_.many || !absl::IsNotFound(status)) status_.Update(status);
 }
 

@@ -82,7 +82,13 @@ CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, M
 
   CacheDecision decision;
   if (!is_outdated) decision = FindEntry(read, hash, seen, now, mono);
-  if (decision.kind == CacheDecision::kFresh || !read.may_load) return decision;
+  if (decision.kind == CacheDecision::kFresh) return decision;
+  const bool is_stopgap = decision.cause == MissCause::kUnconfirmed;
+  if (!is_stopgap) decision.cause = seen.cause;
+  if (const MissCause lost = pending_.lost().Find(hash); lost != MissCause::kOrdinary)
+    decision.cause = lost;
+  if (!read.may_load) return decision;
+  pending_.lost().Forget(hash);
 
   // Join a running load of the key unless that load is considered hung. A load that began before
   // this read is joined only if the key has not been invalidated since the load began.
@@ -117,7 +123,7 @@ CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, M
                             .began_at = mono,
                             .hung_at = mono + read.options.abandon_load_after,
                             .stale_until = decision.entry ? decision.entry->expires_at : WallTime{},
-                            .is_stopgap = decision.is_unconfirmed});
+                            .is_stopgap = is_stopgap});
   decision.load->callers.insert(read.caller);
   if (!may_join) loads_.insert_or_assign(read.query.key, decision.load);
   return decision;
@@ -155,7 +161,7 @@ CacheDecision CacheCore::FindEntry(const KeyRead& read, uint64_t hash, Observati
     found.kind = CacheDecision::kFresh;
     return found;
   }
-  found.is_unconfirmed = is_stored || is_within_ttl();
+  if (is_stored || is_within_ttl()) found.cause = MissCause::kUnconfirmed;
   if (is_trusted()) {
     found.stale_until = StaleUntil(*found.entry, options);
   } else if (options.stale_if_error > absl::ZeroDuration()) {

@@ -93,8 +93,8 @@ struct CacheDecision {
   bool revalidates = false;  // True if `entry` is within stale_while_revalidate.
   // The time at which `entry` exceeds max_staleness. Afterwards only stale_if_error covers it.
   MonoTime trusted_until = {};
-  WallTime stale_until = {};    // The time up to which `entry` may be served as a stale value.
-  bool is_unconfirmed = false;  // True if the read would be a hit on a confirmed node.
+  WallTime stale_until = {};  // The time up to which `entry` may be served as a stale value.
+  MissCause cause = MissCause::kOrdinary;  // Why `kind` is not kFresh.
   std::shared_ptr<Load> load = nullptr;
 };
 
@@ -114,6 +114,8 @@ class CacheCore {
   void Finish(Load& load, absl::StatusOr<engine::CacheEntry> loaded, const CacheLimits& limits,
               WallTime now, MonoTime mono);
   void Abandon(Load& load);
+  // Records the cause of the key's next miss.
+  void NoteLostFill(uint64_t hash, MissCause cause) { pending_.lost().Note(hash, cause); }
   // Briefly lets reads serve the key's stale value without starting a load. Call this when another
   // process is loading the key.
   void PostponeReload(const Load& load, MonoTime mono);

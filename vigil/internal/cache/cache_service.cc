@@ -106,6 +106,14 @@ CacheStatus CacheService::StatusOf(const NamedCache& cache) const {
   status.hits = cache.answers.Sum(NamedCache::kHit);
   status.stale_hits = cache.answers.Sum(NamedCache::kStaleHit);
   status.misses = cache.answers.Sum(NamedCache::kMiss);
+  const auto misses = [&](MissCause cause) {
+    return cache.answers.Sum(NamedCache::CounterOf(cause));
+  };
+  status.misses_unconfirmed = misses(MissCause::kUnconfirmed);
+  status.misses_cleared = misses(MissCause::kCleared);
+  status.misses_other_tags = misses(MissCause::kOtherTags);
+  status.misses_slow_load = misses(MissCause::kSlowLoad);
+  status.misses_no_room = misses(MissCause::kNoRoom);
   return status;
 }
 
@@ -214,6 +222,7 @@ void CacheService::Finish(absl::Span<const std::shared_ptr<Load>> loads,
     }
   };
   const auto finish = [&](CacheBackend& backend) {
+    for (const auto& load : loads) NoteIfTooSlow(*load);
     end_all(backend.limits(), backend.clock());
     SendFills();
     ScheduleTick(backend.clock().Mono() + kSweepPeriod);
@@ -225,6 +234,15 @@ void CacheService::Finish(absl::Span<const std::shared_ptr<Load>> loads,
     if (!WithBackend(finish)) end_all({}, SystemClock());
   });
   for (size_t i = 0; !finished && i < loads.size(); ++i) Abandon(*loads[i]);
+}
+
+// Notes for the statistics if the marks of other keys have outdated `load`.
+void CacheService::NoteIfTooSlow(const Load& load) {
+  if (guard_.would_refuse()) return;  // The body of a transaction may hold the lock of the mark.
+  const engine::CacheReader* const data = backend_.data();
+  const engine::MarkId mark = engine::MarkId::Of(load.key);
+  if (data != nullptr && load.stamp.end.epoch && data->IsMergedAfter(mark, load.stamp.end.index))
+    WithCore([&](CacheCore& core) { core.NoteLostFill(mark.hash, MissCause::kSlowLoad); });
 }
 
 void CacheService::FinishOne(Load& load, const CacheOptions& options, internal::LoadedEntry loaded,

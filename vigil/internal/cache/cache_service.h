@@ -115,6 +115,7 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
     MonoTime wake_at = MonoTime::InfiniteFuture();
   };
 
+  void NoteIfTooSlow(const Load& load);
   void FinishOne(Load& load, const CacheOptions& options, internal::LoadedEntry loaded,
                  const CacheLimits& limits, const Clock& clock);
   void WakeCallersOf(Load& load);

@@ -10,6 +10,7 @@
 
 #include "engine/concurrency/striped_counters.h"
 #include "engine/record/cache_marks.h"
+#include "vigil/internal/cache/miss_cause.h"
 #include "vigil/status.h"
 
 namespace vigil {
@@ -18,6 +19,8 @@ namespace vigil {
 // fields.
 struct NamedCache {
   enum Answer : size_t { kHit, kStaleHit, kMiss };
+  // Returns the counter of `answers` for the misses with this cause. They also count as kMiss.
+  static size_t CounterOf(MissCause cause) { return kMiss + 1 + static_cast<size_t>(cause); }
 
   explicit NamedCache(std::string_view name)
       : entry_prefix(engine::CacheKeyOf(name, engine::CacheScope::kEntry)),
@@ -34,7 +37,7 @@ struct NamedCache {
   // not need CacheCore's lock.
   std::atomic<size_t> local_invalidations{0};
   CacheStatus status;  // Excludes hits, stale hits and misses, which `answers` counts.
-  StripedCounters<3> answers;
+  StripedCounters<kMiss + 1 + kMissCauses> answers;
 };
 
 }  // namespace vigil

@@ -12,6 +12,17 @@ auto NumbersOf(MaybeConst<Observation> auto& seen) {
                   seen.end.index, seen.last_mark, seen.last_tag_mark);
 }
 
+MissCause WhyMissing(const engine::CacheReader& data, std::string_view key, uint64_t cleared_at,
+                     WallTime now) {
+  const std::optional<engine::CacheEntry> entry = data.FindHeader(key, now);
+  if (!entry) return MissCause::kOrdinary;
+  if (cleared_at > entry->load_index) return MissCause::kCleared;
+  const bool is_merged = std::ranges::any_of(entry->tags, [&](uint64_t tag) {
+    return data.IsMergedAfter({engine::CacheScope::kTag, tag}, entry->load_index);
+  });
+  return is_merged ? MissCause::kOtherTags : MissCause::kOrdinary;
+}
+
 }  // namespace
 
 uint64_t ToAgeMs(MonoTime confirmed_at, MonoTime now) {
@@ -29,11 +40,14 @@ Observation Observe(const engine::CacheReader& data, const LogEnd& end, MonoTime
   using engine::MarkId;
   const MarkId cache =
       MarkId::Of(engine::CacheKeyOf(engine::CacheNameIn(query.key), engine::CacheScope::kCache));
-  return {.end = end,
-          .last_mark = std::max(data.Mark(MarkId::Of(query.key)), data.Mark(cache)),
-          .last_tag_mark = data.MarkOfTags(query.tags),
-          .stored = data.Find(query.key, cache.hash, now),
-          .confirmed_at = confirmed_at};
+  const uint64_t cleared_at = data.Mark(cache);
+  Observation seen{.end = end,
+                   .last_mark = std::max(data.Mark(MarkId::Of(query.key)), cleared_at),
+                   .last_tag_mark = data.MarkOfTags(query.tags),
+                   .stored = data.Find(query.key, cache.hash, now),
+                   .confirmed_at = confirmed_at};
+  if (!seen.stored) seen.cause = WhyMissing(data, query.key, cleared_at, now);
+  return seen;
 }
 
 std::string EncodeQueries(absl::Span<const CacheQuery> queries) {

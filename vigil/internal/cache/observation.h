@@ -20,6 +20,7 @@
 #include "engine/command/command.h"
 #include "engine/transaction/cache_reader.h"
 #include "replication/protocol/position.h"
+#include "vigil/internal/cache/miss_cause.h"
 
 namespace vigil {
 
@@ -52,6 +53,7 @@ struct Observation {
   // The observed data have every invalidation that a quorum acknowledged before this time, which is
   // on the reader's clock. {} if no such time is known.
   MonoTime confirmed_at = {};
+  MissCause cause = MissCause::kOrdinary;  // Why `stored` is empty.
 };
 
 // Returns the time until which a value may be served if it was known to be current at `as_of`,

@@ -75,7 +75,11 @@ void PendingFills::RemoveWhile(absl::FunctionRef<bool(const Fill&)> is_useless) 
 }
 
 void PendingFills::EvictDownTo(size_t bytes_max) {
-  RemoveWhile([&](const Fill&) { return bytes_ > bytes_max && slots_.size() > 1; });
+  RemoveWhile([&](const Fill& fill) {
+    if (bytes_ <= bytes_max || slots_.size() == 1) return false;
+    lost_.Note(engine::MarkId::Of(fill.key).hash, MissCause::kNoRoom);
+    return true;
+  });
 }
 
 void PendingFills::Remove(Slots::iterator slot, bool counts_as_dropped) {

@@ -64,6 +64,7 @@ class PendingFills {
   // Evicts the least recently used fills until the rest fit into `bytes_max`, or one is left.
   void EvictDownTo(size_t bytes_max);
 
+  LostFills& lost() { return lost_; }
   bool empty() const { return slots_.empty(); }
   bool has_unsent() const { return !unsent_.empty(); }
 
@@ -88,6 +89,7 @@ class PendingFills {
   std::map<uint64_t, Slots::iterator> unsent_;  // Indexed by sequence number.
   // The fills that the master has answered, ordered by log index and sequence number.
   std::map<std::pair<uint64_t, uint64_t>, Slots::iterator> awaiting_;
+  LostFills lost_;
   size_t bytes_ = 0;
 };
 

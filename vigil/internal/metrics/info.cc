@@ -302,7 +302,11 @@ void Caches(const NodeStatus& s, Lines& lines) {
               ",dropped_fills=", cache.dropped_fills, ",pending_fills=", cache.pending_fills,
               ",pending_bytes=", cache.pending_bytes,
               ",undelivered_invalidations=", cache.undelivered_invalidations,
-              ",name=", Quoted(cache.name));
+              ",misses_unconfirmed=", cache.misses_unconfirmed,
+              ",misses_cleared=", cache.misses_cleared,
+              ",misses_other_tags=", cache.misses_other_tags,
+              ",misses_slow_load=", cache.misses_slow_load,
+              ",misses_no_room=", cache.misses_no_room, ",name=", Quoted(cache.name));
   }
 }
 

@@ -176,6 +176,12 @@ void ExposeCaches(const NodeStatus& s, Exposition& out) {
   of_each(requests.Where("result", "hit"), &CacheStatus::hits);
   of_each(requests.Where("result", "stale_hit"), &CacheStatus::stale_hits);
   of_each(requests.Where("result", "miss"), &CacheStatus::misses);
+  const Metric misses = Counter("cache_misses_total", "Misses that have a special cause.");
+  of_each(misses.Where("cause", "unconfirmed"), &CacheStatus::misses_unconfirmed);
+  of_each(misses.Where("cause", "cleared"), &CacheStatus::misses_cleared);
+  of_each(misses.Where("cause", "other_tags"), &CacheStatus::misses_other_tags);
+  of_each(misses.Where("cause", "slow_load"), &CacheStatus::misses_slow_load);
+  of_each(misses.Where("cause", "no_room"), &CacheStatus::misses_no_room);
   // Write _sum and _count together for each cache, because Prometheus requires the lines of one
   // summary to be adjacent.
   const Metric loads{"summary", "cache_load_duration_seconds",

@@ -210,6 +210,8 @@ void VisitActivity(auto& s, auto&& row) {
   row("caches", s.caches);
   row("cache_entries", s.cache_entries, Info{kCaches, "cache_entries"},
       Gauge("cache_entries", "Stored entries of all caches."));
+  row("confirmed", s.confirmed, Info{kCaches, "confirmed"},
+      Gauge("confirmed", "1 if a quorum has confirmed this node's data within ten seconds."));
 }
 
 void VisitGroup(auto& s, auto&& row) {

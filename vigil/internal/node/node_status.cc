@@ -9,6 +9,7 @@
 #include "engine/stats/operation_timer.h"
 #include "replication/protocol/version.h"
 #include "sentinel/witness/reliance.h"
+#include "vigil/internal/cache/observation.h"
 #include "vigil/internal/config/layer_options.h"
 #include "vigil/internal/node/node_parts.h"
 #include "vigil/internal/option_table.h"
@@ -237,6 +238,8 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   static_cast<ReplicaCounters&>(to) = from.counters;
   static_cast<DroppedCounters&>(to) = from.dropped;
   ReportEngine(*parts.engine, to);
+  to.confirmed = parts.clock.Mono() <
+                 TrustedUntil(parts.replicator->confirmed_at(), CacheOptions().max_staleness);
   to.caches = parts.caches->status();
   for (const CacheStatus& cache : to.caches) {
     to.hits += cache.hits + cache.stale_hits;

@@ -78,6 +78,10 @@ groups:
       - alert: VigilDeadLetters
         expr: max by (job, namespace, group, group_id, queue) (vigil_queue_jobs{state="dead"}) > 0
         annotations: {summary: "Jobs of {{ $labels.queue }} have failed for good: see vigil-cli queues"}
+      - alert: VigilNodeUnconfirmed
+        expr: vigil_confirmed == 0
+        for: 1m
+        annotations: {summary: "{{ $labels.node }} lags or has no quorum, so its caches keep reloading: see vigil-cli status"}
       - alert: VigilUndeliveredInvalidations
         expr: vigil_cache_undelivered_invalidations > 0
         for: 1m
