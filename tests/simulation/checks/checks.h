@@ -190,6 +190,7 @@ class Checks {
     OnCommitted(at, in, durable);
   }
   bool Excused(const Position& at) const { return quorum_.Excused(at); }
+  bool HasGivenUpAnEpoch() const { return !epochs_given_up_.empty(); }
   bool HasExcusedAny() const { return quorum_.HasExcusedAny() || !epochs_given_up_.empty(); }
   // A node with `branch` served a read that had to see the write at `session`.
   void OnSessionRead(const Position& session, const Branch& branch) {

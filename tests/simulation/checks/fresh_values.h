@@ -3,10 +3,11 @@
 // changed.
 //
 // A value is the version that its key had in the source when the load began. An invalidation
-// demands the versions that its keys had when it was made. It binds a call in two cases:
+// demands the versions that its keys had when it was made. It binds a call in three cases:
 //
 //   - It is acknowledged, and the node's data had its record when the call began.
 //   - The same process has made it before the call.
+//   - It was acknowledged more than max_staleness before the call.
 //
 // There are two exceptions, and the API names both. A failover may undo an invalidation that has
 // waited for no quorum, or whose loss QuorumSurvival excuses. And a Set may arrive after a later
@@ -23,6 +24,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/concurrency/clock.h"
 #include "tests/simulation/checks/log_tree.h"
 
 namespace vigil::simulation {
@@ -54,15 +56,15 @@ class FreshValues {
   // The application has called Set or one of the invalidations.
   void OnCalled(Invalidation called) { called_.push_back(std::move(called)); }
   // `sent` is the invalidation as of the moment at which it was sent, or sent again.
-  void OnAcked(Invalidation sent, const Position& record, bool by_quorum) {
-    acked_.push_back({std::move(sent), record, by_quorum});
+  void OnAcked(Invalidation sent, const Position& record, bool by_quorum, MonoTime now = {}) {
+    acked_.push_back({std::move(sent), record, by_quorum, now});
   }
   void OnSetAcked(uint64_t version) { sets_acked_[version] = Tick(); }
 
   // `call` has returned `version` for `key`. `data` is what its node has now. Returns what is
-  // wrong.
+  // wrong. Invalidations that were acknowledged before `overdue` bind every node.
   std::string OnValue(const Call& call, const Branch& data, const std::string& key,
-                      uint64_t version, bool is_of_set) const {
+                      uint64_t version, bool is_of_set, MonoTime overdue = {}) const {
     const auto forbids = [&](const Invalidation& each) {
       const auto demanded = each.versions.find(key);
       if (each.time > call.time || demanded == each.versions.end() || demanded->second <= version)
@@ -81,6 +83,9 @@ class FreshValues {
       if (forbids(each.sent) && !is_undone(each) &&
           (call.is_after_healing || call.data.Holds(each.record)))
         return outdated("the invalidation at " + ToString(each.record));
+      if (each.at < overdue && forbids(each.sent) && !is_undone(each))
+        return outdated("max_staleness has passed since the invalidation at " +
+                        ToString(each.record));
     }
     for (const Invalidation& own : called_) {
       if (own.by != call.in || !forbids(own)) continue;
@@ -108,6 +113,7 @@ class FreshValues {
     Invalidation sent;
     Position record;
     bool by_quorum = false;
+    MonoTime at;
   };
 
   const std::function<bool(const Position&)> is_excused_;

@@ -47,6 +47,8 @@ namespace {
 constexpr absl::Duration kCacheTimeout = absl::Milliseconds(400);
 // With this time-out an invalidation may go on over a failover.
 constexpr absl::Duration kFailoverTimeout = absl::Seconds(3);
+// Lower than the API allows, so that most faults outlast it.
+constexpr absl::Duration kCacheStaleness = absl::Milliseconds(1200);
 // A value that a Set has stored ends with this.
 constexpr char kSetSuffix[] = " set";
 
@@ -125,7 +127,8 @@ CacheClients::Application& CacheClients::ApplicationIn(Process& process) {
                   .stale_if_error = absl::Seconds(2),
                   .timeout = kCacheTimeout,
                   .abandon_load_after = 2 * kCacheTimeout,
-                  .once_per_group = cache.once_per_group}});
+                  .once_per_group = cache.once_per_group,
+                  .max_staleness = kCacheStaleness}});
   }
   process.caches().on_begin = [this, &application](const Command& command) {
     return OnSent(application, command);
@@ -203,19 +206,28 @@ void CacheClients::Load(const Call& call, const std::vector<std::string>& keys,
   if (!has_healed_ && random.Uniform(8) == 0) entries = SourceIsDown();
   const absl::Duration longest =
       !has_healed_ && random.Uniform(5) == 0 ? 3 * kCacheTimeout : absl::Milliseconds(40);
-  application.process.Post(random.Between(absl::Microseconds(1), longest),
-                           [this, &application, keys, entries,
-                            loaded = std::make_shared<decltype(loaded)>(std::move(loaded))] {
-                             for (const std::string& key : keys) {
-                               --application.loads_running[key];
-                               application.load_ended[key] = world_.scheduler.now();
-                             }
-                             (*loaded)(entries);
-                           });
+  application.process.Post(
+      random.Between(absl::Microseconds(1), longest),
+      [this, &application, keys, entries,
+       loaded = std::make_shared<decltype(loaded)>(std::move(loaded))] {
+        const MonoTime now = world_.scheduler.now();
+        for (size_t i = 0; i < keys.size(); ++i) {
+          const std::string& key = keys[i];
+          --application.loads_running[key];
+          application.load_ended[key] = now;
+          MonoTime& fails_until = application.fails_until[key];
+          fails_until = entries.ok() ? std::min(fails_until, now) : MonoTime::InfiniteFuture();
+          if (entries.ok())
+            application.version_loaded[{key, std::stoull(*(*entries)[i].value)}] = now;
+        }
+        (*loaded)(entries);
+      });
 }
 
 void CacheClients::OnAnswer(const Call& call, const absl::Status& status) {
   Application& application = call.application;
+  // A node's clock runs up to 5 % fast.
+  const bool has_timed_out = world_.scheduler.now() - call.began >= 0.9 * kCacheTimeout;
   last_calls_ -= call.checked.is_after_healing;
   const Branch data = application.process.member().branch();
   for (size_t i = 0; i < call.keys.size(); ++i) {
@@ -223,18 +235,33 @@ void CacheClients::OnAnswer(const Call& call, const absl::Status& status) {
     if (value.empty()) {
       if (status.ok()) Fail(application, "a call ends without a value");
     } else if (std::stoull(value) != source_[call.keys[i]]) {
-      Fail(application, fresh_.OnValue(call.checked, data, call.keys[i], std::stoull(value),
-                                       value.ends_with(kSetSuffix)));
+      Fail(application,
+           fresh_.OnValue(call.checked, data, call.keys[i], std::stoull(value),
+                          value.ends_with(kSetSuffix), OverdueFor(call, i, has_timed_out)));
     }
   }
-  // A node's clock runs up to 5 % fast.
-  const bool has_timed_out = world_.scheduler.now() - call.began >= 0.9 * kCacheTimeout;
   if (!status.ok() && status != SourceIsDown() &&
       !(absl::IsDeadlineExceeded(status) && has_timed_out))
     Fail(application, "a call fails: " + status.ToString());
   const bool awaits_a_load = std::ranges::any_of(
       call.keys, [&](const std::string& key) { return application.loads_running[key] > 0; });
   if (!has_timed_out || !awaits_a_load) CheckInstant(call);
+}
+
+// Returns the time before which an acknowledged invalidation binds the call's value at `index` on
+// any node. Returns {} if one of the exceptions to max_staleness applies.
+MonoTime CacheClients::OverdueFor(const Call& call, size_t index, bool has_timed_out) {
+  Application& application = call.application;
+  const std::string& key = call.keys[index];
+  const MonoTime overdue = call.began + -kCacheStaleness / 0.95;  // The node's clock may be slow.
+  const bool is_stale_if_error = has_timed_out || application.fails_until[key] >= call.began;
+  const bool was_just_loaded =
+      application.version_loaded[{key, std::stoull(call.values[index])}] >= overdue;
+  // After a takeover or an unclean election, another quorum may have confirmed the node.
+  const bool may_be_split =
+      world_.checks.HasGivenUpAnEpoch() || application.process.member().view().leap;
+  if (is_stale_if_error || was_just_loaded || may_be_split) return {};
+  return overdue;
 }
 
 void CacheClients::CheckInstant(const Call& call) {
@@ -343,7 +370,7 @@ std::function<void(const Receipt&)> CacheClients::OnSent(const Application& appl
     CheckInSyncNodes();
     if (is_redelivery) world_.faults["cache_redelivery"] += sent.size();
     for (const FreshValues::Invalidation& each : sent)
-      fresh_.OnAcked(each, record, IsQuorum(receipt.reached));
+      fresh_.OnAcked(each, record, IsQuorum(receipt.reached), world_.scheduler.now());
   };
 }
 
@@ -399,6 +426,7 @@ void CacheClients::CheckAtEnd() {
   for (const auto& [id, application] : applications_) {
     for (const auto& [name, ref] : application.caches) {
       const CacheStatus status = ref->service->StatusOf(*ref->cache);
+      world_.faults["cache_unconfirmed_miss"] += status.misses_unconfirmed;
       world_.faults["cache_stale_hit"] += status.stale_hits;
       world_.faults["cache_dropped_fill"] += status.dropped_fills;
     }

@@ -51,6 +51,10 @@ class CacheClients {
     std::map<std::string, std::shared_ptr<const CacheRef>> caches = {};
     std::map<std::string, int> loads_running = {};    // by key
     std::map<std::string, MonoTime> load_ended = {};  // likewise, the last one
+    // The end of the last load of each key and version.
+    std::map<std::pair<std::string, uint64_t>, MonoTime> version_loaded = {};
+    // For each key, the end of the first successful load after the last failed one.
+    std::map<std::string, MonoTime> fails_until = {};
     // The node's epoch, and whether its data were unloaded, at the last look.
     std::pair<Epoch, bool> state = {};
   };
@@ -66,6 +70,7 @@ class CacheClients {
             Done<internal::LoadedEntries> loaded);
   void OnAnswer(const Call& call, const absl::Status& status);
   void CheckInstant(const Call& call);
+  MonoTime OverdueFor(const Call& call, size_t index, bool has_timed_out);
 
   void ChangeSource(Application& application);
   // The invalidation of the key `name` of kCacheDatabase, if it is made now.

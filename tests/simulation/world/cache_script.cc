@@ -1,8 +1,11 @@
 // The script "caches_over_failovers": loads and invalidations begin in one epoch, and end in the
-// next.
+// next. The script "caches_beside_a_fault": a fault of one replica makes no other node reload.
+#include <algorithm>
 #include <functional>
+#include <memory>
 
 #include "tests/simulation/world/scripts.h"
+#include "vigil/internal/cache/cache_call.h"
 
 namespace vigil::simulation {
 namespace {
@@ -17,7 +20,88 @@ void ClearStoredEntries(Process& master) {
   }
 }
 
+constexpr absl::Duration kLeastStaleness = absl::Seconds(3);
+
+// Returns a cache that nobody sets or invalidates.
+std::shared_ptr<const CacheRef> QuietCacheOf(Process& process) {
+  const std::shared_ptr<CacheService>& service = process.caches().service();
+  return std::make_shared<const CacheRef>(
+      CacheRef{service,
+               *service->Register("quiet"),
+               {.ttl = absl::Hours(1), .max_staleness = kLeastStaleness}});
+}
+
+// Reads one entry with a tag, and one without.
+void ReadQuietCache(Process& process) {
+  for (const bool has_tag : {false, true}) {
+    const auto load = [has_tag](const auto&, Done<internal::LoadedEntries> loaded) {
+      internal::LoadedEntries entries(1);
+      entries[0].value = "value";
+      if (has_tag) entries[0].options.tags.push_back("tag");
+      loaded(std::move(entries));
+    };
+    const auto call = std::make_shared<CacheCall>(
+        QuietCacheOf(process), CacheCall::Request{[](size_t, std::string&) { return true; }, load});
+    call->AddKey(0, has_tag ? "tagged" : "plain").IgnoreError();  // This is not inside a loader.
+    call->Begin([](const absl::Status&) {});
+  }
+}
+
+CacheStatus QuietStatusOf(Process& process) {
+  return process.caches().service()->StatusOf(*QuietCacheOf(process)->cache);
+}
+
 }  // namespace
+
+// The replica that will fail loads the entries. All nodes then read them during the fault, which
+// outlasts max_staleness, and during the replica's return.
+void Scripts::ReadCachesBesideAFault(Process& master) {
+  Process& faulty = After(master, 1 + static_cast<int>(world_.random.Uniform(2)));
+  ReadQuietCache(faulty);
+  if (!Await("script: a fill is never stored", [&] {
+        const CacheStatus status = QuietStatusOf(faulty);
+        return status.loads == 2 && status.pending_fills == 0;
+      }))
+    return;
+  const uint64_t filled = master.engine().last_index();
+  const auto has_entries = [&](Process* each) { return each->member().core().commit() >= filled; };
+  if (!Await("script: a fill is never committed",
+             [&] { return std::ranges::all_of(All(), has_entries); }))
+    return;
+
+  const auto read_for = [&](absl::Duration time) {
+    const MonoTime end = world_.scheduler.now() + time;
+    const auto read = [&] {
+      for (Process* each : All()) {
+        if (each->alive() && !each->paused()) ReadQuietCache(*each);
+        if (each != &faulty && QuietStatusOf(*each).loads > 0)
+          world_.checks.Fail("cache: a fault of " + faulty.name() + " makes " + each->name() +
+                             " reload a committed entry");
+      }
+      return world_.scheduler.now() >= end;
+    };
+    return Await("script: the reads do not end", read, absl::Milliseconds(50));
+  };
+  BreakReplica(faulty, master);
+  if (!read_for(kLeastStaleness + absl::Seconds(1))) return;
+  Isolate({});
+  if (faulty.paused()) faulty.Resume();
+  faulty.Start();
+  read_for(absl::Seconds(2));
+}
+
+void Scripts::BreakReplica(Process& replica, Process& master) {
+  const std::function<void()> faults[] = {
+      [&] { Isolate({&replica}); },
+      [&] { world_.network.Cut(master.machine(), replica.machine()); },
+      [&] { world_.network.Cut(replica.machine(), master.machine()); },
+      [&] { replica.Pause(); },
+      [&] { replica.Kill("kill"); },
+      [&] { replica.CutPower(); },
+      [&] { replica.FailDisk(absl::InternalError("input/output error"), /*only_syncs=*/false); },
+  };
+  faults[world_.random.Uniform(std::size(faults))]();
+}
 
 // One master after the other is cut off, and runs ahead. So its loads have later positions than the
 // first invalidations of its successor. At last a master commits an invalidation, and dies before

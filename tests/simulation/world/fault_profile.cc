@@ -160,6 +160,8 @@ std::optional<FaultProfile> Scripted(std::string_view name, const FaultProfile& 
                         .breaks_in_syncs = drawn.breaks_in_syncs,
                         .collections = drawn.storms};
   }
+  if (name == "caches_beside_a_fault")
+    return FaultProfile{.script = Script::kCachesBesideAFault, .caches = true};
   if (name == "caches_over_failovers")
     return FaultProfile{.script = Script::kCachesOverFailovers, .caches = true};
   if (name == "external_replica") return FaultProfile{.script = Script::kExternalReplica};

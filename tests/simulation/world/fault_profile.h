@@ -43,6 +43,7 @@ enum class Script {
   kModeChange,
   kMasterReturns,
   kCachesOverFailovers,
+  kCachesBesideAFault,
   kDamage
 };
 

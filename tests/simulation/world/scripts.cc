@@ -64,6 +64,8 @@ void Scripts::Play() {
       return ReturnAhead(*master);
     case Script::kCachesOverFailovers:
       return FailOverUnderCaches(*master);
+    case Script::kCachesBesideAFault:
+      return ReadCachesBesideAFault(*master);
     case Script::kDamage:
       return Damage(*master);
   }

@@ -56,6 +56,8 @@ class Scripts {
   bool ChangeLimitsInTurn();
   void FollowOverFailovers(Process& first);
   void FailOverUnderCaches(Process& first);
+  void ReadCachesBesideAFault(Process& master);
+  void BreakReplica(Process& replica, Process& master);
   void FailPromotion();
   void ChangeMode(Process& master);
   void ReturnAhead(Process& master);
