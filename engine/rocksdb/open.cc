@@ -23,6 +23,7 @@
 #include "engine/rocksdb/superblock.h"
 #include "engine/rocksdb/wal/manifest.h"
 #include "engine/rocksdb/wal/synced_mark.h"
+#include "engine/rocksdb/wal/wal_markers.h"
 #include "engine/rocksdb/wal/wal_stamps.h"
 #include "rocksdb/convenience.h"
 #include "rocksdb/env.h"
@@ -405,6 +406,7 @@ absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(const std::string& dir,
   if (absl::Status s = CheckManifest(dir); !s.ok()) return s;
   if (absl::Status s = CheckOwner(dir, options); !s.ok()) return s;
   if (absl::Status s = CheckFormatIsKnown(dir, options); !s.ok()) return s;
+  if (absl::Status s = CheckWalMarkers(dir, *FileSystemOf(options)); !s.ok()) return s;
   Ballast::Drop(dir);
   Opened opened = OpenWith(dir, options, WALRecoveryMode::kAbsoluteConsistency,
                            /*read_only=*/false);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "engine/rocksdb/wal/wal_markers.h"
 #include "engine/rocksdb/wal/wal_reader.h"
 #include "engine/rocksdb/wal/wal_writer.h"
 
@@ -58,6 +59,10 @@ IOStatus WalFiles::NewWritableFile(const std::string& path, const rocksdb::FileO
   if (IsLog(OwnName(path))) {
     *file = std::make_unique<WalWriter>(std::move(*file), failure_);
     begun_ = true;
+    std::unique_ptr<FSWritableFile> marker;
+    s = target()->NewWritableFile(WalMarkerOf(path), options, &marker, debug);
+    if (s.ok()) s = marker->Close(IOOptions(), debug);
+    if (!s.ok()) file->reset();
   } else if (OwnName(path).starts_with("MANIFEST-")) {
     *file = std::make_unique<ManifestWriter>(std::move(*file), failure_);
   }
@@ -68,6 +73,10 @@ IOStatus WalFiles::DeleteFile(const std::string& path, const IOOptions& options,
                               IODebugContext* debug) {
   if (failure_->of_manifest() && !OwnName(path).empty())
     return IOStatus::IOError("an earlier write of the manifest failed");
+  if (IsLog(OwnName(path))) {
+    const IOStatus s = target()->DeleteFile(WalMarkerOf(path), options, debug);
+    if (!s.ok() && !s.IsPathNotFound()) return s;
+  }
   return target()->DeleteFile(path, options, debug);
 }
 

@@ -1,4 +1,4 @@
-// WalFiles: RocksDB's file system, with four guarantees for its logs: the write-ahead logs, and the
+// WalFiles: RocksDB's file system, with five guarantees for its logs: the write-ahead logs, and the
 // manifest, which is the log of its tables.
 //
 //   1. Nothing is read beyond a gap. A power cut may take the end of an older
@@ -18,6 +18,7 @@
 //      RocksDB assumes that it has not, and would delete the table that the
 //      record names (7.8, IngestExternalFile), or the only complete manifest
 //      (facebook/rocksdb#12865).
+//   5. Each write-ahead log has a marker before its first write (wal_markers.h).
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_ENGINE_ROCKSDB_WAL_WAL_FILES_H_

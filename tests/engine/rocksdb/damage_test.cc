@@ -20,6 +20,7 @@
 #include "engine/rocksdb/superblock.h"
 #include "engine/rocksdb/wal/manifest.h"
 #include "engine/rocksdb/wal/synced_mark.h"
+#include "engine/rocksdb/wal/wal_markers.h"
 #include "engine/rocksdb/wal/wal_reader.h"
 #include "engine/rocksdb/wal/wal_stamps.h"
 #include "engine/stats/task_registry.h"
@@ -325,6 +326,46 @@ TEST(RocksDbDamage, ALogThatEndsEarlyOrIsGoneIsReported) {
     }
     EXPECT_EQ(LastIndex(copy.path()).status().code(), absl::StatusCode::kDataLoss);
   }
+}
+
+TEST(RocksDbDamage, AnyMissingLogIsReportedEvenIfNoneOfItWasSynced) {
+  const TempDir temp(TempDir::FastParent());
+  AppendInOpenings(temp.path(), 1);
+  {
+    // The unflushed row of the default column family keeps all three logs in use.
+    const auto db = *OpenRocksDb(temp.path(), {});
+    for (int log = 0; log < 2; ++log) {
+      ASSERT_TRUE((*db)->Put({}, db->main(), "row", "v").ok());
+      ASSERT_TRUE((*db)->Put({}, db->state(), "row", "v").ok());
+      ASSERT_TRUE((*db)->Flush({}, db->state()).ok());
+    }
+  }
+  int logs = 0;
+  for (const auto& file : fs::directory_iterator(temp.path())) {
+    if (file.path().extension() != ".log") continue;
+    ++logs;
+    const CopiedDirectory copy(temp.path());
+    fs::remove(copy.path() / file.path().filename());
+    for (int start = 0; start < 2; ++start)
+      EXPECT_TRUE(absl::IsDataLoss(OpenRocksDb(copy.path(), {}).status())) << file.path();
+  }
+  EXPECT_EQ(logs, 3);
+}
+
+TEST(RocksDbDamage, AfterVersion05AnOutdatedMarkerIsNoDamageButAMissingLogIs) {
+  const TempDir temp(TempDir::FastParent());
+  AppendInOpenings(temp.path(), 1);
+  const std::string outdated = WalMarkerOf(NewestWal(temp.path()).string());
+  // Version 0.5 replaces the log, and leaves the markers as they were.
+  ASSERT_TRUE(LastIndex(temp.path()).ok());
+  fs::remove(WalMarkerOf(NewestWal(temp.path()).string()));
+  const CopiedDirectory unmarked(temp.path());
+  Overwrite(outdated, "");
+  for (int start = 0; start < 2; ++start)
+    EXPECT_EQ(LastIndex(temp.path()).status(), absl::OkStatus());
+
+  fs::remove(unmarked.wal());
+  EXPECT_TRUE(absl::IsDataLoss(LastIndex(unmarked.path()).status()));
 }
 
 TEST(RocksDbDamage, OfATableFileIsReported) {
