@@ -1,6 +1,6 @@
-// The files through which processes find the owner of a data_dir, which is the process that has
-// opened the data_dir through the C API (vigil/c/README.md). The files hold no data, and the
-// storage ignores them.
+// The names in a data_dir that do not belong to the storage. Each must also be in the list in
+// engine/rocksdb/own_files.cc. Most are for the owner of the data_dir, which is the process that has
+// opened it through the C API (vigil/c/README.md).
 #ifndef VIGIL_ENGINE_BASE_OWNER_FILES_H_
 #define VIGIL_ENGINE_BASE_OWNER_FILES_H_
 
@@ -17,6 +17,9 @@ inline constexpr char kOwnerSocketFile[] = "redis.sock";
 
 inline constexpr char kJournalFolder[] = "invalidations";
 inline constexpr char kHostLogFile[] = "host-log.txt";
+
+// The folder for the writes that a failover has lost.
+inline constexpr char kDroppedFolder[] = "dropped";
 
 // Returns kPermissionDenied if the data in `dir` belong to another user who is not root. That user
 // could not use the files that this process would add.

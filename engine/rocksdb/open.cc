@@ -8,7 +8,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "engine/base/owner_files.h"
 #include "engine/base/random.h"
 #include "engine/rocksdb/files/backup_files.h"
 #include "engine/rocksdb/files/ballast.h"
@@ -240,19 +239,13 @@ bool IsInUse(const std::string& dir) {
   return false;
 }
 
-// Returns true if a file system may create `name` in its root by itself, as ext4 and file systems
-// with snapshots do.
-bool IsOfVolume(const std::string& name) {
-  return name == "lost+found" || name == ".snapshot" || name == ".snapshots" || name == ".zfs";
-}
-
 // Fixes the permissions of files that PrivateFiles has not created: files that were copied into
 // `dir`, and LOCK, which RocksDB creates in its own way.
 absl::Status MakeOurFilesPrivate(const std::string& dir) {
   const auto names = ListDirectory(dir);
   if (!names.ok()) return names.status();
   for (const std::string& name : *names) {
-    if (IsOurFile(name)) MakePrivate(dir + "/" + name);
+    if (KindOfFile(name) == FileKind::kStorage) MakePrivate(dir + "/" + name);
   }
   return absl::OkStatus();
 }
@@ -275,14 +268,13 @@ absl::Status CheckOwner(const std::string& dir, const RocksDbOptions& given) {
   }
   if (!has("CURRENT")) {
     bool has_data = false;
-    // Tolerate unknown files if an earlier repair has left its folder of damaged files. That folder
-    // shows that the directory is a node's, and the repair moved only the node's own files.
-    const bool was_ours = std::ranges::any_of(*names, IsDamagedFolder);
+    // Tolerate unknown files if SYNCED, or the folder of an earlier repair, shows that the directory
+    // is a node's. A repair moves only the storage's own files.
+    const bool was_ours = SyncedMark::Read(dir).has_value() ||
+                          std::ranges::count(*names, FileKind::kDamaged, KindOfFile) > 0;
     for (const std::string& name : *names) {
-      if (IsOfVolume(name) || name == kOwnerLockFile || name == kOwnerSocketFile ||
-          name == kJournalFolder || name.starts_with(kHostLogFile))
-        continue;
-      if (!IsOurFile(name) && !was_ours) return Foreign(dir, "there is a file " + name);
+      if (KindOfFile(name) == FileKind::kForeign && !was_ours)
+        return Foreign(dir, "there is a file " + name);
       // These files are created only after CURRENT, so they show that CURRENT was lost.
       has_data = has_data || name.ends_with(".log") || name.ends_with(".sst") ||
                  name == SyncedMark::kFileName;

@@ -8,6 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/durable_file.h"
+#include "engine/base/owner_files.h"
 #include "engine/rocksdb/files/backup_files.h"
 #include "engine/rocksdb/files/ballast.h"
 #include "engine/rocksdb/files/directory.h"
@@ -36,20 +37,29 @@ absl::Status NumberFolder(const std::string& dir, const std::string& folder) {
   }
 }
 
-}  // namespace
-
-bool IsOurFile(const std::string& name) {
-  return name == "LOCK" || name == "IDENTITY" || name == Ballast::kFileName ||
-         name == SyncedMark::kFileName || name == schema::kFailureMarkFile ||
-         name.starts_with("LOG") || name.starts_with("MANIFEST-") || name.starts_with("OPTIONS-") ||
-         name.ends_with(".log") || name.ends_with(".sst") || name.ends_with(".dbtmp");
-}
-
 bool IsDamagedFolder(const std::string& name) {
   if (name == schema::kDamagedFolder || name == schema::kDamagedFolderTmp) return true;
   const std::string prefix = absl::StrCat(schema::kDamagedFolder, ".");
   return name.starts_with(prefix) && name != prefix &&
          std::ranges::all_of(name.substr(prefix.size()), absl::ascii_isdigit);
+}
+
+}  // namespace
+
+FileKind KindOfFile(const std::string& name) {
+  if (name == "CURRENT" || name == "LOCK" || name == "IDENTITY" || name == Ballast::kFileName ||
+      name == SyncedMark::kFileName || name == absl::StrCat(SyncedMark::kFileName, ".tmp") ||
+      name == schema::kFailureMarkFile || name.starts_with("LOG") ||
+      name.starts_with("MANIFEST-") || name.starts_with("OPTIONS-") || name.ends_with(".log") ||
+      name.ends_with(".sst") || name.ends_with(".dbtmp"))
+    return FileKind::kStorage;
+  if (IsDamagedFolder(name)) return FileKind::kDamaged;
+  if (name == kDroppedFolder || name == kJournalFolder || name == kOwnerLockFile ||
+      name == kOwnerSocketFile || name.starts_with(kHostLogFile))
+    return FileKind::kNode;
+  if (name == "lost+found" || name == ".snapshot" || name == ".snapshots" || name == ".zfs")
+    return FileKind::kVolume;
+  return FileKind::kForeign;
 }
 
 absl::StatusOr<std::string> SetDamagedFilesAside(const std::string& dir) {
@@ -58,7 +68,7 @@ absl::StatusOr<std::string> SetDamagedFilesAside(const std::string& dir) {
   absl::StatusOr<std::vector<std::string>> names = ListDirectory(dir);
   if (!names.ok()) return names.status();
   std::erase_if(*names,
-                [&](const std::string& name) { return !IsOurFile(name) && name != "CURRENT"; });
+                [&](const std::string& name) { return KindOfFile(name) != FileKind::kStorage; });
   std::ranges::stable_sort(*names, {}, RankOf);
 
   const std::string folder = dir + "/" + schema::kDamagedFolder;

@@ -12,12 +12,17 @@
 
 namespace vigil::engine {
 
-// Returns true if a storage creates files of this name. Such files may exist before RocksDB's file
-// CURRENT does.
-bool IsOurFile(const std::string& name);
+// What a file or folder in a data_dir belongs to.
+enum class FileKind {
+  kStorage,  // The database. A repair moves these files aside.
+  kDamaged,  // A folder with the database from before a repair.
+  kNode,     // Another part of Vigil.
+  kVolume,   // The file system, which creates some names in its root.
+  kForeign,
+};
 
-// Whether a storage keeps damaged files in a folder of that name.
-bool IsDamagedFolder(const std::string& name);
+// This function is the one list of all that Vigil puts into a data_dir (docs/directory.md).
+FileKind KindOfFile(const std::string& name);
 
 // Moves the storage's files in `dir` into the subfolder `damaged`, and returns that folder. `dir`
 // itself is not renamed, because it may be a mount point. Afterwards `dir` opens as an empty

@@ -33,6 +33,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "engine/base/logger.h"
+#include "engine/base/owner_files.h"
 #include "engine/engine.h"
 #include "replication/dropped/dropped_reader.h"
 #include "replication/dropped/dropped_tail.h"
@@ -45,7 +46,6 @@ inline constexpr char kDroppedMeta[] = "dropped";
 
 // The subdirectory for the files. A file whose records are permanently lost has the extension
 // kSettledExtension.
-inline constexpr char kDroppedFolder[] = "dropped";
 inline std::string DroppedDirIn(const std::string& data_dir) {
   return data_dir + "/" + kDroppedFolder;
 }

@@ -51,6 +51,20 @@ TEST_F(RocksDbRepair, OldFilesGiveWayOnlyToACompleteReplacement) {
   EXPECT_FALSE(storage_->RemoveDamaged());
 }
 
+TEST_F(RocksDbRepair, AMissingCurrentFileIsDamageWhateverElseTheDirectoryHolds) {
+  storage_.reset();
+  for (const char* name : {"dropped", "invalidations", "OWNER", "redis.sock", "host-log.txt.1",
+                           "SYNCED.tmp", "DISK_FAILED", "notes.txt"})
+    Overwrite(PathOf(name), "");
+  for (const char* name : {"CURRENT", "notes.txt", "SYNCED"}) {
+    std::filesystem::remove(PathOf(name));
+    const absl::Status opened = OpenRocksDbStorage(dir_.path()).status();
+    EXPECT_TRUE(absl::IsDataLoss(opened)) << opened;
+  }
+  SetAside();
+  EXPECT_TRUE(Has("dropped"));
+}
+
 TEST_F(RocksDbRepair, ACopyOfDamagedDataStaysWhileTheFullSyncRuns) {
   ASSERT_TRUE(storage_->WriteMeta("complete", "yes").ok());
   ASSERT_TRUE(storage_->BeginStaging(0, /*hash_seed=*/1).ok());

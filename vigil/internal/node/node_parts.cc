@@ -339,7 +339,7 @@ absl::Status NodeParts::SetDamagedDataAside(const absl::Status& damage, const Li
         {damage.code(), absl::StrCat(damage.message(), ". It does not do so by itself, because ",
                                      agreed.message())});
   }
-  replication::KeepPendingFiles(absl::StrCat(options.data_dir, "/", replication::kDroppedFolder));
+  replication::KeepPendingFiles(replication::DroppedDirIn(options.data_dir));
   const absl::StatusOr<std::string> folder = engine::SetDamagedFilesAside(options.data_dir);
   if (!folder.ok()) return folder.status();
   repaired_at_start_ = true;
