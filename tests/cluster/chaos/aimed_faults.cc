@@ -130,7 +130,9 @@ absl::Status AimedFaults::InRewind() {
 
 absl::Status AimedFaults::InRepair() {
   if (absl::Status s = group_.KillAndWait(aim_.node); !s.ok()) return s;
-  if (absl::Status s = group_.DamageDisk(aim_.node, aim_.whole); !s.ok()) return s;
+  const std::string suffix = repairs_++ % 2 == 0 ? ".log" : "CURRENT";
+  PrintEvent(group_.at(aim_.node).name + " loses the files *" + suffix);
+  if (absl::Status s = group_.DamageDisk(aim_.node, aim_.whole, suffix); !s.ok()) return s;
   aim_.copy_lost = true;
   if (absl::Status s = network_.Slow(aim_.master, kSyncKilobits); !s.ok()) return s;
   if (absl::Status s = StartDamagedNode(); !s.ok()) return s;
@@ -180,8 +182,9 @@ absl::Status AimedFaults::StartDamagedNode() {
                           [&] { return node.opened || !node.child; });
     node.may_fail = false;
     if (!status.ok() || node.opened) return status;
+    PrintEvent(node.name + " has failed to open: " + node.failure);
   }
-  return absl::InternalError(node.name + " does not repair its directory");
+  return absl::InternalError(node.name + " does not repair its directory: " + node.failure);
 }
 
 template <typename Command>

@@ -87,6 +87,7 @@ class AimedFaults {
   Dice dice_;
   const absl::Duration longest_;
   Aim aim_;
+  int repairs_ = 0;  // The two kinds of damage take turns.
 };
 
 }  // namespace vigil::chaos

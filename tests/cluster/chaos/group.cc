@@ -106,14 +106,11 @@ absl::Status Group::EraseDisk(int node, LogPosition whole) {
   return RemovePath(DataDir(node));
 }
 
-absl::Status Group::DamageDisk(int node, LogPosition whole) {
+absl::Status Group::DamageDisk(int node, LogPosition whole, const std::string& suffix) {
   absl::Status status = WriteOff(node, whole);
   std::error_code none;
   for (const auto& file : std::filesystem::directory_iterator(DataDir(node), none)) {
-    // A node notices a missing log only if part of that log was synced. It always notices that
-    // CURRENT is missing.
-    if (file.path().extension() == ".log" || file.path().filename() == "CURRENT")
-      status.Update(RemovePath(file));
+    if (file.path().string().ends_with(suffix)) status.Update(RemovePath(file));
   }
   return status;
 }

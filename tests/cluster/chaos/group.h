@@ -64,11 +64,11 @@ class Group : public process::Supervisor {
   absl::Status Restart(const std::vector<int>& nodes, absl::Duration down);
   // Drops all packets between the node and the others.
   absl::Status Isolate(int node);
-  // EraseDisk removes the node's whole directory. DamageDisk removes only its log files and
-  // RocksDB's file CURRENT. `whole` was committed when Whole() last held.
+  // EraseDisk removes the node's whole directory. DamageDisk removes only the files whose names end
+  // with `suffix`. `whole` was committed when Whole() last held.
   // REQUIRES: the node is down.
   absl::Status EraseDisk(int node, LogPosition whole);
-  absl::Status DamageDisk(int node, LogPosition whole);
+  absl::Status DamageDisk(int node, LogPosition whole, const std::string& suffix);
 
   // The node has written so many records of padding without a quorum, which is more than its log
   // holds. It may report that it cannot hand them back, until ForgetUnreadable().

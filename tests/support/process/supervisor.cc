@@ -149,6 +149,7 @@ void Supervisor::Handle(int node, std::string_view line) {
       [&](const Halted&) { n.halted = true; }, [&](const Dumped&) { n.dumped = true; },
       [&](const NodeState& state) { OnState(node, std::exchange(n.state, state)); },
       [&](const Failed& failed) {
+        n.failure = failed.why;
         if (n.may_fail) {
           n.exit = Exit::kKill;
         } else {

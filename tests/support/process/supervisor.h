@@ -43,6 +43,7 @@ struct SupervisedNode {
   bool halted = false;
   bool dumped = false;
   NodeState state;
+  std::string failure = {};  // The reason that the process gave when it failed.
 
   std::string log_path() const { return dir + "/log"; }
   std::string dump_path() const { return dir + "/dump"; }
