@@ -16,6 +16,7 @@
 #include "engine/rocksdb/files/backup_files.h"
 #include "engine/rocksdb/files/directory.h"
 #include "engine/rocksdb/files/schema.h"
+#include "engine/rocksdb/log_tables.h"
 #include "engine/rocksdb/open.h"
 #include "engine/rocksdb/wal/synced_mark.h"
 #include "rocksdb/convenience.h"
@@ -61,18 +62,59 @@ absl::Status RequireAbsent(const std::string& dir) {
   return error ? Refused(dir, error.message()) : absl::OkStatus();
 }
 
-// Fills `manifest` with two log indexes of the database in `dir`: where its snapshot begins, and
-// where its log ends. Returns the snapshot's generation, a number that changes with each snapshot.
-absl::StatusOr<uint64_t> ReadPosition(const std::string& dir, BackupManifest& manifest) {
+// What a copy of the database holds.
+struct CopiedState {
+  Superblock superblock;
+  uint64_t last_index = 0;
+  std::string replay_begin;  // See ReplayBeginOf().
+  bool has_old_log = false;  // True if the log may have rows before `replay_begin`.
+};
+
+absl::StatusOr<CopiedState> ReadCopy(const std::string& dir) {
   const auto db = OpenRocksDbReadOnly(dir);
   if (!db.ok()) return db.status();
   const auto superblock = ReadSuperblock(**db);
   if (!superblock.ok()) return superblock.status();
   const auto last_index = LastIndexOf(**db, *superblock);
   if (!last_index.ok()) return last_index.status();
-  manifest.checkpoint = superblock->snapshot.begin_index;
-  manifest.last_index = *last_index;
-  return superblock->snapshot_generation;
+  const auto begin = ReplayBeginOf(BlobCursor(**db, *superblock), *superblock);
+  if (!begin.ok()) return begin.status();
+  const auto rows = (*db)->Iterate((*db)->log());
+  rows->SeekToFirst();
+  const bool has_old_log = rows->Valid() ? rows->key().compare(*begin) < 0 : !rows->status().ok();
+  return CopiedState{*superblock, *last_index, *begin, has_old_log};
+}
+
+// Removes the log before the snapshot from the copy in `dir`. The tables that the copy shares with
+// the node are only unlinked, never changed.
+absl::Status DropOldLog(const std::string& dir, const CopiedState& copy) {
+  // The copy's write-ahead log may have a torn end, which is cut off only if SYNCED exists.
+  if (absl::Status s = SyncedMark::Create(dir); !s.ok()) return s;
+  const auto opened = OpenRocksDb(dir, RocksDbOptions());
+  if (!opened.ok()) return opened.status();
+  RocksDb& db = **opened;
+  Superblock superblock = copy.superblock;
+  superblock.log_begin = copy.replay_begin;
+  ++superblock.serial;
+  rocksdb::WriteBatch batch;
+  PutSuperblock(db, superblock, batch);
+  rocksdb::Status s = db.WriteDurably(batch);
+  if (s.ok()) s = EraseLogBefore(db, superblock.log_begin);
+  if (s.ok()) s = db->Flush({}, {db.main(), db.log()});
+  return schema::ToStatus(s);
+}
+
+// Removes the files that only an open database needs. REQUIRES: all rows are in tables.
+absl::Status RemoveWorkingFiles(const std::string& dir) {
+  const auto names = ListDirectory(dir);
+  if (!names.ok()) return names.status();
+  absl::Status status;
+  for (const std::string& name : *names) {
+    if (name == "LOCK" || name == "IDENTITY" || name == SyncedMark::kFileName ||
+        name.ends_with(".log") || name.ends_with(".dbtmp"))
+      status.Update(RemoveTree(dir + "/" + name));
+  }
+  return status;
 }
 
 // Verifies RocksDB's checksums if `path` is a table. The backup's own checksum cannot detect damage
@@ -202,16 +244,22 @@ absl::StatusOr<BackupManifest> CreateBackup(const RocksDb& db, const std::string
   if (absl::Status s = CopyDatabase(db, dir); !s.ok()) return s;
 
   auto remove = absl::MakeCleanup([&] { RemoveTree(dir).IgnoreError(); });
-  BackupManifest manifest;
-  manifest.labels = labels;
-  const auto copied_generation = ReadPosition(dir, manifest);
-  if (!copied_generation.ok()) return copied_generation.status();
-  if (*copied_generation != before->snapshot_generation) {
+  const auto copy = ReadCopy(dir);
+  if (!copy.ok()) return copy.status();
+  if (copy->superblock.snapshot_generation != before->snapshot_generation) {
     // Start over, because a new snapshot was committed during the copy. Its tables bypass the
     // write-ahead log, so the copy may lack some of them.
     std::move(remove).Invoke();
     return CreateBackup(db, backup_dir, labels, tasks, limit);
   }
+  if (copy->has_old_log) {
+    if (absl::Status s = DropOldLog(dir, *copy); !s.ok()) return s;
+    if (absl::Status s = RemoveWorkingFiles(dir); !s.ok()) return s;
+  }
+  BackupManifest manifest;
+  manifest.labels = labels;
+  manifest.checkpoint = copy->superblock.snapshot.begin_index;
+  manifest.last_index = copy->last_index;
   if (absl::Status s = MeasureFiles(dir, tasks, limit, manifest); !s.ok()) return s;
   absl::Status s = limit.Check();
   if (!s.ok()) return s;

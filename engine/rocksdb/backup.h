@@ -4,6 +4,9 @@
 // Tables are hard links where the file system allows it. Such a backup takes little time, and no
 // space until the database has rewritten the tables that it shares.
 //
+// A backup holds the snapshot and the log since that snapshot. The older log, which a node keeps for
+// its replicas, is removed from the copy.
+//
 // A restored node has the data of the old node, but it is another node. So a restore drops the
 // metadata entries (named values) with the old node's identity and election state.
 //

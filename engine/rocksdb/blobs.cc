@@ -137,6 +137,13 @@ absl::StatusOr<uint64_t> LastIndexOf(const RocksDb& db, const Superblock& superb
   return newest.Valid() ? newest.blob().last : superblock.snapshot.begin_index;
 }
 
+absl::StatusOr<std::string> ReplayBeginOf(BlobCursor cursor, const Superblock& superblock) {
+  cursor.SeekBefore(superblock.snapshot.begin_index + 1);
+  if (!cursor.status().ok()) return cursor.status();
+  if (!cursor.Valid()) return superblock.log_begin;
+  return schema::LogKey(cursor.blob().generation, cursor.blob().first);
+}
+
 absl::StatusOr<uint64_t> OldestToKeep(BlobCursor& cursor, uint64_t checkpoint, uint64_t bytes,
                                       uint64_t bytes_kept) {
   if (bytes <= bytes_kept) return 0;

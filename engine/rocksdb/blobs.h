@@ -80,6 +80,9 @@ class BlobCursor {
 // Returns the last index of the log. REQUIRES: nobody writes to `db`.
 absl::StatusOr<uint64_t> LastIndexOf(const RocksDb& db, const Superblock& superblock);
 
+// Returns the key of the oldest row that a recovery reads. Earlier rows serve only replicas.
+absl::StatusOr<std::string> ReplayBeginOf(BlobCursor cursor, const Superblock& superblock);
+
 // Returns the first index of the oldest blob that must be kept, and moves the cursor to that blob.
 // Returns 0 if all blobs must be kept. The log ends at the offset `bytes`. Its newest `bytes_kept`
 // bytes are kept, and so is every record after `checkpoint`.

@@ -4,6 +4,7 @@
 
 #include "rocksdb/metadata.h"
 #include "rocksdb/options.h"
+#include "rocksdb/write_batch.h"
 
 namespace vigil::engine {
 
@@ -20,6 +21,16 @@ rocksdb::Status FlushLogBefore(const RocksDb& db, const std::string& end) {
   options.exclusive_manual_compaction = false;
   const rocksdb::Slice to(end);
   return db->CompactRange(options, db.log(), nullptr, &to);
+}
+
+rocksdb::Status EraseLogBefore(RocksDb& db, const std::string& end) {
+  // Delete whole tables first, so that the compaction need not read them.
+  if (rocksdb::Status s = db.DeleteTables(db.log(), "", end); !s.ok()) return s;
+  rocksdb::WriteBatch batch;
+  batch.DeleteRange(db.log(), "", end);
+  if (rocksdb::Status s = db.WriteDurably(batch); !s.ok()) return s;
+  const rocksdb::Slice to(end);
+  return db->CompactRange({}, db.log(), nullptr, &to);
 }
 
 void MergeSmallLogTables(const RocksDb& db) {

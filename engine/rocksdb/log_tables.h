@@ -14,6 +14,10 @@ namespace vigil::engine {
 // tables can be deleted.
 rocksdb::Status FlushLogBefore(const RocksDb& db, const std::string& end);
 
+// Removes every row before the key `end` from the log's files. This rewrites the table that holds
+// `end`. REQUIRES: the database has no RocksDbWriter.
+rocksdb::Status EraseLogBefore(RocksDb& db, const std::string& end);
+
 // Merges runs of small tables. Each opening and each backup leaves a small table. If the merge
 // fails, RocksDB reports the error at the next write.
 void MergeSmallLogTables(const RocksDb& db);

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "engine/rocksdb/files/backup_files.h"
+#include "engine/rocksdb/log_history.h"
 #include "engine/rocksdb/open.h"
 #include "engine/rocksdb/storage.h"
 #include "engine/stats/task_registry.h"
@@ -131,6 +132,25 @@ TEST_F(RocksDbBackup, HasCollectionsWhosePagesWerePatchedAfterTheCheckpoint) {
   ASSERT_TRUE(Restore().ok());
   engine = Engine::Open(options, *OpenRocksDbStorage(restored()), clock, nullptr).value();
   EXPECT_EQ(Workload::ContentIn(*engine), workload.content());
+}
+
+TEST_F(RocksDbBackup, HoldsTheLogSinceItsSnapshotAndNoOlderLog) {
+  for (uint64_t i = 1; i <= 50; ++i) {
+    const std::string record = SetRecord(i, i <= 45 ? "outdated" : "k", std::string(4000, 'v'));
+    ASSERT_TRUE(storage_->AppendLog(i, i, record, /*sync=*/false).ok());
+  }
+  ASSERT_TRUE(storage_->BeginStaging(45, /*hash_seed=*/1).ok());
+  ASSERT_TRUE(storage_->CommitCheckpoint(45).ok());
+  ASSERT_EQ(Backup(), absl::OkStatus());
+  for (const auto& file : fs::directory_iterator(backup()))
+    EXPECT_EQ(ReadFile(file.path()).find("outdated"), std::string::npos) << file.path();
+  EXPECT_EQ(storage_->ReadLog(1, SIZE_MAX).value().last, 50u) << "the node keeps its log";
+
+  const auto history = LogHistory::Open(backup()).value();
+  EXPECT_EQ(history->oldest_index(), 45u);
+  EXPECT_EQ(history->last_index(), 50u);
+  ASSERT_EQ(history->CopyUpTo(47, restored(), {}, {}), absl::OkStatus());
+  EXPECT_EQ(ReadRestored().value().last, 47u);
 }
 
 TEST_F(RocksDbBackup, IsExactWhileWritesContinue) {

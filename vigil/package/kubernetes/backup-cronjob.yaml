@@ -4,7 +4,7 @@
 #
 # The node shop-0 writes the backup to its own volume, and the job verifies it there. These backups
 # protect against mistakes, but are lost with that volume. So copy /data/backups elsewhere, or take
-# snapshots of the volume. Each backup can take as much space as the node's data_dir.
+# snapshots of the volume. Each backup takes the space of a snapshot and of the log since then.
 apiVersion: batch/v1
 kind: CronJob
 metadata: {name: shop-backup}
