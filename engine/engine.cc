@@ -14,6 +14,7 @@
 #include "engine/memory/reclaimer.h"
 #include "engine/replica/applier.h"
 #include "engine/replica/resyncer.h"
+#include "engine/snapshot/disk_budget.h"
 #include "engine/snapshot/persistence.h"
 #include "engine/snapshot/recovery.h"
 #include "engine/snapshot/snapshot_cache.h"
@@ -386,6 +387,12 @@ absl::Status Engine::Backup(const std::string& dir, const MetaMap& labels, const
   const uint64_t keys = loading() ? parts_->storage->snapshot().sums.entries : status().keys;
   all_labels[std::string(kKeysLabel)] = absl::StrCat(keys);
   return parts_->storage->Backup(dir, all_labels, *parts_->tasks, limit);
+}
+
+absl::Status Engine::CheckRoomForBackup(const std::string& dir, const Limit& limit) {
+  if (memory_only()) return absl::OkStatus();
+  if (absl::Status s = parts_->persistence.PersistUnlessFull(limit); !s.ok()) return s;
+  return CheckBackupFits(parts_->data, *parts_->storage, dir);
 }
 
 absl::Status Engine::WriteMeta(std::string_view name, std::string_view value) {

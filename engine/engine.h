@@ -267,6 +267,8 @@ class Engine {
   // approximate number of keys to `labels` (kKeysLabel). Stops at `limit`, unless the disk hangs.
   // Returns the errors of Storage::Backup, or kFailedPrecondition if there is no storage.
   absl::Status Backup(const std::string& dir, const MetaMap& labels, const Limit& limit = {});
+  // Returns kResourceExhausted if a backup in `dir` would leave the storage too little space.
+  absl::Status CheckRoomForBackup(const std::string& dir, const Limit& limit);
   // Stores a named value and syncs it. Without a storage, the value is kept only in memory.
   absl::Status WriteMeta(std::string_view name, std::string_view value);
   std::string ReadMeta(std::string_view name) const;  // Empty if `name` was never written.

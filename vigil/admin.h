@@ -190,10 +190,12 @@ class Admin {
   //                        meanwhile; nothing is left behind; try again
   //   kDataLoss            a file of the data_dir is damaged; nothing is left
   //                        behind. Back up another node
-  //   kResourceExhausted   the node's own disk is full (NodeStatus::health)
+  //   kResourceExhausted   the node's own disk is full (NodeStatus::health), or the
+  //                        backup would fill it
   //   kInternal            the disk failed; nothing is left behind
   //   kUnavailable         another backup of this node is running, or was given
-  //                        up but still waits for the disk; try again later
+  //                        up but still waits for the disk; or this node does not
+  //                        have the data of its group yet; try again later
   //   kDeadlineExceeded    options.timeout has passed
   //   kCancelled           options.cancel was requested, or the node is being destroyed
   // After kDeadlineExceeded or kCancelled the partial copy is removed as soon as the disk responds.

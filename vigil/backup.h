@@ -2,8 +2,8 @@
 // while the node is serving.
 //
 // A backup contains everything that was persisted when the backup began. On the file system of the
-// data_dir a backup takes little space, because unchanged files are shared. Creating a backup still
-// reads all files, to compute their checksums.
+// data_dir a backup shares files with the node, so it takes its full space only after the node's next
+// snapshot. Creating a backup still reads all files, to compute their checksums.
 //
 // Thread-safety: thread-safe. A second restore to the same data_dir is refused while the first is
 // in progress.

@@ -1,5 +1,7 @@
 #include "engine/rocksdb/log_tables.h"
 
+#include <sys/stat.h>
+
 #include <vector>
 
 #include "rocksdb/metadata.h"
@@ -31,6 +33,21 @@ rocksdb::Status EraseLogBefore(RocksDb& db, const std::string& end) {
   if (rocksdb::Status s = db.WriteDurably(batch); !s.ok()) return s;
   const rocksdb::Slice to(end);
   return db->CompactRange({}, db.log(), nullptr, &to);
+}
+
+uint64_t SharedLogBytesBefore(const RocksDb& db, const std::string& end) {
+  rocksdb::ColumnFamilyMetaData log;
+  db->GetColumnFamilyMetaData(db.log(), &log);
+  uint64_t bytes = 0;
+  for (const rocksdb::LevelMetaData& level : log.levels) {
+    for (const rocksdb::SstFileMetaData& table : level.files) {
+      struct stat file = {};
+      if (table.largestkey < end && stat((table.db_path + table.name).c_str(), &file) == 0 &&
+          file.st_nlink > 1)
+        bytes += table.size;
+    }
+  }
+  return bytes;
 }
 
 void MergeSmallLogTables(const RocksDb& db) {

@@ -3,6 +3,7 @@
 #ifndef VIGIL_ENGINE_ROCKSDB_LOG_TABLES_H_
 #define VIGIL_ENGINE_ROCKSDB_LOG_TABLES_H_
 
+#include <cstdint>
 #include <string>
 
 #include "engine/rocksdb/open.h"
@@ -17,6 +18,10 @@ rocksdb::Status FlushLogBefore(const RocksDb& db, const std::string& end);
 // Removes every row before the key `end` from the log's files. This rewrites the table that holds
 // `end`. REQUIRES: the database has no RocksDbWriter.
 rocksdb::Status EraseLogBefore(RocksDb& db, const std::string& end);
+
+// Returns the size of the tables before the key `end` that have a second hard link, as in a backup.
+// Deleting these tables frees no space.
+uint64_t SharedLogBytesBefore(const RocksDb& db, const std::string& end);
 
 // Merges runs of small tables. Each opening and each backup leaves a small table. If the merge
 // fails, RocksDB reports the error at the next write.

@@ -97,6 +97,7 @@ class RocksDbStorage final : public Storage {
   Shortage* shortage() override { return shortage_.get(); }
   absl::Status Backup(const std::string& dir, const MetaMap& labels, TaskRegistry& tasks,
                       const Limit& limit) override;
+  int64_t BackupBytes(const std::string& dir) override;
   absl::Status KeepAsDamaged() override;
   bool RemoveDamaged() override {
     // The superblock that shows the repair as complete may not be durable yet, so sync it before
@@ -234,6 +235,23 @@ absl::Status RocksDbStorage::Backup(const std::string& dir, const MetaMap& label
   }
   if (!shortage_->low()) MergeSmallLogTables(*db_);
   return CreateBackup(*db_, dir, labels, tasks, limit).status();
+}
+
+int64_t RocksDbStorage::BackupBytes(const std::string& dir) {
+  const Proximity proximity = ProximityOf(dir, dir_);
+  if (proximity == Proximity::kElsewhere) return 0;
+  const auto superblock = writer_.superblock();
+  uint64_t bytes = superblock->snapshot.sums.bytes;
+  if (proximity == Proximity::kSameMount) {
+    // Hard links take no space now, but keep their tables after this storage has deleted them.
+    // The backup itself reports a log that cannot be read.
+    bytes += log_.replay_bytes() +
+             SharedLogBytesBefore(*db_, ReplayBeginOf(log_.Blobs(), *superblock).value_or(""));
+  } else {
+    // The whole log is copied, and meanwhile this storage cannot delete its own log.
+    bytes += 2 * log_.bytes();
+  }
+  return static_cast<int64_t>(bytes);
 }
 
 absl::Status RocksDbStorage::KeepAsDamaged() {

@@ -30,6 +30,16 @@ int64_t RecordsInFiles(int64_t bytes, const StorageRoom& room) {
                               static_cast<double>(room.log_file_bytes));
 }
 
+int64_t NextSnapshotBytes(const DataSet& data) {
+  size_t bytes = 0;
+  for (size_t shard_id = 0; shard_id < data.shards(); ++shard_id) {
+    bytes += data.Read(shard_id, [](const Shard& shard) {
+      return shard.bytes().cells + shard.cells() * kRecordOverheadBytes;
+    });
+  }
+  return static_cast<int64_t>(bytes);
+}
+
 }  // namespace
 
 DiskPlan DiskPlan::Of(uint64_t log_disk_bytes, int64_t data_bytes, const StorageRoom& room,
@@ -85,6 +95,21 @@ DiskPlan DiskPlan::Of(uint64_t log_disk_bytes, int64_t data_bytes, const Storage
   return plan;
 }
 
+absl::Status CheckBackupFits(const DataSet& data, Storage& storage, const std::string& dir) {
+  const int64_t backup_bytes = storage.BackupBytes(dir);
+  if (backup_bytes == 0) return absl::OkStatus();
+  StorageRoom room = storage.MeasureRoom();
+  // Plan for the time when the storage has dropped its present log.
+  room.free_bytes += std::exchange(room.log_bytes, 0) - backup_bytes;
+  const int64_t data_bytes = data.unloaded() ? room.snapshot_bytes : NextSnapshotBytes(data);
+  const int64_t missing = DiskPlan::Of(/*log_disk_bytes=*/0, data_bytes, room).missing;
+  if (missing == 0) return absl::OkStatus();
+  return absl::ResourceExhaustedError(absl::StrCat(
+      "a backup in '", dir, "' would fill the volume of data_dir, which needs ",
+      (missing >> 10) + 1,
+      " KiB more; remove older backups, or choose another volume. No backup was made"));
+}
+
 void DiskBudget::Enforce() {
   enforced_ = true;
   stored_hold_ = FlushHold::Decode(storage_.ReadMeta().value_or(MetaMap{})[FlushHold::kMetaName]);
@@ -124,7 +149,7 @@ absl::Status DiskBudget::OnSnapshotGrew(size_t bytes) {
 }
 
 StorageRoom DiskBudget::Measure() {
-  data_bytes_ = DataBytes();
+  data_bytes_ = NextSnapshotBytes(data_);
   measured_at_ = log_.quota().taken();
   const auto unpersisted = static_cast<int64_t>(log_.back_pressure().backlog_bytes);
   StorageRoom room = storage_.MeasureRoom();
@@ -182,16 +207,6 @@ void DiskBudget::Grant() {
     end = std::min(end, checkpoint_at_ + plan_.limit);
   }
   log_.GrantQuota(warning, end);
-}
-
-int64_t DiskBudget::DataBytes() const {
-  size_t bytes = 0;
-  for (size_t shard_id = 0; shard_id < data_.shards(); ++shard_id) {
-    bytes += data_.Read(shard_id, [](const Shard& shard) {
-      return shard.bytes().cells + shard.cells() * kRecordOverheadBytes;
-    });
-  }
-  return static_cast<int64_t>(bytes);
 }
 
 }  // namespace vigil::engine

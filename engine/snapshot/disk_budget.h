@@ -22,6 +22,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "absl/status/status.h"
 #include "engine/keyspace/data_set.h"
@@ -59,6 +60,10 @@ struct DiskPlan {
   int64_t missing = 0;  // The space that the volume lacks. If positive, the volume is low.
   bool held = false;    // A recent flush postpones snapshots that nobody has asked for.
 };
+
+// Returns kResourceExhausted if a backup in `dir` would make the storage's volume low, at once or
+// when the backup no longer shares files with the storage. Thread-safe.
+absl::Status CheckBackupFits(const DataSet& data, Storage& storage, const std::string& dir);
 
 class DiskBudget {
  public:
@@ -99,7 +104,6 @@ class DiskBudget {
   std::optional<DiskPlan::Flushed> UpdateHold(const StorageRoom& room);
   absl::Status StoreHold();
   void Grant();
-  int64_t DataBytes() const;
 
   const DataSet& data_;
   Log& log_;

@@ -141,6 +141,10 @@ class Storage {
   virtual absl::Status Backup(const std::string& dir, const MetaMap& labels, TaskRegistry& tasks,
                               const Limit& limit) = 0;
 
+  // Returns by how many bytes backups would reduce the space that this storage can use or free, if
+  // one more were made in `dir`. Returns 0 if `dir` is on another volume.
+  virtual int64_t BackupBytes(const std::string& /*dir*/) { return 0; }
+
   // Preserves the current, damaged files for an operator, replacing any files that were preserved
   // earlier. Call it after BeginStaging. Errors:
   //   kResourceExhausted   keeping the files would leave no room for the new data

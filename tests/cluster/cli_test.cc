@@ -195,6 +195,11 @@ TEST_F(Cli, SteersAGroupAndRecoversIt) {
   group.Close(second);
   Node& survivor = *group.live(first);
   ASSERT_TRUE(Eventually([&] { return survivor.admin().Recover({.dry_run = true}).ok(); }));
+  const std::filesystem::path backup = folder_.path() + "/backup-2001-01-01T000000.000Z";
+  create_directory(backup);
+  EXPECT_THAT(Run({"backup", folder_.path(), "--keep", "1", "--node", name(first)}),
+              Ends(0, "no backup was removed"));
+  EXPECT_TRUE(exists(backup));
   EXPECT_THAT(Run({"recover", "--dry-run"}), Ends(0, "may be missing"));
   EXPECT_THAT(Run({"recover"}), Ends(2, "--yes"));
   EXPECT_EQ(survivor.status().members.size(), 3u);

@@ -154,6 +154,13 @@ absl::Status RemoveOlderBackups(const fs::path& newest, size_t keep) {
   return absl::OkStatus();
 }
 
+// Returns true if the node is a master with a quorum, or follows one. Otherwise its data may be
+// outdated.
+bool HasMaster(const NodeStatus& node) {
+  return node.unavailable_reason.empty() &&
+         (node.role.role == NodeRole::kMaster || (node.linked && !node.syncing));
+}
+
 // Makes a backup that is named after the current time, and removes the oldest ones. It gets that
 // name only when it is verified, so a bad backup never displaces a good one.
 Answer MakeDatedBackup(Client& client, const Arguments& arguments) {
@@ -163,6 +170,8 @@ Answer MakeDatedBackup(Client& client, const Arguments& arguments) {
         " is not a directory; create it, and run this command on the node's machine");
   const fs::path dated =
       fs::path(arguments.path) / absl::FormatTime(kDatedBackup, absl::Now(), absl::UTCTimeZone());
+  const absl::StatusOr<NodeStatus> node = client.status(arguments.node);
+  if (!node.ok()) return node.status();
   Arguments single = arguments;
   single.keep = 0;
   single.path = dated.string() + kUnverified;
@@ -171,7 +180,10 @@ Answer MakeDatedBackup(Client& client, const Arguments& arguments) {
   if (done.ok()) done = Yes(RenameDurably(single.path, dated));
   if (!done.ok()) return done;
   std::cout << "kept as " << dated.string() << "\n";
-  return Yes(RemoveOlderBackups(dated, arguments.keep));
+  if (HasMaster(*node)) return Yes(RemoveOlderBackups(dated, arguments.keep));
+  std::cout << "no backup was removed, because " << node->server.node_id
+            << " is not in sync with a master\n";
+  return true;
 }
 
 struct NamedKind {

@@ -80,6 +80,10 @@ absl::Status Detach(Node& node, absl::Duration timeout);
 // read the disk.
 bool MayHaveWrites(const Node& node);
 
+// Like Admin::Backup, but leaves no room for later writes of `node`, which the caller is about to
+// close and remove. Runs on the caller's thread.
+absl::Status MakeFinalBackup(Node& node, const std::string& dir, const TaskOptions& work);
+
 // Says whether a data directory holds writes that a given node does not have on its own disk.
 enum class ExtraWrites {
   kNoLog,    // The directory has no log record at all.

@@ -194,7 +194,7 @@ absl::Status MakeDataDir(const Options& node, bool replaces, const LoadContext& 
   absl::Status status = LoadRedisFiles(**store, context);
   // Persist only the log. The server can write a checkpoint later, while it serves clients.
   if (status.ok()) status = (*store)->PersistLog();
-  if (status.ok()) status = (*store)->admin().Backup(scratch / "backup", work);
+  if (status.ok()) status = MakeFinalBackup(**store, scratch / "backup", work);
   if (!status.ok()) return status;
   WarnOfExcess(**store, node.max_memory, process);
   store->reset();

@@ -62,6 +62,7 @@ class DetachableStorage final : public Storage {
                       const Limit& limit) override {
     return Pass(&Storage::Backup, dir, labels, std::ref(tasks), limit);
   }
+  int64_t BackupBytes(const std::string& dir) override { return Pass(&Storage::BackupBytes, dir); }
   absl::Status BeginStaging(uint64_t begin_index, uint64_t seed) override {
     return Pass(&Storage::BeginStaging, begin_index, seed);
   }

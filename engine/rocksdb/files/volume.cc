@@ -1,8 +1,12 @@
 #include "engine/rocksdb/files/volume.h"
 
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <filesystem>
 
 #include "absl/strings/str_cat.h"
 #include "engine/storage/storage.h"
@@ -38,6 +42,20 @@ uint64_t VolumeUnitBytes(const std::string& dir) {
   constexpr int64_t kUnitBytesMin = 64 << 10;
   return static_cast<uint64_t>(
       std::clamp(BytesOfVolume(dir).all / 64, kUnitBytesMin, StorageRoom::kUnitBytesMax));
+}
+
+Proximity ProximityOf(const std::string& new_path, const std::string& dir) {
+  const std::filesystem::path path = new_path.substr(0, new_path.find_last_not_of('/') + 1);
+  const std::string here = dir + "/.";
+  const std::string there = path.parent_path() / ".";
+  struct stat ours = {};
+  struct stat theirs = {};
+  if (stat(here.c_str(), &ours) != 0 || stat(there.c_str(), &theirs) != 0 ||
+      ours.st_dev != theirs.st_dev)
+    return Proximity::kElsewhere;
+  // Renaming "." always fails, but Linux first checks that both paths are on one mount.
+  const bool crosses_mounts = std::rename(here.c_str(), there.c_str()) != 0 && errno == EXDEV;
+  return crosses_mounts ? Proximity::kSameVolume : Proximity::kSameMount;
 }
 
 int64_t Volume::FreeBytes() const { return BytesOfVolume(dir_).free - kReserveUnits * unit_bytes_; }

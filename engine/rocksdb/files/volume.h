@@ -30,6 +30,11 @@ namespace vigil::engine {
 // Returns the size of a unit for the volume that holds `dir`.
 uint64_t VolumeUnitBytes(const std::string& dir);
 
+// Where a new file would lie, as seen from an existing directory. Hard links fail between two mounts,
+// even of one volume.
+enum class Proximity { kSameMount, kSameVolume, kElsewhere };
+Proximity ProximityOf(const std::string& new_path, const std::string& dir);
+
 class Volume {
  public:
   explicit Volume(const std::string& dir)

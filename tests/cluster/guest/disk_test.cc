@@ -247,6 +247,28 @@ TEST(GuestDisk, PersistLogDoesNotWaitForSpace) {
   });
 }
 
+TEST(GuestDisk, ABackupThatWouldFillTheVolumeIsRefused) {
+  InSandbox([](const std::string& folder) {
+    const std::string volume = folder + "/volume";
+    MountVolume(volume, 32);
+    const auto node = Node::Open({.data_dir = volume + "/data"}).value();
+    const auto rewrite_keys = [&] {
+      for (int i = 0; i < 256; ++i)
+        Require(node->Set(absl::StrCat(i), std::string(16 << 10, 'v')).status());
+      Require(node->admin().Checkpoint());
+    };
+    absl::Status made;
+    int attempts = 0;
+    while (made.ok()) {
+      rewrite_keys();
+      made = node->admin().Backup(absl::StrCat(volume, "/backup", ++attempts));
+    }
+    Require(attempts > 2 && absl::StrContains(made.message(), "would fill"), made.ToString());
+    rewrite_keys();
+    Require(node->admin().Backup(folder + "/elsewhere"));
+  });
+}
+
 // It has not run out of blocks, only of its reserve.
 TEST(GuestDisk, AMasterWhoseVolumeIsLowIsReplacedAndReturns) {
   InSandbox([](const std::string& folder) {

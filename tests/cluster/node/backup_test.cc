@@ -80,6 +80,13 @@ TEST_F(NodeBackup, ItsTimeOutlastsARestartButIsNotRestored) {
   EXPECT_EQ(Node::Open(restored).value()->status().last_backup, std::nullopt);
 }
 
+TEST_F(NodeBackup, IsRefusedOnANodeThatHasNeverSynced) {
+  LiveNode empty(NewGroup(3)[0]);
+  ASSERT_TRUE(empty.status().ok()) << empty.status();
+  EXPECT_EQ(empty->admin().Backup(Dir("backup")).code(), absl::StatusCode::kUnavailable);
+  EXPECT_FALSE(std::filesystem::exists(Dir("backup")));
+}
+
 TEST_F(NodeBackup, AGroupBeginsAgainFromOneRestoredMember) {
   std::map<std::string, std::string> data;
   {

@@ -22,6 +22,8 @@
 #include "vigil/internal/config/option_files.h"
 #include "vigil/internal/log_history.h"
 #include "vigil/internal/node/node_admin.h"
+#include "vigil/internal/node/node_impl.h"
+#include "vigil/internal/server_node.h"
 #include "vigil/internal/tasks/blocking_task.h"
 #include "vigil/internal/tasks/callback_gate.h"
 #include "vigil/internal/watch/change_cursor.h"
@@ -193,9 +195,15 @@ absl::Status NodeAdminImpl::Backup(const std::string& dir, const TaskOptions& op
   const std::string to = AbsolutePath(dir);
   const Limit limit = Limit::In(options.timeout, options.cancel);
   engine::Engine& engine = *parts_.engine;
-  const absl::Status made =
-      parts_.backups.Do(limit, std::bind_front(BackUpEngine, std::ref(engine), to),
-                        /*undo=*/std::bind_front(Remove, to));
+  // A node that has only unloaded its data for a full sync still has them on its disk.
+  const bool has_data = parts_.presence->HasData() || (engine.loading() && engine.last_index() > 0);
+  if (!has_data && !engine.memory_only()) return parts_.presence->NoData();
+  const auto back_up = [&engine, to](const Limit& until) {
+    const absl::Status room = engine.CheckRoomForBackup(to, until);
+    return room.ok() ? BackUpEngine(engine, to, until) : room;
+  };
+  const absl::Status made = parts_.backups.Do(limit, back_up,
+                                              /*undo=*/std::bind_front(Remove, to));
   // The time of the backup is recorded only now, when the backup can no longer be undone. The
   // backup is valid even if the time cannot be recorded because the node's own disk is full or has
   // failed. The node's status reports such a disk anyway.
@@ -205,6 +213,11 @@ absl::Status NodeAdminImpl::Backup(const std::string& dir, const TaskOptions& op
   };
   parts_.backups.Do(Limit::In(absl::Seconds(1), options.cancel), record).IgnoreError();
   return made;
+}
+
+absl::Status MakeFinalBackup(Node& node, const std::string& dir, const TaskOptions& work) {
+  return BackUpEngine(*PartsOf(node).engine, AbsolutePath(dir),
+                      Limit::In(work.timeout, work.cancel));
 }
 
 std::optional<absl::Time> LastBackupOf(const engine::Engine& engine) {
