@@ -17,7 +17,10 @@ constexpr std::string_view kMetaName = "member";
 constexpr char kRestoredMeta[] = "from_backup";
 constexpr std::string_view kAllSynced = "-";
 constexpr char kGroupLabel[] = "group";
+// Version 0.5 restores any backup with kStateLabel, whatever its protocol. So a backup that 0.5
+// would misread has its state under another label.
 constexpr char kStateLabel[] = "member_state";
+constexpr char kNewerStateLabel[] = "member_state_2";
 
 bool IsPrivate(const Identity& identity) { return identity.group.empty(); }
 
@@ -270,15 +273,19 @@ absl::StatusOr<engine::MetaMap> BackupLabels(const engine::Engine& engine) {
   const absl::StatusOr<MemberState> state = DecodeMemberState(bytes);
   if (!state.ok()) return state.status();
   const std::string group = state->group == kUnnamed ? "" : state->group;
-  return engine::MetaMap{{kGroupLabel, group}, {kStateLabel, bytes}};
+  const bool is_newer = state->configurations.newest().protocol > kOldestProtocol;
+  return engine::MetaMap{{kGroupLabel, group}, {is_newer ? kNewerStateLabel : kStateLabel, bytes}};
 }
 
 absl::StatusOr<MemberState> FromBackupLabels(const engine::MetaMap& labels) {
-  const auto it = labels.find(kStateLabel);
+  const auto it = labels.find(labels.contains(kStateLabel) ? kStateLabel : kNewerStateLabel);
   if (it == labels.end()) {
     return absl::FailedPreconditionError("the backup names no group and node");
   }
-  return DecodeMemberState(it->second);
+  absl::StatusOr<MemberState> state = DecodeMemberState(it->second);
+  if (!state.ok() || state->configurations.newest().protocol <= kProtocol) return state;
+  return absl::FailedPreconditionError(
+      "the backup was made by a newer version of Vigil; use that version for it");
 }
 
 MemberState RestoredState(const MemberState& backed_up, const Identity& identity) {

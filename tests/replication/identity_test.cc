@@ -104,6 +104,20 @@ TEST_F(MemberIdentity, AnOldProtocolIsRefusedUnlessThisVersionHasReplayedIt) {
   EXPECT_EQ(Open(Mine()).status(), refused);
 }
 
+TEST_F(MemberIdentity, NoVersionRestoresABackupOfANewerProtocol) {
+  RecordMembers();
+  MemberState state = *Open(Mine());
+  for (const uint32_t protocol : {kOldestProtocol, kProtocol, kProtocol + 1}) {
+    Configuration group = state.configurations.newest();
+    group.protocol = protocol;
+    state.configurations = group;
+    ASSERT_TRUE(SaveMemberState(*engine_, state).ok());
+    const engine::MetaMap labels = BackupLabels(*engine_).value();
+    EXPECT_EQ(FromBackupLabels(labels).ok(), protocol <= kProtocol);
+    EXPECT_EQ(labels.contains("member_state"), protocol == kOldestProtocol) << "0.5 needs it";
+  }
+}
+
 TEST_F(MemberIdentity, ARepairIsCompleteOnceTheMemberIsFormed) {
   EXPECT_FALSE(IsRepairComplete({}));
   MemberState state = *Open(Mine());
