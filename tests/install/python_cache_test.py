@@ -239,6 +239,21 @@ os._exit(0)
         programs.kill_hosts_in(self.directory)
         self.assertIsNone(self.open().redis().execute_command("CACHE.GETIFPRESENT", "c", "999"))
 
+    def test_too_many_kept_invalidations_clear_only_the_cache_with_the_most(self):
+        busy, quiet = (vigil.Cache(self.node, name, ack="disk", ttl=3600) for name in ("busy", "quiet"))
+        busy.set("0", "old"), quiet.set("0", "old"), quiet.set("kept", "v")
+        node = self.open(host_timeout=0.05)
+        programs.pause_host_in(self.directory)
+        with self.assertLogs("vigil") as logged:
+            for cache, keys in (vigil.Cache(node, "quiet"), 1), (vigil.Cache(node, "busy"), 2000):
+                for key in range(keys):
+                    self.assertRaises(vigil.OutcomeUnknownError, cache.invalidate, str(key))
+        self.assertIn("'busy' will be cleared", str(logged.output))
+        programs.kill_hosts_in(self.directory)
+        until(lambda: not os.listdir(self.directory / "data/invalidations"))
+        until(lambda: quiet.get_if_present("kept") == b"v")
+        self.assertEqual([busy.get_if_present("0"), quiet.get_if_present("0")], [None, None])
+
     def test_a_load_ends_with_its_process_although_a_child_lives_on(self):
         self.start_python("""
 def die():

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import collections
 import contextlib
 import logging
 import re
@@ -14,7 +15,7 @@ from ._journal import Journal
 from ._port import HOST_DOWN, REPLY_SECONDS, Port
 from ._waiting import BACK_OFF_SECONDS, POLL_SECONDS, When
 
-# If more invalidations than this are pending, the affected caches are cleared instead, because
+# If more invalidations than this are pending, the cache with the most is cleared instead, because
 # delivering the invalidations one by one would take seconds.
 _KEPT_MAX = 2000
 _ACK_MS = 20  # How long to wait for the group. After that, the host retries the invalidation itself.
@@ -59,11 +60,12 @@ class Outbox:
             if invalidation not in self._unsent and invalidation not in self._at_host:
                 self._journal.append(invalidation)
             self._unsent[invalidation] = object()
-            if len(self._unsent) + len(self._at_host) > _KEPT_MAX:
-                self._mark_all_unsent()
-                self._unsent = {(OF_CACHE, each[1]): object() for each in self._unsent}
-                self._journal.replace(self._unsent)
+            is_full = len(self._unsent) + len(self._at_host) > _KEPT_MAX
+            cleared = self._clear_fullest_cache() if is_full else None
             self._start(error)
+        if cleared is not None:
+            _log.warning("too many invalidations are queued, so the whole cache %r will be cleared",
+                         cleared.decode(errors="replace"))
 
     def flush(self) -> None:
         """Called before the process ends. Waits until the invalidations are sent, unless the journal has them all."""
@@ -73,6 +75,15 @@ class Outbox:
     def close(self) -> None:
         with self._mutex:
             self._journal.leave_to_host()
+
+    def _clear_fullest_cache(self):
+        """Replaces the invalidations of the cache that has the most by one clear. Returns the cache's name."""
+        self._mark_all_unsent()
+        [(cache, _)] = collections.Counter(each[1] for each in self._unsent).most_common(1)
+        others = {each: version for each, version in self._unsent.items() if each[1] != cache}
+        self._unsent = {**others, (OF_CACHE, cache): object()}
+        self._journal.replace(self._unsent)
+        return cache
 
     def _mark_all_unsent(self):
         while self._at_host:
