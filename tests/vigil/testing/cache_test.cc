@@ -336,18 +336,24 @@ TEST(CacheInAGroup, TheLastNodeAndAClientContinueAsLocalCaches) {
 }
 
 TEST(CacheInAGroup, CloseDeliversKeptInvalidationsOrReportsThem) {
-  Group group(3, InMemory([](Options& o) { o.close_timeout = absl::Seconds(30); }));
-  const int master = group.master(), connected = group.replicas()[0], last = group.replicas()[1];
-  const Pages on_master(group[master], "pages", kPatientCache);
+  Group group(3, InMemory([](Options& o) {
+                o.close_timeout =
+                    o.node_id == o.members[0].name ? absl::Seconds(2) : absl::Minutes(4);
+              }));
+  const int last = 0, returning = group.master() == 1 ? 2 : 1, other = 3 - returning;
+  const Pages on_master(group[group.master()], "pages", kPatientCache);
   ASSERT_TRUE(on_master.Set("k", "old").ok());
-  // A Set that fails is kept as an invalidation.
-  const CacheEntryOptions invalid{.ttl = absl::Seconds(-1)};
-  ASSERT_FALSE(Pages(group[connected], "pages").Set("k", "new", invalid).ok());
-  EXPECT_EQ(group[connected].Close(), absl::OkStatus());
+  group.Isolate(returning);
+  const Pages cut_off(group[returning], "pages", {.timeout = absl::Milliseconds(10)});
+  ASSERT_TRUE(
+      Eventually([&] { return ReasonOf(cut_off.Invalidate("k").status()) == Reason::kNoQuorum; }));
+  group.Heal();
+  EXPECT_EQ(group[returning].Close(), absl::OkStatus());
   EXPECT_FALSE(Has(on_master, "k", "old"));
 
-  group.Kill(master);
-  ASSERT_FALSE(Pages(group[last], "pages").Set("k", "new", invalid).ok());
+  group.Kill(other);
+  // A Set that fails is kept as an invalidation.
+  ASSERT_FALSE(Pages(group[last], "pages").Set("k", "new", {.ttl = absl::Seconds(-1)}).ok());
   EXPECT_TRUE(absl::IsUnavailable(group[last].Close()));
   EXPECT_TRUE(Eventually(
       [&] { return group.log(last).find("closing with invalidations") != std::string::npos; }));

@@ -36,7 +36,8 @@ KeyName InCacheDatabase(std::string_view key) { return {key, {engine::kCacheData
 
 }  // namespace
 
-// The timer resends the invalidations, as at any other time.
+// The timer resends the invalidations, as at any other time. A missing quorum does not end the
+// wait, because the group may be back before this process has noticed.
 absl::Status CacheService::Drain(absl::Duration timeout) {
   const MonoTime deadline = SystemClock().Mono() + timeout;
   uint64_t last = 0;
@@ -54,7 +55,7 @@ absl::Status CacheService::Drain(absl::Duration timeout) {
         if (!core_.HasUnacknowledged(last)) return;
         if (timer_.was_refused) break;
       }
-      if (SystemClock().Mono() >= deadline || !backend.CheckDeliverable().ok()) break;
+      if (SystemClock().Mono() >= deadline) break;
     }
     drained = absl::UnavailableError(
         "closing with invalidations of caches that the group has not confirmed. The old values may "
