@@ -64,8 +64,10 @@ std::vector<ConfigurationChange> Autopilot::Propose(const Configuration& members
         return !IsConnected(member) && DownFor(member, now) <= options_.link_timeout;
       });
   const bool gives_votes = (!awaits || watched_ || members.size() > 1) && !may_be_replaced;
+  bool has_spare = false;
   for (const auto& [link, node] : links_) {
     if (!node.opened.autopilot || node.leaving || members.Find(node.id) != nullptr) continue;
+    has_spare = true;
     if (KeepsUp(link, now) && gives_votes) propose(Promotion(members, node, now), node);
     if (awaits) propose({.kind = ChangeRequest::Kind::kAddReader, .name = node.name}, node);
   }
@@ -76,9 +78,15 @@ std::vector<ConfigurationChange> Autopilot::Propose(const Configuration& members
     if (DownFor(member, now) >= options_.autopilot->remove_after)
       propose({.kind = ChangeRequest::Kind::kRemove, .name = member.name}, member);
   }
+  // At min_members all closing nodes stop waiting (AwaitsRemoval), and they may be the only voters.
+  // So the last removal waits until each spare has its vote. After a change of master, it also gives
+  // the spares time to reconnect.
+  const bool is_last = members.size() == options_.autopilot->min_members + 1;
   for (const auto& [link, node] : links_) {
-    if (node.leaving && members.Find(node.id) != nullptr)
-      propose({.kind = ChangeRequest::Kind::kRemove, .name = node.name}, node);
+    if (!node.leaving || members.Find(node.id) == nullptr) continue;
+    const bool is_new_link = now - master_.replicas().at(node.id).linked_at < options_.link_timeout;
+    if (is_last && (is_new_link || (has_spare && members.size() < kMembersMax))) continue;
+    propose({.kind = ChangeRequest::Kind::kRemove, .name = node.name}, node);
   }
   return changes;
 }

@@ -343,6 +343,16 @@ TEST_F(OnAutopilot, ALeavingMemberLosesItsVoteForGoodButNotBelowMinMembers) {
   EXPECT_EQ(appended_.size(), changes);
 }
 
+TEST_F(OnAutopilot, TheLastRemovalOfALeavingMemberWaitsForTheSpares) {
+  Follow("d");
+  ASSERT_EQ(RunUntil(2'000, {"b", "c", "d"}), "abcd");
+  Follow("e");
+  Follow("f");
+  leaving_ = "bcd";
+  EXPECT_EQ(RunUntil(2'900, {"b", "c", "d", "e", "f"}), "abcd");
+  EXPECT_EQ(RunUntil(5'000, {"b", "c", "d", "e", "f"}), "aef");
+}
+
 TEST_F(OnAutopilot, AClosingNodeWaitsOnlyIfItsRemovalIsPossible) {
   const auto waits = [&](const std::string& name, int min_members, const std::string& up) {
     return AwaitsRemoval(IdOf(name), a->configuration(), {.min_members = min_members},
