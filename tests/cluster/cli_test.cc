@@ -222,6 +222,12 @@ TEST_F(Cli, KeepsTheLastBackupsAndRemovesNoneAfterAFailure) {
   EXPECT_THAT(Run({"backup", folder, "--keep", "2", "--node", "a"}),
               AllOf(Ends(0, "intact"), Ends(0, "kept as")));
   EXPECT_TRUE(!exists(oldest) && exists(older) && exists(foreign) && !exists(leftover));
+
+  LiveGroup lost(1);
+  ASSERT_EQ(lost.master().admin().Backup(oldest), absl::OkStatus());
+  EXPECT_THAT(Run({"backup", folder, "--keep", "1", "--node", "a"}), Ends(0, "an earlier group"));
+  EXPECT_TRUE(exists(oldest));
+  EXPECT_EQ(std::distance(std::filesystem::directory_iterator(folder), {}), 3);
 }
 
 TEST_F(Cli, BacksUpVerifiesAndRestores) {

@@ -131,7 +131,8 @@ absl::Status FileError(const fs::path& path, const std::error_code& error) {
 
 // Removes the oldest dated backups beside `newest`, leaving `keep` in all. `newest` is kept even if
 // the clock was set back. Also removes the unverified backups that earlier runs have left.
-absl::Status RemoveOlderBackups(const fs::path& newest, size_t keep) {
+// Spares the backups of another data set than `lineage`, because the group may have lost that one.
+absl::Status RemoveOlderBackups(const fs::path& newest, size_t keep, const std::string& lineage) {
   std::set<fs::path, std::greater<>> others;
   std::error_code error;
   for (const auto& each : fs::directory_iterator(newest.parent_path(), error)) {
@@ -147,6 +148,10 @@ absl::Status RemoveOlderBackups(const fs::path& newest, size_t keep) {
   size_t count = 1;
   for (const fs::path& other : others) {
     if (other.extension() != kUnverified && ++count <= keep) continue;
+    if (const auto backup = VerifyBackup(other); backup.ok() && backup->lineage != lineage) {
+      std::cout << other.string() << " is of an earlier group; remove it by hand\n";
+      continue;
+    }
     fs::remove_all(other, error);
     if (error) return FileError(other, error);
     std::cout << "removed " << other.string() << "\n";
@@ -180,7 +185,7 @@ Answer MakeDatedBackup(Client& client, const Arguments& arguments) {
   if (done.ok()) done = Yes(RenameDurably(single.path, dated));
   if (!done.ok()) return done;
   std::cout << "kept as " << dated.string() << "\n";
-  if (HasMaster(*node)) return Yes(RemoveOlderBackups(dated, arguments.keep));
+  if (HasMaster(*node)) return Yes(RemoveOlderBackups(dated, arguments.keep, node->lineage));
   std::cout << "no backup was removed, because " << node->server.node_id
             << " is not in sync with a master\n";
   return true;
