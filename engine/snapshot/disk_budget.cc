@@ -101,6 +101,9 @@ absl::Status CheckBackupFits(const DataSet& data, Storage& storage, const std::s
   StorageRoom room = storage.MeasureRoom();
   // Plan for the time when the storage has dropped its present log.
   room.free_bytes += std::exchange(room.log_bytes, 0) - backup_bytes;
+  // The free space swings by a few units, because tables and write-ahead logs are deleted only
+  // as a whole. This measurement may be from the best moment, and the plan must hold at the worst.
+  room.free_bytes -= 4 * room.unit_bytes;
   const int64_t data_bytes = data.unloaded() ? room.snapshot_bytes : NextSnapshotBytes(data);
   const int64_t missing = DiskPlan::Of(/*log_disk_bytes=*/0, data_bytes, room).missing;
   if (missing == 0) return absl::OkStatus();
