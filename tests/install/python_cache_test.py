@@ -26,7 +26,7 @@ from programs import until
 
 vigil = programs.import_vigil()
 backends = importlib.import_module("vigil.django")
-logging.getLogger("vigil").disabled = True
+logging.getLogger("vigil").setLevel(logging.CRITICAL)
 
 
 def random_price(item, size="small"):
