@@ -109,8 +109,6 @@ bool StatusPublisher::UpdateStatus(const ReplicationCore& core, const DroppedCou
       .refusal = core.is_master() ? "" : replica.refusal(),
       .replicas = ReplicasOf(core),
       .change_waits_for = core.change_waits_for(),
-      .replicas_needed = core.options().min_replicas_to_write,
-      .lacks_replicas = core.lacks_replicas(),
       .strict = core.is_strict(),
       .check = replica.self_check().report(),
       .upgrade_holds = core.upgrade_holds()};

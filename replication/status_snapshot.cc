@@ -77,9 +77,7 @@ void StatusSnapshot::StoreTerms() {
                 .unreplicated = unreplicated_,
                 .good_replicas = status_.good_replicas,
                 .replicas_needed = replicas_needed_,
-                .lacks_replicas = status_.replicas_needed == replicas_needed_
-                                      ? status_.lacks_replicas
-                                      : status_.good_replicas < replicas_needed_,
+                .lacks_replicas = status_.good_replicas < replicas_needed_,
                 .strict = status_.strict});
 }
 

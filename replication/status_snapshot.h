@@ -45,8 +45,6 @@ struct ReplicatorStatus {
   // replica: the nodes chained to it.
   std::vector<std::pair<Member, ReplicaProgress>> replicas;
   std::string change_waits_for;  // why a change of members has not begun yet
-  int replicas_needed = 0;       // The core's current min_replicas_to_write.
-  bool lacks_replicas = false;   // True if writes are refused because of `replicas_needed`.
   bool strict = true;            // True if the group guarantees that quorum writes survive.
   CheckReport check = {};
   std::vector<UpgradeHold> upgrade_holds = {};
@@ -58,10 +56,9 @@ struct WriteTerms {
   Epoch epoch;  // The epoch in which this node accepts writes, or {} if it accepts none.
   UnreplicatedFrom unreplicated;
   int good_replicas = 0;
-  int replicas_needed = 0;  // min_replicas_to_write
-  // True if there are too few good replicas, and a new master's grace period is over.
-  bool lacks_replicas = false;
-  bool strict = true;  // True if the group guarantees that quorum writes survive.
+  int replicas_needed = 0;      // min_replicas_to_write
+  bool lacks_replicas = false;  // True if there are too few good replicas.
+  bool strict = true;           // True if the group guarantees that quorum writes survive.
 };
 
 class StatusSnapshot {

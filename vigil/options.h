@@ -214,10 +214,9 @@ struct Options {
   // master that is cut off soon stops accepting writes that would be lost. A replica is good if it
   // has finished its sync, was heard from within min_replicas_max_lag, and has not closed its
   // connection. A higher number protects more writes, but fewer failed replicas then stop all
-  // writes. A new master does not enforce the limit until it has had enough good replicas once, or
-  // until min_replicas_max_lag has passed. Read replicas do not count. Range: 0 (off) to one less
-  // than the number of members, or to 6 with `join`. SetOptions accepts any number on a node that
-  // is alone.
+  // writes. As in Redis, a new master refuses writes until enough replicas have connected. Read
+  // replicas do not count. Range: 0 (off) to one less than the number of members, or to 6 with
+  // `join`. SetOptions accepts any number on a node that is alone.
   int min_replicas_to_write = 0;
 
   // A replica that was silent for longer than this is not good. With a shorter time, a master that

@@ -11,7 +11,6 @@ MasterCore::MasterCore(const Configuration& configuration, NodeId self, const Ep
     : self_(self),
       configuration_(configuration),
       first_index_(first_index),
-      begun_(now),
       point_{.epoch = epoch},
       // The epoch record does not count as an unreplicated write. Otherwise a limit of one
       // unreplicated operation would reject the first write.
@@ -185,14 +184,6 @@ int MasterCore::GoodReplicas(MonoTime now, absl::Duration max_lag) const {
     return replica.formed && now - replica.heard <= max_lag &&
            (Votes(each.first) || all_may_be_good_);
   }));
-}
-
-bool MasterCore::LacksReplicas(int needed, absl::Duration max_lag, MonoTime now) {
-  if (GoodReplicas(now, max_lag) >= needed) {
-    had_enough_ = true;
-    return false;
-  }
-  return had_enough_ || now - begun_ > max_lag;
 }
 
 uint64_t MasterCore::OfThisEpoch(uint64_t index) const { return index < first_index_ ? 0 : index; }

@@ -109,9 +109,6 @@ class MasterCore {
   // and were heard from within `max_lag`.
   int GoodReplicas(MonoTime now, absl::Duration max_lag) const;
   void CountReadReplicasAsGood() { all_may_be_good_ = true; }
-  // True if there are fewer than `needed` good replicas. A new master has a grace period of
-  // `max_lag` to reach that number for the first time.
-  bool LacksReplicas(int needed, absl::Duration max_lag, MonoTime now);
 
   // Returns the last index that the replica `id` has acknowledged in this epoch.
   uint64_t HeldBy(NodeId id) const;
@@ -138,9 +135,7 @@ class MasterCore {
   const NodeId self_;
   Configuration configuration_;
   const uint64_t first_index_;
-  const MonoTime begun_;
   bool all_may_be_good_ = false;
-  bool had_enough_ = false;  // True once there have been enough good replicas.
   uint64_t local_held_ = 0;
   uint64_t local_durable_ = 0;
   CommitPoint point_;

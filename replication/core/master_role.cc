@@ -18,7 +18,8 @@ MasterRole::MasterRole(const Options& options, MemberState& state, const Promote
       check_(options, state, core_, now),
       interim_(promotion.interim),
       preferred_(promotion.preferred),
-      witnessed_(promotion.witnessed) {
+      witnessed_(promotion.witnessed),
+      lacks_replicas_(options.min_replicas_to_write > 0) {
   if (options.autopilot && options.await_witness) core_.CountReadReplicasAsGood();
 }
 
@@ -72,9 +73,8 @@ void MasterRole::OnTick(MonoTime now, Actions& actions) {
 }
 
 void MasterRole::CountReplicas(MonoTime now, Actions& actions) {
-  const absl::Duration max_lag = options_.min_replicas_max_lag;
-  good_replicas_ = core_.GoodReplicas(now, max_lag);
-  const bool lacks = core_.LacksReplicas(options_.min_replicas_to_write, max_lag, now);
+  good_replicas_ = core_.GoodReplicas(now, options_.min_replicas_max_lag);
+  const bool lacks = good_replicas_ < options_.min_replicas_to_write;
   if (lacks == std::exchange(lacks_replicas_, lacks)) return;
   actions.push_back(Report{
       .warning = lacks,
@@ -131,6 +131,8 @@ void MasterRole::OnAck(LinkId link, const ReplicaAck& ack, uint64_t last, MonoTi
   Follower& replica = links_.at(link);
   replica.leaving = ack.leaving;
   core_.OnAck(replica.id, ack, now);
+  // Resume writes without waiting for a tick, which would prolong every failover.
+  if (lacks_replicas_) CountReplicas(now, actions);
   if (ack.epoch == core_.epoch()) RequestReadIndex(link, ack.read, last, actions);
 }
 

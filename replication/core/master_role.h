@@ -89,7 +89,7 @@ class MasterRole {
   const bool witnessed_;
   bool isolated_ = false;
   int good_replicas_ = 0;
-  bool lacks_replicas_ = false;
+  bool lacks_replicas_;
 };
 
 }  // namespace vigil::replication

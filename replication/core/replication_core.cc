@@ -219,11 +219,9 @@ void ReplicationCore::On(const OptionsChanged& event, MonoTime now) {
     replica_.OnStalled(now);
     if (master_) master_->RefreshRecentHeartbeats(2 * options_.heartbeat, now);
   }
-  // Apply a new min_replicas_to_write without waiting for a tick. Count with the old value first,
-  // to end the grace period of a new master that already had enough replicas.
+  // Apply a new min_replicas_to_write without waiting for a tick.
   const bool recount =
       master_ && event.options.min_replicas_to_write != options_.min_replicas_to_write;
-  if (recount) master_->CountReplicas(now, actions_);
   options_ = event.options;
   if (recount) master_->CountReplicas(now, actions_);
   replica_.OnOptionsChanged();

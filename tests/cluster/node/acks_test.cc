@@ -72,8 +72,8 @@ TEST(NodeAcks, AMasterWithoutEnoughReplicasRefusesWrites) {
                              o.sentinel.failover_timeout = absl::Seconds(30);
                            }});
   Node& master = group[group.master()];
-  ASSERT_TRUE(master.Set("k", "v").ok()) << "a new one has time to get them";
   ASSERT_TRUE(Eventually([&] { return master.status().good_replicas == 2; }));
+  ASSERT_TRUE(master.Set("k", "v").ok());
   for (int i : group.replicas()) group.Stop(i);
   absl::Status refused;
   ASSERT_TRUE(Eventually([&] {

@@ -198,25 +198,6 @@ TEST(MasterCore, AReplicaThatReturnsFromSilenceAndContinuesIsStillGood) {
   EXPECT_EQ(master.GoodReplicas(At(3), kLag), 1);
 }
 
-TEST(MasterCore, ANewMasterHasTimeToGetItsReplicasOnce) {
-  constexpr absl::Duration kLag = absl::Seconds(10);
-  EXPECT_FALSE(MasterOf(3).LacksReplicas(0, kLag, At(1 << 30)));
-  MasterCore master = MasterOf(3);
-  EXPECT_FALSE(master.LacksReplicas(1, kLag, At(10000)));
-  EXPECT_TRUE(master.LacksReplicas(1, kLag, At(10001)));
-  master.OnLinked(IdOf("b"), At(10002));
-  master.OnAck(IdOf("b"), Held(20), At(10002));
-  EXPECT_FALSE(master.LacksReplicas(1, kLag, At(10002)));
-  EXPECT_TRUE(master.LacksReplicas(2, kLag, At(10002)));
-
-  MasterCore quick = MasterOf(3);
-  quick.OnLinked(IdOf("b"), At(5));
-  quick.OnAck(IdOf("b"), Held(20), At(5));
-  EXPECT_FALSE(quick.LacksReplicas(1, kLag, At(6)));
-  quick.OnUnlinked(IdOf("b"));
-  EXPECT_TRUE(quick.LacksReplicas(1, kLag, At(7))) << "the time is used up";
-}
-
 TEST(MasterCore, IsIsolatedWhenLessThanACommitQuorumResponds) {
   constexpr absl::Duration kTimeout = absl::Milliseconds(500);
   MasterCore master = MasterOf(5);

@@ -11,8 +11,8 @@ namespace {
 // "a" is the master of epoch 2, which begins at index 11.
 struct TestMaster : TestMember {
   explicit TestMaster(const Options& options = {}) : TestMember("a", options) { BecomeMaster(); }
-  void Acked(LinkId link, uint64_t index) {
-    Receive(link, ReplicaAck{E(2), index, index, /*formed=*/true});
+  Actions Acked(LinkId link, uint64_t index) {
+    return Receive(link, ReplicaAck{E(2), index, index, /*formed=*/true});
   }
   bool Linked(const std::string& name) const {
     return (*this)->master()->replicas().at(IdOf(name)).linked;
@@ -491,21 +491,25 @@ TEST(Mastering, AStalledMasterDoesNotTimeOutItsReplicas) {
   EXPECT_EQ(Find<CloseLink>(core.TickAt(6001))->link, 1u);
 }
 
-TEST(Mastering, SaysWhenItHasTooFewReplicasAndWhenEnoughAgain) {
+TEST(Mastering, ANewMasterLacksReplicasUntilTheyAcknowledge) {
   TestMaster core({.min_replicas_to_write = 1});
+  EXPECT_TRUE(core->lacks_replicas());
+  core.Receive(1, HelloOf("b"));
   core.Step(Ticked{});
-  EXPECT_FALSE(core->lacks_replicas()) << "it has just begun";
-  EXPECT_TRUE(Find<Report>(core.TickAt(10001))->warning);
+  EXPECT_TRUE(core->lacks_replicas());
+  core.Acked(1, 10);
+  EXPECT_FALSE(core->lacks_replicas()) << "before the next tick";
+  EXPECT_EQ(core->good_replicas(), 1);
+}
+
+TEST(Mastering, SaysWhenItHasEnoughReplicasAndWhenTooFew) {
+  TestMaster core({.min_replicas_to_write = 1});
+  core.Receive(1, HelloOf("b"));
+  EXPECT_FALSE(Find<Report>(core.Acked(1, 10))->warning);
+  core.Step(LinkClosed{1, "closed"});
+  EXPECT_TRUE(Find<Report>(core.Step(Ticked{}))->warning);
   EXPECT_TRUE(core->lacks_replicas());
   EXPECT_TRUE(core.Step(Ticked{}).empty()) << "reported once";
-  core.Receive(1, HelloOf("b"));
-  core.Acked(1, 10);
-  EXPECT_FALSE(Find<Report>(core.Step(Ticked{}))->warning);
-  EXPECT_FALSE(core->lacks_replicas());
-  EXPECT_EQ(core->good_replicas(), 1);
-  core.Step(LinkClosed{1, "closed"});
-  core.Step(Ticked{});
-  EXPECT_TRUE(core->lacks_replicas());
   core.Fence(E(3));
   EXPECT_FALSE(core->lacks_replicas()) << "a replica lacks none";
 }

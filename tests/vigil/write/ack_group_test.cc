@@ -366,9 +366,9 @@ TEST(MinReplicas, AMasterWithTooFewReplicasRefusesWritesUntilTheyReturn) {
   EngineGroup group(options);
   group.Bootstrap();
   NodeWriters a(group[0]);
-  ASSERT_TRUE(Set(a, "k").ok()) << "a new master has time to get them";
   const auto good = [&] { return group[0].status().good_replicas; };
   ASSERT_TRUE(group.Eventually([&] { return good() == 2; }));
+  ASSERT_TRUE(Set(a, "k").ok());
   group.Separate();
   absl::Status refused;
   ASSERT_TRUE(group.Eventually([&] {
