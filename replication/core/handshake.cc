@@ -44,6 +44,8 @@ std::string RefusalOf(const Hello& hello, const HandshakeFacts& facts) {
     return absl::StrCat("the group knows '", hello.name, "' at ", recorded->address, ", not at ",
                         hello.address, ": open it there, or call MoveMember");
   }
+  if (!facts.refusal_when_alone.empty() && mine.configurations.newest().everybody().size() == 1)
+    return std::string(facts.refusal_when_alone);
   const auto is_sender = [&](const Member& node) {
     return node.id == hello.id || (node.name == hello.name && node.address == hello.address);
   };

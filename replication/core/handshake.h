@@ -22,6 +22,7 @@
 #ifndef VIGIL_REPLICATION_CORE_HANDSHAKE_H_
 #define VIGIL_REPLICATION_CORE_HANDSHAKE_H_
 
+#include <string_view>
 #include <variant>
 
 #include "replication/protocol/member_state.h"
@@ -57,6 +58,7 @@ struct HandshakeFacts {
   // lower epoch. Logs are compared by epoch first, so a joining node with records of the higher
   // epoch would then seem to have the newest log, whatever the group commits later.
   bool refuses_joining_nodes = false;
+  std::string_view refusal_when_alone = {};  // See Options::refusal_when_alone.
 };
 
 // True if the sender has this group's name, and holds no data of another lineage (Redis'

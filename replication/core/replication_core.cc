@@ -537,7 +537,8 @@ void ReplicationCore::OnHello(const MessageReceived& event, const Hello& hello, 
               .log_follows_staged = event.log_follows_staged,
               .acknowledged = master_ ? master_->core().HeldBy(hello.id) : 0,
               .may_move = master_ && master_->MayHaveMoved(hello),
-              .refuses_joining_nodes = master_ && master_->witnessed() && commit() == 0});
+              .refuses_joining_nodes = master_ && master_->witnessed() && commit() == 0,
+              .refusal_when_alone = options_.refusal_when_alone});
   if (const Refused* refused = std::get_if<Refused>(&answer)) {
     actions_.push_back(
         Report{.warning = true,

@@ -45,6 +45,9 @@ struct Options {
   // option, read replicas also count for min_replicas_to_write, and are removed when they have been
   // down for remove_after.
   bool await_witness = false;
+  // If not empty, this node refuses replicas while it is the only node of its group, and gives them
+  // this reason.
+  std::string refusal_when_alone = {};
   // True if this node is closing and will not return. The autopilot then takes the node's vote, and
   // gives it no new one. The node also avoids the master's role, as if its application were unhealthy.
   bool leaving = false;

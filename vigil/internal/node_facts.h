@@ -101,6 +101,8 @@ struct NodeRoute {
   uint64_t founded_ms = 0;
   // Whether other nodes can connect to this node. If they cannot, this node must not get a vote.
   bool accepts_calls = true;
+  // If not empty, the node refuses replicas with this reason while it is alone in its group.
+  std::string refusal_when_alone = {};
 
   friend bool operator==(const NodeRoute&, const NodeRoute&) = default;
 };
