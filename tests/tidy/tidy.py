@@ -214,7 +214,7 @@ class Tree:
         self.sources = {name: Source(root, name) for name in names}
         self.public_headers = self.closure("vigil/vigil.h") | self.closure("vigil/redis.h")
         self.public_headers |= self.closure("vigil/internal/hooks.h") | self.closure("vigil/internal/server_node.h")
-        self.public_headers |= self.closure("vigil/internal/log_history.h")
+        self.public_headers |= self.closure("vigil/internal/log_history.h") | self.closure("vigil/internal/kept_invalidations.h")
         self.public_headers |= self.closure("vigil/testing.h") | self.closure("vigil/c.h")
         self.public_headers |= self.closure("vigil/redis/aof.h") | self.closure("vigil/redis/follower.h")
         for name, source in self.sources.items():

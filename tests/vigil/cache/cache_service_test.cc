@@ -19,6 +19,7 @@
 #include "tests/support/fakes/manual_clock.h"
 #include "vigil/internal/cache/cache_call.h"
 #include "vigil/internal/cache/invalidating_write.h"
+#include "vigil/internal/kept_invalidations.h"
 #include "vigil/internal/write/log_position.h"
 #include "vigil/internal/write/transaction_impl.h"
 
@@ -191,6 +192,12 @@ class CacheInVirtualTime : public testing::Test {
   }
   void InvalidateInVain(const CacheKey& key) {
     InvalidatingWrite write(Ref(), KeyName(key).name);
+    EXPECT_FALSE(write.End(absl::UnavailableError("no master")).ok());
+  }
+  void SetInVain(const std::string& key, const std::string& value) {
+    const auto entry = service_->MakeEntry(*cache_, options_, {value}, node_.clock().Wall());
+    InvalidatingWrite write(Ref(), cache_->entry_prefix + key,
+                            std::make_shared<engine::CacheEntry>(entry.value()));
     EXPECT_FALSE(write.End(absl::UnavailableError("no master")).ok());
   }
   Outcome ClaimOnAnotherNode() {
@@ -537,6 +544,49 @@ TEST_P(CacheInvalidation, AnInvalidationDeliveredRightAfterAnObservationStillCou
 INSTANTIATE_TEST_SUITE_P(, CacheInvalidation, testing::Range(0, 3), [](const auto& scope) {
   return (std::array{"OfAKey", "OfATag", "OfTheCache"})[scope.param];
 });
+
+TEST_F(CacheInVirtualTime, AFailedSetIsServedUntilAnInvalidationOrMaxStaleness) {
+  node_.is_connected = false;
+  node_.confirmed = {};
+  for (const char* key : {"k", "here", "there"}) SetInVain(key, "set");
+  InvalidateInVain(CacheKey::OfEntry("c", "here"));
+  InvalidateOnAnotherNode(CacheKey::OfEntry("c", "there"));
+  EXPECT_EQ(Get("here"), "load 1");
+  EXPECT_EQ(Get("there"), "load 2");
+  node_.Pass(absl::Seconds(9));
+  EXPECT_EQ(Get(), "set");
+  node_.Pass(absl::Seconds(1));
+  EXPECT_EQ(Get(), "load 3");
+}
+
+TEST_F(CacheInVirtualTime, TooManyFailedSetsForgetTheOldestSetsAndClearNothing) {
+  node_.allowed.invalidation_bytes_max = 20'000;
+  for (const char* key : {"untouched", "deleted", "0", "99"}) Get(key);
+  node_.AnswerAll();
+  node_.is_connected = false;
+  InvalidateInVain(CacheKey::OfEntry("c", "deleted"));
+  SetInVain("deleted", "set");
+  for (int i = 0; i < 100; ++i) SetInVain(absl::StrCat(i), "set");
+  EXPECT_THAT(node_.warnings, ElementsAre(HasSubstr("are forgotten")));
+  node_.is_connected = true;
+  node_.Pass(absl::Seconds(1));
+  node_.AnswerAll();
+  EXPECT_EQ(Get("untouched"), "load 1");
+  EXPECT_EQ(Get("0"), "load 3");
+  EXPECT_EQ(Get("deleted"), "load 5");
+  EXPECT_EQ(Get("99"), "load 6");
+}
+
+TEST_F(CacheInVirtualTime, AFailedWriteIsListedAndJournaledWhileALaterWriteIsInFlight) {
+  const KeptInvalidations kept(service_);
+  kept.SetJournal([](const KeptInvalidation& failed) { return absl::InternalError(failed.name); });
+  const std::string key = cache_->entry_prefix + "k";
+  InvalidatingWrite first(Ref(), key), second(Ref(), key);
+  EXPECT_TRUE(kept.empty());
+  EXPECT_EQ(first.End(absl::UnavailableError("no master")).status().message(), "k");
+  EXPECT_FALSE(kept.empty());
+  EXPECT_EQ(kept.List().size(), 1u);
+}
 
 TEST_F(CacheInVirtualTime, TooManyUndeliveredInvalidationsClearOnlyTheCacheWithTheMost) {
   EXPECT_EQ(CacheLimits::OfNode({}, 512 << 20, 0).invalidation_bytes_max, 32u << 20);

@@ -335,10 +335,17 @@ void CacheCore::RemoveArrivedFills(const std::optional<LogEnd>& end) {
 
 // --- Invalidations
 
-Invalidation CacheCore::Invalidate(NamedCache& cache, std::string key) {
-  Invalidation invalidation{std::move(key), ++sequence_};
+Invalidation CacheCore::Invalidate(NamedCache& cache, std::string key, bool is_set) {
+  Invalidation invalidation{std::move(key), ++sequence_, is_set};
   invalidations_.Add(cache, invalidation);
   return invalidation;
+}
+
+void CacheCore::KeepValueOfSet(Fill value, const CacheLimits& limits) {
+  if (value.entry->encoded_bytes() > limits.max_value_bytes) return;
+  NoteChange(HashOfCacheKey(value.key));
+  value.is_stopgap = true;
+  pending_.Add(std::move(value), /*is_local=*/true, limits.pending_bytes_max);
 }
 
 void CacheCore::OnInvalidationAnswered(const Invalidation& invalidation,

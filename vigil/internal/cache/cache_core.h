@@ -139,7 +139,9 @@ class CacheCore {
   void OnFillsAnswered(absl::Span<const FillResult> results, uint64_t record, MonoTime mono);
 
   // --- Invalidations.
-  Invalidation Invalidate(NamedCache& cache, std::string key);
+  Invalidation Invalidate(NamedCache& cache, std::string key, bool is_set);
+  // Serves the value of a failed Set in this process, like the result of a load that is not sent.
+  void KeepValueOfSet(Fill value, const CacheLimits& limits);
   // `record` is the log position of the invalidation, or nullopt if the write failed.
   void OnInvalidationAnswered(const Invalidation& invalidation, std::optional<Position> record,
                               const std::optional<LogEnd>& end);
@@ -147,6 +149,8 @@ class CacheCore {
   std::optional<std::string> ShrinkInvalidations(size_t bytes_max) {
     return invalidations_.Shrink(bytes_max);
   }
+  size_t ForgetOldestSets(size_t bytes_max) { return invalidations_.ForgetOldestSets(bytes_max); }
+  const LocalInvalidations& invalidations() const { return invalidations_; }
   uint64_t last_sequence() const { return sequence_; }
   // See LocalInvalidations::HasUnacknowledged().
   bool HasUnacknowledged(uint64_t sequence) const {

@@ -382,9 +382,9 @@ void CacheService::OnFillsAnswered(size_t count, const absl::StatusOr<Outcome>& 
 
 // --- Invalidations
 
-Invalidation CacheService::BeginInvalidation(NamedCache& cache, std::string key) {
+Invalidation CacheService::BeginInvalidation(NamedCache& cache, std::string key, bool is_set) {
   Invalidation begun =
-      WithCore([&](CacheCore& core) { return core.Invalidate(cache, std::move(key)); });
+      WithCore([&](CacheCore& core) { return core.Invalidate(cache, std::move(key), is_set); });
   WithBackend([&](CacheBackend& backend) { backend.NoteLocalInvalidation(begun.key); });
   return begun;
 }
@@ -397,17 +397,38 @@ void CacheService::EndInvalidation(const Invalidation& invalidation,
     const std::optional<LogEnd> end = backend.log_end();
     const size_t bytes_max = backend.limits().invalidation_bytes_max;
     std::optional<std::string> cleared;
+    size_t forgotten = 0;
     const bool is_idle = WithCore([&](CacheCore& core) {
       core.OnInvalidationAnswered(invalidation, record, end);
+      forgotten = core.ForgetOldestSets(bytes_max);
       cleared = core.ShrinkInvalidations(bytes_max);
       return core.idle();
     });
     if (!is_idle) ScheduleTick(backend.clock().Mono() + kSweepPeriod);
+    if (forgotten > 0) {
+      backend.Warn(
+          absl::StrCat("too many sets of cache entries have failed, so the oldest ", forgotten,
+                       " are forgotten. Their keys may keep older values until those expire"));
+    }
     if (!cleared) return;
     backend.Warn(absl::StrCat("the invalidations that this process keeps for its group exceed ",
                               bytes_max, " bytes. The cache '", *cleared,
                               "' has the most, and will be cleared on all nodes instead"));
   });
+}
+
+void CacheService::SetJournal(Journal journal) {
+  const MutexLock lock(mu_);
+  journal_ = std::move(journal);
+}
+
+absl::Status CacheService::AppendToJournal(const Invalidation& failed) {
+  Journal journal;
+  {
+    const MutexLock lock(mu_);
+    journal = journal_;
+  }
+  return journal ? journal(failed) : absl::OkStatus();
 }
 
 void CacheService::Redeliver() {

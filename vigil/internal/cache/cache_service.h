@@ -104,8 +104,12 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
 
   // --- Invalidations. The caller sends the write between BeginInvalidation() and
   // EndInvalidation().
-  Invalidation BeginInvalidation(NamedCache& cache, std::string key);
+  Invalidation BeginInvalidation(NamedCache& cache, std::string key, bool is_set = false);
   void EndInvalidation(const Invalidation& invalidation, const absl::StatusOr<Outcome>& outcome);
+  // A journal saves failed invalidations outside this process. See KeptInvalidations::SetJournal().
+  using Journal = std::function<absl::Status(const Invalidation&)>;
+  void SetJournal(Journal journal);
+  absl::Status AppendToJournal(const Invalidation& failed);  // Returns OK if there is no journal.
   absl::StatusOr<engine::CacheEntry> MakeEntry(const NamedCache& cache, const CacheOptions& options,
                                                internal::LoadedEntry loaded, WallTime now);
 
@@ -139,6 +143,7 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
   mutable Mutex mu_;
   std::map<std::string, std::shared_ptr<NamedCache>, std::less<>> caches_ ABSL_GUARDED_BY(mu_);
   CacheCore core_ ABSL_GUARDED_BY(mu_);
+  Journal journal_ ABSL_GUARDED_BY(mu_);
   Random random_ ABSL_GUARDED_BY(mu_);
   std::map<uint64_t, Call> calls_ ABSL_GUARDED_BY(mu_);
   std::set<std::pair<MonoTime, uint64_t>> wake_times_ ABSL_GUARDED_BY(mu_);

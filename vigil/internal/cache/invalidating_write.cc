@@ -8,9 +8,24 @@
 
 namespace vigil {
 
+InvalidatingWrite::InvalidatingWrite(const CacheRef& ref, std::string_view key, SharedEntry value)
+    : service_(ref.service),
+      cache_(ref.cache),
+      invalidation_(service_->BeginInvalidation(*cache_, std::string(key), value != nullptr)) {
+  if (value == nullptr) return;
+  service_->WithBackend([&](CacheBackend& backend) {
+    const std::optional<LogEnd> end = backend.log_end();
+    if (!end) return;
+    value_ = {.cache = cache_.get(),
+              .stamp = {*end, invalidation_.sequence},
+              .entry = std::move(value),
+              .loaded_at = backend.clock().Mono()};
+  });
+}
+
 InvalidatingWrite::~InvalidatingWrite() {
   if (has_ended_) return;
-  CatchBadAlloc([this] { service_->EndInvalidation(invalidation_, absl::CancelledError("")); });
+  CatchBadAlloc([this] { End(absl::CancelledError("")).IgnoreError(); });
 }
 
 absl::StatusOr<Receipt> InvalidatingWrite::End(const absl::StatusOr<Outcome>& outcome) {
@@ -18,6 +33,15 @@ absl::StatusOr<Receipt> InvalidatingWrite::End(const absl::StatusOr<Outcome>& ou
   has_ended_ = true;
   if (outcome.ok()) return outcome->receipt;
   const absl::Status& cause = outcome.status();
+  if (absl::Status s = service_->AppendToJournal(invalidation_); !s.ok())
+    return engine::WithUnknownOutcome(std::move(s));
+  if (value_.entry != nullptr && (absl::IsUnavailable(cause) || absl::IsDeadlineExceeded(cause))) {
+    value_.key = invalidation_.key;
+    service_->WithBackend([&](CacheBackend& backend) {
+      const CacheLimits limits = backend.limits();
+      service_->WithCore([&](CacheCore& core) { core.KeepValueOfSet(std::move(value_), limits); });
+    });
+  }
   absl::Status error(cause.code(),
                      absl::StrCat("the group has not confirmed the write (", cause.message(),
                                   "). The old value is invalid in this process, which tells the "

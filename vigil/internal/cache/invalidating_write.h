@@ -17,10 +17,9 @@ namespace vigil {
 
 class InvalidatingWrite {
  public:
-  // Invalidates `key`, a full key in kCacheDatabase, in this process.
-  InvalidatingWrite(const CacheRef& ref, std::string_view key)
-      : service_(ref.service),
-        invalidation_(service_->BeginInvalidation(*ref.cache, std::string(key))) {}
+  // Invalidates `key`, a full key in kCacheDatabase, in this process. A Set passes its `value`, which
+  // this process serves if the group cannot be reached.
+  InvalidatingWrite(const CacheRef& ref, std::string_view key, SharedEntry value = nullptr);
   ~InvalidatingWrite();
   InvalidatingWrite(const InvalidatingWrite&) = delete;
 
@@ -29,7 +28,9 @@ class InvalidatingWrite {
 
  private:
   const std::shared_ptr<CacheService> service_;
+  const std::shared_ptr<NamedCache> cache_;
   const Invalidation invalidation_;
+  Fill value_;  // Has an entry only for a Set on a node.
   bool has_ended_ = false;
 };
 

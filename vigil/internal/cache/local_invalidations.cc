@@ -29,6 +29,7 @@ LocalInvalidations::Items::iterator LocalInvalidations::Put(NamedCache& cache,
     ++cache.local_invalidations;
   }
   it->second.sequence = std::max(it->second.sequence, invalidation.sequence);
+  if (!invalidation.is_set) NeverForget(it);
   SetState(it->second, State::kSending);
   AssertInvariants(it);
   return it;
@@ -37,10 +38,14 @@ LocalInvalidations::Items::iterator LocalInvalidations::Put(NamedCache& cache,
 void LocalInvalidations::OnAnswer(const Invalidation& invalidation, std::optional<Position> record,
                                   const std::optional<LogEnd>& end, Removed removed) {
   const auto it = items_.find({engine::MarkId::Of(invalidation.key).hash, invalidation.key});
-  if (it == items_.end() || it->second.sequence != invalidation.sequence ||
-      it->second.state != State::kSending)
-    return;
+  if (it == items_.end() || it->second.state != State::kSending) return;
+  if (record) NeverForget(it);
   Item& item = it->second;
+  if (item.sequence != invalidation.sequence) {
+    // A later write is in flight. That write now also stands for the one that has failed.
+    if (!record) Keep(it, State::kSending);
+    return;
+  }
   if (record) {
     SetState(item, State::kDelivered);
     item.record = *record;
@@ -117,6 +122,18 @@ bool LocalInvalidations::HasUnacknowledged(uint64_t sequence) const {
          });
 }
 
+bool LocalInvalidations::HasFailed(uint64_t hash) const {
+  return AnyOf(hash, [](const Item& item) { return item.has_failed; });
+}
+
+std::vector<Invalidation> LocalInvalidations::ListFailed() const {
+  std::vector<Invalidation> failed;
+  for (const auto& [name, item] : items_) {
+    if (item.has_failed) failed.push_back({name.second, item.sequence, item.is_set});
+  }
+  return failed;
+}
+
 void LocalInvalidations::SetState(Item& item, State state) {
   NamesIn(state).splice(NamesIn(state).end(), NamesIn(item.state), item.place);
   item.state = state;
@@ -126,17 +143,24 @@ void LocalInvalidations::Keep(Items::iterator it, State state) {
   Item& item = it->second;
   SetState(item, state);
   if (!std::exchange(item.is_kept, true))
-    kept_bytes_ += kInvalidationOverheadBytes + it->first.second.size();
-  const bool has_failed = state == State::kUndelivered;
+    KeptBytesLike(item) += kInvalidationOverheadBytes + it->first.second.size();
+  const bool has_failed = state != State::kDelivered;
   item.cache->status.undelivered_invalidations +=
       has_failed - std::exchange(item.has_failed, has_failed);
   AssertInvariants(it);
 }
 
+void LocalInvalidations::NeverForget(Items::iterator it) {
+  if (!std::exchange(it->second.is_set, false) || !it->second.is_kept) return;
+  const size_t bytes = kInvalidationOverheadBytes + it->first.second.size();
+  set_bytes_ -= bytes;
+  kept_bytes_ += bytes;
+}
+
 LocalInvalidations::Items::iterator LocalInvalidations::Remove(Items::iterator it) {
   AssertInvariants(it);
   const Item& item = it->second;
-  if (item.is_kept) kept_bytes_ -= kInvalidationOverheadBytes + it->first.second.size();
+  if (item.is_kept) KeptBytesLike(item) -= kInvalidationOverheadBytes + it->first.second.size();
   item.cache->status.undelivered_invalidations -= item.has_failed;
   --item.cache->local_invalidations;
   NamesIn(item.state).erase(item.place);
@@ -148,13 +172,25 @@ std::optional<std::string> LocalInvalidations::Shrink(size_t bytes_max) {
   std::map<const NamedCache*, size_t> bytes;
   NamedCache* largest = nullptr;
   for (const auto& [name, item] : items_) {
-    if (!item.is_kept) continue;
+    if (!item.is_kept || item.is_set) continue;
     bytes[item.cache] += kInvalidationOverheadBytes + name.second.size();
     if (largest == nullptr || bytes[item.cache] > bytes[largest]) largest = item.cache;
   }
   if (largest == nullptr) return std::nullopt;
   Collapse(*largest);
   return std::string(largest->name());
+}
+
+size_t LocalInvalidations::ForgetOldestSets(size_t bytes_max) {
+  if (set_bytes_ <= bytes_max) return 0;
+  std::vector<Items::iterator> sets;
+  for (auto it = items_.begin(); it != items_.end(); ++it) {
+    if (it->second.is_set && it->second.state == State::kUndelivered) sets.push_back(it);
+  }
+  std::ranges::sort(sets, {}, [](Items::iterator it) { return it->second.sequence; });
+  size_t forgotten = 0;
+  while (forgotten < sets.size() && set_bytes_ > bytes_max / 4 * 3) Remove(sets[forgotten++]);
+  return forgotten;
 }
 
 // Saves memory by replacing the invalidations that are still pending after the application's call
@@ -180,7 +216,8 @@ void LocalInvalidations::AssertInvariants(Items::const_iterator it) const {
   assert(item.state != State::kUndelivered || item.has_failed);
   assert(!item.has_failed || (item.is_kept && item.cache->status.undelivered_invalidations > 0));
   assert(item.cache->status.undelivered_invalidations <= item.cache->local_invalidations);
-  assert(!item.is_kept || kept_bytes_ >= kInvalidationOverheadBytes + it->first.second.size());
+  assert(!item.is_kept || (item.is_set ? set_bytes_ : kept_bytes_) >=
+                              kInvalidationOverheadBytes + it->first.second.size());
 }
 
 }  // namespace vigil

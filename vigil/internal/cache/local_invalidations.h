@@ -10,7 +10,8 @@
 // An invalidation can be removed once this node's log has its record, because the stored data then
 // hides the old entries by itself. Until then it is kept, even after the application's call has
 // returned. If such invalidations take too much memory, Shrink() replaces those of one cache
-// with an invalidation of that whole cache.
+// with an invalidation of that whole cache. Failed Sets have a bound of their own, and are forgotten
+// instead: an application that calls Set after each miss must not empty the group's cache.
 //
 // Pure. Thread-safety: thread-compatible.
 #ifndef VIGIL_INTERNAL_CACHE_LOCAL_INVALIDATIONS_H_
@@ -36,6 +37,7 @@ namespace vigil {
 struct Invalidation {
   std::string key;  // The full key in kCacheDatabase.
   uint64_t sequence = 0;
+  bool is_set = false;  // True if the invalidation stands only for Sets.
 };
 
 class LocalInvalidations {
@@ -46,7 +48,7 @@ class LocalInvalidations {
   void Add(NamedCache& cache, const Invalidation& invalidation);
   // Records the group's answer. `record` is the position of the write, or nullopt if the write did
   // not reach its Ack. `end` is the end of this node's log, or nullopt in a client, which reads
-  // from the master. Does nothing if a later invalidation has replaced `invalidation`.
+  // from the master. A later invalidation of the same key still awaits its own answer.
   void OnAnswer(const Invalidation& invalidation, std::optional<Position> record,
                 const std::optional<LogEnd>& end, Removed removed);
   void OnLogEnd(const LogEnd& end, Removed removed);
@@ -56,6 +58,8 @@ class LocalInvalidations {
   // If the invalidations that have outlived their calls exceed `bytes_max`, clears the cache whose
   // invalidations take the most memory, and returns the name of that cache.
   std::optional<std::string> Shrink(size_t bytes_max);
+  // If the failed Sets exceed `bytes_max`, forgets the oldest quarter. Returns their number.
+  size_t ForgetOldestSets(size_t bytes_max);
 
   // Returns true if `hash` was invalidated after the load with this sequence number began.
   bool IsLaterThan(uint64_t hash, uint64_t sequence) const;
@@ -64,6 +68,10 @@ class LocalInvalidations {
   // Returns true if the group has yet to acknowledge an invalidation that has failed before, or
   // whose sequence number is at most `sequence`.
   bool HasUnacknowledged(uint64_t sequence) const;
+  // Returns true if an invalidation of `hash` has failed, and has not been delivered since.
+  bool HasFailed(uint64_t hash) const;
+  // Returns all such invalidations, in no particular order.
+  std::vector<Invalidation> ListFailed() const;
   bool empty() const { return items_.empty(); }
 
  private:
@@ -81,6 +89,7 @@ class LocalInvalidations {
     State state = State::kSending;
     bool is_kept = false;  // True if the invalidation has outlived its call.
     bool has_failed = false;
+    bool is_set = true;    // True if the item stands only for Sets, of which none was acknowledged.
     Position record = {};  // In kDelivered, the position of the write.
     // This node's epoch at the time of the master's answer, if that epoch was earlier than the
     // epoch of `record`. Otherwise unset. While the node stays in this epoch it is merely behind
@@ -95,6 +104,8 @@ class LocalInvalidations {
   const Names& NamesIn(State state) const { return by_state_[static_cast<size_t>(state)]; }
   void SetState(Item& item, State state);
   void Keep(Items::iterator it, State state);
+  void NeverForget(Items::iterator it);
+  size_t& KeptBytesLike(const Item& item) { return item.is_set ? set_bytes_ : kept_bytes_; }
   Items::iterator Remove(Items::iterator it);
   void Collapse(NamedCache& cache);
   void AssertInvariants(Items::const_iterator it) const;
@@ -103,7 +114,9 @@ class LocalInvalidations {
   // The items of each state, oldest first. There can be a million undelivered items, so the
   // periodic work must not visit them all.
   std::array<Names, 3> by_state_;
+  // The memory of the items with `is_kept`: of those without `is_set`, and of those with it.
   size_t kept_bytes_ = 0;
+  size_t set_bytes_ = 0;
 };
 
 }  // namespace vigil

@@ -23,14 +23,16 @@ struct CacheHandle {
   absl::Status Miss(std::string_view key, CacheCall::Request request) const;
 
   Ack ResolveAck() const;
-  // Returns the command for a Set, or kInvalidArgument if the entry cannot be stored.
-  absl::StatusOr<SharedCommand> SetCommand(const KeyName& key, internal::LoadedEntry loaded) const;
-  SharedCommand InvalidateCommand(const KeyName& key) const;
-  // Write() and BeginWrite() invalidate `key` in this process, and then send `command` unless it is
-  // an error.
-  absl::StatusOr<Receipt> Write(const KeyName& key, absl::StatusOr<SharedCommand> command) const;
-  AsyncOperation BeginWrite(const KeyName& key, absl::StatusOr<SharedCommand> command,
-                            Done<Receipt> done) const;
+  struct WriteCommand {
+    absl::StatusOr<SharedCommand> command;  // kInvalidArgument if the entry cannot be stored.
+    SharedEntry value = nullptr;            // The entry of a Set.
+  };
+  WriteCommand SetCommand(const KeyName& key, internal::LoadedEntry loaded) const;
+  WriteCommand InvalidateCommand(const KeyName& key) const;
+  // Write() and BeginWrite() invalidate `key` in this process, and then send the command unless it
+  // is an error.
+  absl::StatusOr<Receipt> Write(const KeyName& key, const WriteCommand& what) const;
+  AsyncOperation BeginWrite(const KeyName& key, const WriteCommand& what, Done<Receipt> done) const;
 
   Store& store;
   const std::string name;
@@ -91,37 +93,37 @@ Ack CacheHandle::ResolveAck() const {
                                    ref->service->backend().invalidation_ack());
 }
 
-SharedCommand CacheHandle::InvalidateCommand(const KeyName& key) const {
-  return CopyCommand({.rule = "cache.invalidate",
-                      .key = key,
-                      .ack = ResolveAck(),
-                      .timeout = ref->options.timeout});
+CacheHandle::WriteCommand CacheHandle::InvalidateCommand(const KeyName& key) const {
+  return {CopyCommand({.rule = "cache.invalidate",
+                       .key = key,
+                       .ack = ResolveAck(),
+                       .timeout = ref->options.timeout})};
 }
 
-absl::StatusOr<SharedCommand> CacheHandle::SetCommand(const KeyName& key,
-                                                      internal::LoadedEntry loaded) const {
-  if (!loaded.value.ok()) return loaded.value.status();
+CacheHandle::WriteCommand CacheHandle::SetCommand(const KeyName& key,
+                                                  internal::LoadedEntry loaded) const {
+  if (!loaded.value.ok()) return {loaded.value.status()};
   const WallTime now = ref->service->backend().clock().Wall();
   absl::StatusOr<engine::CacheEntry> entry =
       ref->service->MakeEntry(*ref->cache, ref->options, std::move(loaded), now);
-  if (!entry.ok()) return entry.status();
+  if (!entry.ok()) return {entry.status()};
   if (entry->expires_at <= now) return InvalidateCommand(key);
   entry->load_index = engine::kOwnIndex;
   const std::string value = entry->Encode();
-  return CopyCommand(internal::Request({.rule = "cache.set",
-                                        .key = key,
-                                        .value = value,
-                                        .ack = ResolveAck(),
-                                        .timeout = ref->options.timeout},
-                                       entry->cell_expiry().ms, now.ms)
-                         .command());
+  internal::Request request({.rule = "cache.set",
+                             .key = key,
+                             .value = value,
+                             .ack = ResolveAck(),
+                             .timeout = ref->options.timeout},
+                            entry->cell_expiry().ms, now.ms);
+  return {CopyCommand(request.command()), std::make_shared<engine::CacheEntry>(*std::move(entry))};
 }
 
-absl::StatusOr<Receipt> CacheHandle::Write(const KeyName& key,
-                                           absl::StatusOr<SharedCommand> command) const {
+absl::StatusOr<Receipt> CacheHandle::Write(const KeyName& key, const WriteCommand& what) const {
+  const auto& [command, value] = what;
   CacheService& service = *ref->service;
   if (absl::Status s = service.backend().limits().CheckKey(key.name); !s.ok()) return s;
-  InvalidatingWrite write(*ref, key.name);
+  InvalidatingWrite write(*ref, key.name, value);
   absl::Status sent = command.ok() ? service.backend().CheckDeliverable() : command.status();
   Outcome outcome;
   if (sent.ok()) sent = internal::Access::Execute(store, **command, outcome);
@@ -129,12 +131,13 @@ absl::StatusOr<Receipt> CacheHandle::Write(const KeyName& key,
   return write.End(std::move(outcome));
 }
 
-AsyncOperation CacheHandle::BeginWrite(const KeyName& key, absl::StatusOr<SharedCommand> command,
+AsyncOperation CacheHandle::BeginWrite(const KeyName& key, const WriteCommand& what,
                                        Done<Receipt> done) const {
+  const auto& command = what.command;
   CacheService& service = *ref->service;
   if (absl::Status s = service.backend().limits().CheckKey(key.name); !s.ok())
     return OperationOf(s);
-  auto end = [write = std::make_shared<InvalidatingWrite>(*ref, key.name),
+  auto end = [write = std::make_shared<InvalidatingWrite>(*ref, key.name, what.value),
               done = std::move(done)](const absl::StatusOr<Outcome>& outcome) mutable {
     absl::StatusOr<Receipt> result = write->End(outcome);
     if (done) done(std::move(result));
@@ -305,12 +308,17 @@ Deferred<UntypedCache::Updated> UntypedCache::DeferUpdate(std::string_view key, 
     std::shared_ptr<InvalidatingWrite> deletion;
     if (kind == static_cast<int64_t>(engine::CacheUpdateKind::kDelete))
       deletion = std::make_shared<InvalidatingWrite>(*handle.ref, name.name);
-    if (absl::Status s = backend.CheckDeliverable(); !s.ok()) return OperationOf(s);
-    // Refuse the update while this node has invalidations that the master has not received. The
-    // master might otherwise base the update on an invalidated value.
-    if (!deletion && cache.status().undelivered_invalidations > 0)
+    if (absl::Status s = backend.CheckDeliverable(); !s.ok())
+      return OperationOf(deletion ? deletion->End(s).status() : s);
+    // Refuse the update while the master has not received an invalidation of the entry. The master
+    // might otherwise base the update on an invalidated value. It refuses an entry with tags anyway.
+    const auto is_invalidated = [&](CacheCore& core) {
+      return core.invalidations().HasFailed(engine::MarkId::Of(name.name).hash) ||
+             core.invalidations().HasFailed(handle.ref->cache->hash);
+    };
+    if (!deletion && handle.ref->service->WithCore(is_invalidated))
       return OperationOf(
-          absl::UnavailableError("this node has yet to deliver invalidations of the cache"));
+          absl::UnavailableError("this node has yet to deliver an invalidation of the entry"));
     // The update may concern a value that this process has just loaded.
     handle.ref->service->FlushFills();
     Request request({.rule = "cache.update",
@@ -322,8 +330,8 @@ Deferred<UntypedCache::Updated> UntypedCache::DeferUpdate(std::string_view key, 
     request.AddKey(CacheKey::OfCache(handle.name));
     return backend.Begin(request.command(), [deletion, done = std::move(done)](
                                                 const absl::StatusOr<Outcome>& outcome) mutable {
-      if (deletion) deletion->End(outcome).IgnoreError();
-      if (!outcome.ok()) return done(outcome.status());
+      const absl::Status status = deletion ? deletion->End(outcome).status() : outcome.status();
+      if (!status.ok()) return done(status);
       TupleReader result(outcome->tuple.view());
       done(Updated{outcome->receipt, result.Bool(), result.Integer()});
     });
