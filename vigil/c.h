@@ -109,7 +109,7 @@ void vigil_options_destroy(vigil_options* options);
  *                       "warning ". Keep it open until vigil_close has returned. Without it,
  *                       warnings go to standard error.
  *
- * The following options say where the node runs. The last three apply only to a shared node, which
+ * The following options say where the node runs. The last two apply only to a shared node, which
  * logs to the file `host-log.txt` in its directory.
  *
  *   shared yes
@@ -118,11 +118,11 @@ void vigil_options_destroy(vigil_options* options);
  *                       this long
  *   open_timeout 5m     if the host has not answered by then, the call returns VIGIL_OK, and later
  *                       calls report any failure of its start
- *   revision 0          a number that you raise when you change an option or Vigil's version
  *
- * An opener replaces a host of a lower revision, and accepts one of a higher revision. With the
- * same revision it must give the same options: VIGIL_FAILED_PRECONDITION names the options that
- * differ. VIGIL_PERMISSION_DENIED means that the directory belongs to another user. Root may attach
+ * An opener with other options or another version than the host attaches, and warns. The host's
+ * options apply until the host is replaced, a few seconds after its own last opener has left
+ * (docs/python.md). An opener of another group or node gets VIGIL_UNAVAILABLE until then.
+ * VIGIL_PERMISSION_DENIED means that the directory belongs to another user. Root may attach
  * to a running host. */
 int vigil_open(const char* lines, vigil_node** node, vigil_error** error);
 

@@ -75,20 +75,22 @@ if os.fork() == 0:
         kill_hosts_in(self.directory)
         self.assertEqual(self.finish(parent), "b'v'\n")
 
-    def test_a_later_revision_replaces_the_host_and_earlier_clients_continue(self):
-        old = self.open()
-        old.set("k", "v")
-        self.assertRaisesRegex(vigil.FailedPreconditionError, "revision", self.open, max_memory="64mb")
-        self.open(max_memory="64mb", revision=1)
-        self.assertEqual((old.get("k", timeout=60), self.open().redis().info()["maxmemory"]), (b"v", 64 << 20))
-        self.assertEqual(self.log().count(" starts"), 2)
+    def test_it_follows_the_options_of_its_processes_unless_keys_would_be_lost(self):
+        def diskless(**options):
+            return self.enterContext(vigil.Node(socket_dir=self.directory / "socket", shared=True, **options))
 
-    def test_a_revision_that_cannot_start_gets_the_reason_and_the_earlier_one_returns(self):
-        old = self.open()
-        old.set("k", "v")
+        with self.open() as old, diskless() as old_diskless:
+            old.set("k", "v"), old_diskless.set("k", "v")
+            new, new_diskless = self.open(max_memory="64mb"), diskless(max_memory="64mb")
+            self.assertEqual(new.get("k"), b"v")
+        until(lambda: self.log().count(" starts") == 2)
+        self.assertEqual((new.get("k", timeout=60), new.redis().info()["maxmemory"]), (b"v", 64 << 20))
+        until(lambda: "only in memory" in (self.directory / "socket/host-log.txt").read_text())
+        self.assertEqual(new_diskless.get("k"), b"v")
+
+    def test_an_opener_gets_the_reason_why_it_cannot_start(self):
         with socket.create_server(("127.0.0.1", 0)) as taken, self.assertRaisesRegex(vigil.Error, "is taken"):
-            self.open(revision=1, group="g", node_id="a", members={"a": "%s:%d" % taken.getsockname()})
-        self.assertEqual(old.get("k", timeout=60), b"v")
+            self.open(group="g", node_id="a", members={"a": "%s:%d" % taken.getsockname()})
 
     def test_a_foreground_host_replaces_the_running_host(self):
         node = self.open()

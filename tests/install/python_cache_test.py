@@ -11,7 +11,6 @@ import logging
 import os
 import re
 import signal
-import socket
 import sys
 import threading
 import types
@@ -197,13 +196,12 @@ class Outages(CacheTest):
         until(lambda: self.assertIsNone(django.get("set")) or django.get("kept"))
         until(lambda: patient.get_if_present("k") is None and not patient_django.get_many(["set", "deleted"]))
 
-    def test_a_revision_that_cannot_start_gets_misses_and_replaces_the_host_only_once(self):
-        with socket.create_server(("127.0.0.1", 0)) as taken:
-            cache = self.backend(revision=1, group="g", node_id="a", members={"a": "%s:%d" % taken.getsockname()},
-                                 open_timeout=0)
-            self.assertEqual([cache.get("k") for _ in range(3)], [None] * 3)
-            self.node.wait_until_ready(200)
-        self.assertLessEqual((self.directory / "data/host-log.txt").read_text().count("it was asked to"), 1)
+    def test_a_worker_of_another_group_gets_misses_and_leaves_the_host_alone(self):
+        self.backend().set("k", "v")
+        cache = self.backend(group="g", node_id="a", members={"a": "127.0.0.1:1"}, open_timeout=0)
+        self.assertEqual((cache.get("k"), cache.set("l", "v"), self.backend().get("k")), (None, None, "v"))
+        self.assertRaisesRegex(vigil.UnavailableError, "another node", cache.node.get, "k")
+        self.assertNotIn("closes", (self.directory / "data/host-log.txt").read_text())
 
     def test_invalidations_outlast_a_process_that_is_killed_while_the_host_is_away(self):
         cache, other = (vigil.Cache(self.node, name, ack="disk", ttl=3600) for name in ("c", "other"))

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
 #include "engine/concurrency/fork.h"
+#include "vigil/c/former_host.h"
 #include "vigil/internal/option_text.h"
 
 namespace vigil::c {
@@ -27,20 +28,26 @@ std::vector<std::string> WordsOf(const ApiRequest& request, MonoTime deadline) {
 
 }  // namespace
 
-Attempt Attachment::Connect(MonoTime deadline, std::optional<OwnerConnection>& connection) const {
+Attempt Attachment::Connect(MonoTime deadline, std::optional<OwnerConnection>& connection) {
   absl::StatusOr<OwnerConnection> opened = OwnerConnection::Open(config_.dir);
   const bool is_absent = absl::IsUnavailable(opened.status());
   if (!opened.ok()) return {opened.status(), is_absent, is_absent};
   const auto answer = opened->Ask({kAttachCommand, config_.lines}, {deadline, closed_});
   if (!answer.ok()) return {answer.status(), /*repeat=*/true};
-  const auto host = HostRank::Parse(answer->result.value_or(""));
-  if (host && host->YieldsTo({config_.sharing.revision}))
-    return {absl::UnavailableError("the host has an earlier revision"),
-            /*repeat=*/true, /*needs_host=*/true, /*replaces_host=*/true};
-  if (!answer->status.ok() && !(host && host->revision > config_.sharing.revision))
-    return {answer->status};
+  std::string result = answer->result.value_or("");
+  if (FormerHost::HasSent(result)) {
+    const auto host = FormerHost::Inspect(*opened, result, config_.options, {deadline, closed_});
+    if (!host.ok()) return {host.status(), /*repeat=*/true};
+    result = absl::StrCat("the node of '", config_.dir, "' still runs with version 0.5");
+    if (host->may_be_replaced && !accepts_former_host_)
+      return {absl::UnavailableError(result), /*repeat=*/true, /*needs_host=*/true};
+    if (!host->is_same_node) return {OtherNodeError("another group, node_id or data_dir")};
+  } else {
+    accepts_former_host_ = false;
+    if (!answer->status.ok()) return {answer->status};
+  }
   connection = *std::move(opened);
-  return {};
+  return {.status = absl::OkStatus(), .warning = result};
 }
 
 Attempt Attachment::Run(const ApiRequest& request, MonoTime deadline, TakeResult take) {

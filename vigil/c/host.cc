@@ -43,6 +43,8 @@ constexpr char kHostUsage[] =
     "vigil_open in FILE\n"
     "       vigil-host stop DIR    closes the host of a data_dir or socket_dir";
 
+constexpr char kOutdated[] = "all processes have other options or another version than the host";
+
 std::atomic<bool> is_terminated = false;
 
 void LogLine(LogSeverity severity, std::string_view text) {
@@ -100,14 +102,14 @@ absl::Status AskOwnerToStop(const std::string& dir, const std::vector<std::strin
   return owner->Ask(command, {deadline, is_terminated}).value_or(OwnerConnection::Answer{}).status;
 }
 
-absl::StatusOr<std::unique_ptr<Owner>> TakeDirectory(const NodeConfig& config,
-                                                     const HostRank& rank) {
+absl::StatusOr<std::unique_ptr<Owner>> TakeDirectory(const NodeConfig& config, bool foreground) {
+  const OwnerKind kind = foreground ? OwnerKind::kForegroundHost : OwnerKind::kSpawnedHost;
+  const char* const successor = foreground ? kForegroundSuccessor : kSpawnedSuccessor;
   const MonoTime deadline = SystemClock().Mono() + kOtherHostTimeout;
   for (;; absl::SleepFor(kHostTick)) {
-    auto owner = Owner::TryListen(config, rank);
+    auto owner = Owner::TryListen(config, kind);
     if (!owner.ok() || *owner != nullptr) return owner;
-    if (absl::Status s = AskOwnerToStop(config.dir, {kStopCommand, rank.ToString()}, deadline);
-        !s.ok())
+    if (absl::Status s = AskOwnerToStop(config.dir, {kStopCommand, successor}, deadline); !s.ok())
       return s;
   }
 }
@@ -122,9 +124,8 @@ absl::StatusOr<std::unique_ptr<Owner>> OpenAsHost(NodeConfig config, bool foregr
   config.options.on_progress = [cancel](const auto&) mutable {
     if (is_terminated) cancel.request_stop();
   };
-  LogLine(LogSeverity::kNotice, absl::StrCat("vigil-host " VIGIL_VERSION " starts, with revision ",
-                                             config.sharing.revision));
-  auto owner = TakeDirectory(config, {config.sharing.revision, foreground});
+  LogLine(LogSeverity::kNotice, "vigil-host " VIGIL_VERSION " starts");
+  auto owner = TakeDirectory(config, foreground);
   flock(start_lock, LOCK_UN);
   if (!owner.ok()) return owner;
   if (absl::Status s =
@@ -136,16 +137,28 @@ absl::StatusOr<std::unique_ptr<Owner>> OpenAsHost(NodeConfig config, bool foregr
 
 // Waits until the host should close, and returns the reason.
 std::string AwaitEnd(Owner& owner, const NodeConfig& config, bool foreground) {
+  MonoTime next_warning;
   for (MonoTime used_at = SystemClock().Mono();; absl::SleepFor(kHostTick)) {
     owner.journals().Deliver();
     if (is_terminated || owner.is_asked_to_stop()) return "it was asked to";
     if (!owner.IsReachable()) return "its socket or its directory was removed";
     if (absl::Status s = Hooks(owner.node()).ReasonToRestart(); !s.ok())
       return std::string(s.message());
+    const MonoTime now = SystemClock().Mono();
+    const Openers::Survey survey = owner.TakeSurvey();
+    if (survey.is_outdated && now >= next_warning) {
+      if (!foreground && !owner.HoldsKeysWithoutDisk()) return kOutdated;
+      LogLine(
+          LogSeverity::kWarning,
+          absl::StrCat(kOutdated, foreground ? ". Restart this host with theirs"
+                                             : ". This host stays, because its keys are only in "
+                                               "memory. To replace it, run: vigil-host stop " +
+                                                   config.dir));
+      next_warning = now + absl::Minutes(10);
+    }
     if (foreground) continue;
     RotateLog(config.dir);
-    const MonoTime now = SystemClock().Mono();
-    if (owner.WasUsed()) used_at = now;
+    if (survey.is_used) used_at = now;
     if (now - used_at < config.sharing.idle_timeout) continue;
     if (!HasUndeliveredInvalidations(owner.node())) return "no process is attached";
     used_at = now;

@@ -4,8 +4,9 @@
 //   take the start lock (owner_lock.h) ─▶ ask the current host to exit ─▶ listen
 //     ─▶ release the start lock ─▶ load the data ─▶ serve ─▶ close
 //
-// A host that vigil_open has spawned (host_process.h) closes when it has been idle for a while. A
-// host in the foreground runs until it is asked to stop.
+// A host that vigil_open has spawned (host_process.h) closes when it has been idle for a while. It
+// also closes when it is outdated (openers.h), so that the attached processes start a host with
+// their options. A host in the foreground runs until it is asked to stop.
 #ifndef VIGIL_C_HOST_H_
 #define VIGIL_C_HOST_H_
 

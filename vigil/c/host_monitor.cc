@@ -60,15 +60,13 @@ std::optional<absl::Status> HostMonitor::TryToAttach() {
     deaths_ = absl::IsAborted(*started) ? deaths_ + 1 : 0;
     const bool is_passing =
         absl::IsAlreadyExists(*started) || (deaths_ > 0 && deaths_ < kDeathsMax);
-    if (!is_passing) last_start_ = *started;
+    if (!is_passing) attachment_.NoteHostStart();
     if (!started->ok() && !is_passing) return started;
   }
   const Attempt attempt = attachment_.Connect(SystemClock().Mono() + absl::Minutes(1), connection_);
+  if (!attempt.warning.empty()) config_.Warn(attempt.warning);
   if (!attempt.repeat) return attempt.status;
   if (!attempt.needs_host) return std::nullopt;
-  // Give up on replacing the running host if this process' last attempt to start a host failed.
-  // Each further attempt would stop a working host for one that cannot start.
-  if (attempt.replaces_host && !last_start_.ok()) return last_start_;
 
   const absl::StatusOr<Descriptor> log = OpenHostLog(config_.dir);
   if (!log.ok()) return log.status();

@@ -21,7 +21,7 @@ namespace vigil::c {
 class HostMonitor {
  public:
   // `config` and `attachment` must outlive this object.
-  HostMonitor(const NodeConfig& config, const Attachment& attachment)
+  HostMonitor(const NodeConfig& config, Attachment& attachment)
       : config_(config), attachment_(attachment) {}
 
   // Starts the thread. Repeated calls are cheap and have no effect.
@@ -37,14 +37,13 @@ class HostMonitor {
   std::optional<absl::Status> TryToAttach();
 
   const NodeConfig& config_;
-  const Attachment& attachment_;
+  Attachment& attachment_;
   std::atomic<bool> has_started_ = false;
   mutable Mutex mutex_;
   std::optional<absl::Status> outcome_ ABSL_GUARDED_BY(mutex_);
   // Only the monitor's thread uses the following members.
   std::optional<OwnerConnection> connection_;
   std::optional<HostProcess> starting_;
-  absl::Status last_start_;
   int deaths_ = 0;  // How many hosts in a row have died while starting.
   Worker worker_{"vigil-monitor", [this] { return Step(); }};
 };

@@ -33,7 +33,7 @@ absl::Status NodeHandle::Open() {
 }
 
 absl::Status NodeHandle::Embed() {
-  absl::StatusOr<std::unique_ptr<Owner>> owner = Owner::TryListen(config_);
+  absl::StatusOr<std::unique_ptr<Owner>> owner = Owner::TryListen(config_, OwnerKind::kApplication);
   if (!owner.ok()) return owner.status();
   if (*owner == nullptr) {
     return absl::FailedPreconditionError(absl::StrCat(

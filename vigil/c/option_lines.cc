@@ -13,6 +13,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "vigil/c/owner_lock.h"
 #include "vigil/internal/option_table.h"
 
@@ -20,6 +21,9 @@ namespace vigil::c {
 namespace {
 
 using option_text::Allowed;
+
+// The version is in a comment, because a host of version 0.5 refuses lines that it does not know.
+constexpr char kVersionComment[] = "# version ";
 
 std::vector<std::string> ItemsOf(const std::string& list) {
   std::vector<std::string> items = absl::StrSplit(list, ',', absl::SkipEmpty());
@@ -99,19 +103,9 @@ Allowed ParseOption(const std::string& name, const std::string& text, Options& o
   return allowed;
 }
 
-// Returns the options as text, normalized so that equivalent options of two processes compare
-// equal.
-OptionTexts ComparableTexts(Options options) {
-  std::ranges::sort(options.members, {}, &MemberAddress::name);
-  std::ranges::sort(options.join);
-  options.data_dir = options.data_dir.empty() ? "none" : "this directory";
-  return FormatOptions(options);
-}
-
 Allowed ParseSharing(const std::string& name, const std::string& text, Sharing& sharing) {
   if (name == "shared") return option_text::Parse(text, sharing.shared);
   if (name == "socket_dir") return option_text::Parse(text, sharing.socket_dir);
-  if (name == "revision") return option_text::Parse(text, sharing.revision);
   absl::Duration& time = name == "idle_timeout" ? sharing.idle_timeout : sharing.open_timeout;
   const absl::Duration least = absl::Milliseconds(name == "idle_timeout" ? 100 : 0);
   if (absl::ParseDuration(text, &time) && time >= least) return std::nullopt;
@@ -139,6 +133,26 @@ absl::Status ParseLines(const std::string& text, auto parse) {
   return absl::OkStatus();
 }
 
+// Options as text, normalized so that equivalent options of two processes compare equal.
+struct ComparableOptions {
+  explicit ComparableOptions(const std::string& lines) {
+    Options options;
+    ParseLines(lines, [&](const std::string& name, const std::string& value) {
+      if (name.ends_with("secret") || name.starts_with("tls_") || name == "protected_mode" ||
+          ParseOption(name, value, options))
+        absl::StrAppend(&hidden[name], value, "\n");
+      return Allowed();
+    }).IgnoreError();
+    std::ranges::sort(options.members, {}, &MemberAddress::name);
+    std::ranges::sort(options.join);
+    options.data_dir = options.data_dir.empty() ? "none" : "this directory";
+    shown = FormatOptions(options);
+  }
+
+  OptionTexts shown;
+  OptionTexts hidden;  // The security options, and the options that this version does not know.
+};
+
 }  // namespace
 
 absl::StatusOr<Options> ParseOptionLines(const std::string& text) {
@@ -153,9 +167,14 @@ absl::StatusOr<Options> ParseOptionLines(const std::string& text) {
 
 absl::StatusOr<NodeConfig> NodeConfig::Of(const std::string& text) {
   NodeConfig config;
+  config.lines = absl::StrCat(kVersionComment, VIGIL_VERSION "\n");
+  config.spawner_version = VersionOf(text);
   std::string of_host;
+  bool has_revision = false;
   absl::Status valid = ParseLines(text, [&](const std::string& name, std::string value) {
-    if (name == "revision" || name == "idle_timeout" || name == "open_timeout") of_host = name;
+    has_revision |= name == "revision";
+    if (name == "revision") return Allowed();
+    if (name == "idle_timeout" || name == "open_timeout") of_host = name;
     if (name == of_host || name == "shared" || name == "socket_dir")
       return ParseSharing(name, value, config.sharing);
     if (name.starts_with("tls_") && name.ends_with("_file"))
@@ -165,6 +184,8 @@ absl::StatusOr<NodeConfig> NodeConfig::Of(const std::string& text) {
   });
   valid.Update(config.options.Validate());
   if (!valid.ok()) return valid;
+  if (has_revision)
+    config.Warn("remove the option revision: a host now follows the options of its processes");
   if (!of_host.empty() && !config.sharing.shared)
     return absl::InvalidArgumentError(of_host + " is only for a shared node");
   std::string& data_dir = config.options.data_dir;
@@ -183,35 +204,43 @@ absl::StatusOr<NodeConfig> NodeConfig::Of(const std::string& text) {
 
 std::string NodeConfig::HostLines() const {
   return absl::StrCat(lines, options.data_dir.empty() ? "socket_dir " : "data_dir ", dir,
-                      "\nshared yes\nrevision ", sharing.revision, "\nidle_timeout ",
-                      absl::FormatDuration(sharing.idle_timeout), "\n");
+                      "\nshared yes\nidle_timeout ", absl::FormatDuration(sharing.idle_timeout),
+                      "\n");
 }
 
-absl::Status CheckSameOptions(const std::string& owners_lines, const std::string& others_lines) {
-  const absl::StatusOr<Options> owners = ParseOptionLines(owners_lines),
-                                others = ParseOptionLines(others_lines);
-  if (!owners.ok()) return owners.status();
-  if (!others.ok()) return others.status();
+void NodeConfig::Warn(const std::string& text) const {
+  if (options.logger) return options.logger(LogSeverity::kWarning, text);
+  const std::string line = "vigil: " + text + "\n";
+  std::ignore = write(STDERR_FILENO, line.data(), line.size());
+}
+
+std::string VersionOf(const std::string& lines) {
+  absl::string_view rest = lines;
+  if (!absl::ConsumePrefix(&rest, kVersionComment)) return "0.5";
+  return std::string(rest.substr(0, rest.find('\n')));
+}
+
+absl::StatusOr<std::vector<std::string>> CompareOptions(const std::string& owners_lines,
+                                                        const std::string& others_lines) {
+  ComparableOptions owners(owners_lines), others(others_lines);
   std::vector<std::string> differences;
-  const OptionTexts texts = ComparableTexts(*others);
-  for (const auto& [name, text] : ComparableTexts(*owners)) {
-    if (texts.at(name) != text)
-      differences.push_back(absl::StrCat(name, " '", text, "', not '", texts.at(name), "'"));
+  for (const auto& [name, text] : owners.shown) {
+    if (others.shown[name] == text) continue;
+    differences.push_back(absl::StrCat(name, " '", text, "', not '", others.shown[name], "'"));
+    if (name == "group" || name == "node_id" || name == "data_dir")
+      return OtherNodeError(differences.back());
   }
-  const auto is_same = [](const ClientSecret& a, const ClientSecret& b) {
-    return a.secret == b.secret && a.access == b.access;
-  };
-  if (owners->security.secrets != others->security.secrets ||
-      !std::ranges::equal(owners->security.clients, others->security.clients, is_same))
-    differences.push_back("other secrets");
-  if (owners->security.tls != others->security.tls) differences.push_back("other options for TLS");
-  if (owners->security.protected_mode != others->security.protected_mode)
-    differences.push_back("another protected_mode");
-  if (differences.empty()) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      absl::StrCat("another process has this data_dir open with ", absl::StrJoin(differences, "; "),
-                   ". Give all its processes the same options; to change one, raise the option "
-                   "revision, too, and restart a host that runs in the foreground"));
+  for (const auto& [name, text] : others.hidden) owners.hidden.try_emplace(name);
+  for (const auto& [name, text] : owners.hidden) {
+    if (others.hidden[name] != text) differences.push_back("another " + name);
+  }
+  return differences;
+}
+
+absl::Status OtherNodeError(const std::string& difference) {
+  return absl::UnavailableError(
+      absl::StrCat("the directory is in use by another node, which has ", difference,
+                   ". Give each node its own directory, or end the other node's processes"));
 }
 
 }  // namespace vigil::c

@@ -2,8 +2,8 @@
 #ifndef VIGIL_C_OPTION_LINES_H_
 #define VIGIL_C_OPTION_LINES_H_
 
-#include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "vigil/options.h"
@@ -14,7 +14,6 @@ namespace vigil::c {
 struct Sharing {
   bool shared = false;
   std::string socket_dir = {};
-  uint64_t revision = 0;
   absl::Duration idle_timeout = absl::Seconds(30);
   // How long vigil_open waits for the host process of a shared node. The default is long enough to
   // load any data that fit into memory.
@@ -28,10 +27,16 @@ struct NodeConfig {
   static absl::StatusOr<NodeConfig> Of(const std::string& text);
   // Returns the option text for a host that this process starts.
   std::string HostLines() const;
+  // Writes to the option log_descriptor, or else to standard error.
+  void Warn(const std::string& text) const;
 
   // The text of `options`, which is sent to the process that runs a shared node. It omits
-  // log_descriptor and the options in Sharing, which are not options of the node.
+  // log_descriptor and the options in Sharing, which are not options of the node. It begins with a
+  // comment that names Vigil's version.
   std::string lines;
+  // In a spawned host, the version of the process that has spawned it. That differs from the host's
+  // version if the package was replaced on disk while the process ran.
+  std::string spawner_version;
   Options options;
   // The directory of the node's lock file and Unix socket: data_dir or socket_dir. Empty if neither
   // option is set.
@@ -43,9 +48,16 @@ struct NodeConfig {
 // but never its value, which may be a secret.
 absl::StatusOr<Options> ParseOptionLines(const std::string& text);
 
-// Returns OK if a process with the options `others_lines` may attach to a node that runs with
-// `owners_lines`. Otherwise returns kFailedPrecondition, naming the options that differ.
-absl::Status CheckSameOptions(const std::string& owners_lines, const std::string& others_lines);
+// Returns the version of the process whose NodeConfig::lines these are.
+std::string VersionOf(const std::string& lines);
+
+// Returns a phrase for each option in which a node that runs with `owners_lines` differs from
+// `others_lines`, which may come from a later version. No phrase shows a secret. Returns
+// OtherNodeError() if the lines describe different nodes.
+absl::StatusOr<std::vector<std::string>> CompareOptions(const std::string& owners_lines,
+                                                        const std::string& others_lines);
+// The code is kUnavailable, because the directory becomes free when its node is no longer used.
+absl::Status OtherNodeError(const std::string& difference);
 
 }  // namespace vigil::c
 

@@ -5,12 +5,11 @@
 #include <unistd.h>
 
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "engine/base/owner_files.h"
 #include "engine/concurrency/clock.h"
@@ -98,20 +97,8 @@ void EndInputOf(redis::Mailbox& client) {
 
 }  // namespace
 
-std::optional<HostRank> HostRank::Parse(const std::string& text) {
-  absl::string_view number = text;
-  HostRank rank{.foreground = absl::ConsumeSuffix(&number, " foreground")};
-  if (!absl::SimpleAtoi(number, &rank.revision)) return std::nullopt;
-  return rank;
-}
-
-std::string HostRank::ToString() const {
-  return absl::StrCat(revision, foreground ? " foreground" : "");
-}
-
-absl::StatusOr<std::unique_ptr<Owner>> Owner::TryListen(const NodeConfig& config,
-                                                        std::optional<HostRank> rank) {
-  std::unique_ptr<Owner> owner(new Owner(config, rank));
+absl::StatusOr<std::unique_ptr<Owner>> Owner::TryListen(const NodeConfig& config, OwnerKind kind) {
+  std::unique_ptr<Owner> owner(new Owner(config, kind));
   if (!config.dir.empty()) {
     auto lock = OwnerLock::TryAcquire(config.dir);
     if (!lock.ok()) return lock.status();
@@ -137,7 +124,7 @@ absl::Status Owner::Open(const TaskOptions& task) {
   auto node = Node::Open(config_.options, task);
   if (!node.ok()) return node.status();
   node_ = *std::move(node);
-  if (rank_) journals_.emplace(*node_, config_.dir).Deliver();
+  if (kind_ != OwnerKind::kApplication) journals_.emplace(*node_, config_.dir).Deliver();
   return OpenPort();
 }
 
@@ -159,14 +146,13 @@ absl::Status Owner::OpenPort() {
     // Refuse new attachments while closing. Close waits only until no client is connected, so a
     // process that attached later could send a write and never learn its outcome.
     if (closing_) return call.reply.Error("TRYAGAIN the owner is closing");
-    has_attached_ = true;
-    ReplyOf(CheckSameOptions(config_.lines, std::string(call[1])),
-            rank_ ? rank_->ToString() : "")(call.reply);
+    const absl::StatusOr<std::string> warning =
+        openers_.Admit(call.session().mailbox().id(), std::string(call[1]), SystemClock().Mono());
+    ReplyOf(warning.status(), warning.value_or(""))(call.reply);
   };
   const auto stop = [this](redis::Call& call) {
-    const auto successor = HostRank::Parse(std::string(call[call.size() - 1]));
-    if (call.size() != (successor ? 2 : 1)) return call.reply.Error(redis::kSyntaxError);
-    ReplyOf(AskToStop(successor))(call.reply);
+    if (call.size() > 2) return call.reply.Error(redis::kSyntaxError);
+    ReplyOf(AskToStop(call.size() == 2 ? call[1] : ""))(call.reply);
   };
   constexpr uint32_t kFlags =
       redis::kAdmin | redis::kSensitive | redis::kNoScript | redis::kNoMulti;
@@ -180,17 +166,27 @@ absl::Status Owner::OpenPort() {
   return absl::OkStatus();
 }
 
-absl::Status Owner::AskToStop(const std::optional<HostRank>& successor) {
-  if (!rank_ || (successor && !rank_->YieldsTo(*successor))) {
+absl::Status Owner::AskToStop(std::string_view successor) {
+  const bool is_host = kind_ != OwnerKind::kApplication;
+  const bool yields = kind_ == OwnerKind::kSpawnedHost && successor.ends_with(" foreground");
+  if (successor.empty() ? !is_host : !yields) {
     return absl::AlreadyExistsError(
         absl::StrCat("the process ", getpid(),
-                     rank_ ? " is the host of '" : " embeds the node of '", config_.dir, "'"));
+                     is_host ? " is the host of '" : " embeds the node of '", config_.dir, "'"));
   }
   is_asked_to_stop_ = true;
   return absl::OkStatus();
 }
 
-bool Owner::WasUsed() { return has_attached_.exchange(false) || service_->clients().size() > 0; }
+Openers::Survey Owner::TakeSurvey() {
+  std::set<uint64_t> clients;
+  for (const auto& client : service_->clients().List()) clients.insert(client->id());
+  return openers_.TakeSurvey(clients, SystemClock().Mono());
+}
+
+bool Owner::HoldsKeysWithoutDisk() const {
+  return config_.options.data_dir.empty() && node_->status().keys > 0;
+}
 
 bool Owner::IsReachable() const {
   return lock_ != nullptr && lock_->IsInPlace() && access(socket_.text.c_str(), F_OK) == 0;

@@ -5,8 +5,8 @@
 // status code, its message, and the result if there is one. An error reply means that nothing was
 // run.
 //
-//   VIGIL.ATTACH option-lines   checks that the owner has the same options; returns a HostRank
-//   VIGIL.STOP [rank]           stops a host; with a HostRank, only if the host yields to that rank
+//   VIGIL.ATTACH option-lines   refuses a process of another node; returns a warning or ""
+//   VIGIL.STOP [successor]      stops a host; with a successor, only if the host yields to it
 //   VIGIL.CALL verb key value [option-name option-text]...    runs an ApiRequest
 //
 // Thread-safety: thread-safe between Open and Close.
@@ -14,12 +14,12 @@
 #define VIGIL_C_OWNER_H_
 
 #include <atomic>
-#include <cstdint>
 #include <memory>
 #include <optional>
-#include <string>
+#include <string_view>
 
 #include "absl/status/statusor.h"
+#include "vigil/c/openers.h"
 #include "vigil/c/option_lines.h"
 #include "vigil/c/orphaned_journals.h"
 #include "vigil/c/owner_lock.h"
@@ -37,28 +37,18 @@ inline constexpr char kAttachCommand[] = "vigil.attach";
 inline constexpr char kStopCommand[] = "vigil.stop";
 inline constexpr char kCallCommand[] = "vigil.call";
 
-// The precedence of a host. It decides whether a running host must exit in favor of a new host.
-struct HostRank {
-  static std::optional<HostRank> Parse(const std::string& text);
-  std::string ToString() const;
+// The successors in VIGIL.STOP. Only a spawned host yields, and only to a host in the foreground.
+// The number is for a spawned host of version 0.5, which also yields to a higher number than its own.
+inline constexpr char kSpawnedSuccessor[] = "18446744073709551615";
+inline constexpr char kForegroundSuccessor[] = "0 foreground";
 
-  // Returns true if this host must exit in favor of `other`. A host in the foreground is managed by
-  // a supervisor, and never yields. A host that vigil_open has spawned yields to a foreground host,
-  // or to a host with a higher value of the option `revision` (vigil/c.h).
-  bool YieldsTo(const HostRank& other) const {
-    return !foreground && (other.foreground || revision < other.revision);
-  }
-
-  uint64_t revision = 0;
-  bool foreground = false;
-};
+enum class OwnerKind { kApplication, kSpawnedHost, kForegroundHost };
 
 class Owner {
  public:
   // Locks the directory and starts listening. Connections are not served until Open has returned.
-  // Returns null if another process is the owner. `rank` is set if this process is a host.
-  static absl::StatusOr<std::unique_ptr<Owner>> TryListen(const NodeConfig& config,
-                                                          std::optional<HostRank> rank = {});
+  // Returns null if another process is the owner.
+  static absl::StatusOr<std::unique_ptr<Owner>> TryListen(const NodeConfig& config, OwnerKind kind);
   // Loads the data and starts serving. Before it serves, a host applies the cache invalidations that
   // attached processes could not deliver to its predecessor (orphaned_journals.h). Returns the
   // errors of Node::Open and RedisServer::Start.
@@ -68,8 +58,9 @@ class Owner {
   // REQUIRES: this process is a host.
   OrphanedJournals& journals() { return *journals_; }
   absl::StatusOr<int> Connect() { return port_->Connect(); }
-  // Whether a client is connected, or has been since the last call.
-  bool WasUsed();
+  Openers::Survey TakeSurvey();
+  // Whether the node has keys, locks or jobs that would end with this process.
+  bool HoldsKeysWithoutDisk() const;
   bool is_asked_to_stop() const { return is_asked_to_stop_; }
   // False if the lock or the socket has been removed, so that no further process can attach.
   bool IsReachable() const;
@@ -78,16 +69,16 @@ class Owner {
   absl::Status Close();
 
  private:
-  Owner(const NodeConfig& config, std::optional<HostRank> rank) : config_(config), rank_(rank) {}
+  Owner(const NodeConfig& config, OwnerKind kind) : config_(config), kind_(kind) {}
   RedisServerOptions PortOptions() const;
   absl::Status OpenPort();
-  absl::Status AskToStop(const std::optional<HostRank>& successor);
+  absl::Status AskToStop(std::string_view successor);
 
   const NodeConfig config_;
-  const std::optional<HostRank> rank_;
+  const OwnerKind kind_;
   std::atomic<bool> closing_ = false;
   std::atomic<bool> is_asked_to_stop_ = false;
-  std::atomic<bool> has_attached_ = false;
+  Openers openers_{config_};
   std::unique_ptr<OwnerLock> lock_;
   SocketPath socket_{"", Descriptor(-1)};
   std::shared_ptr<redis::PortSockets> listening_;

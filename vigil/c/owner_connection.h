@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "engine/base/descriptor.h"
 #include "engine/concurrency/clock.h"
+#include "vigil/redis/resp/response_parser.h"
 
 namespace vigil::c {
 
@@ -34,6 +35,8 @@ class OwnerConnection {
   //   kUnavailable       the owner has not run the command, and never will
   //   kDeadlineExceeded  the command was sent, but no answer came
   absl::StatusOr<Answer> Ask(const std::vector<std::string>& words, Wait wait);
+  // Like Ask, for any Redis command.
+  absl::StatusOr<redis::Response> Exchange(const std::vector<std::string>& words, Wait wait);
 
   // Returns whether the owner has closed the connection, without waiting. Call it only between
   // commands.

@@ -4,18 +4,20 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <set>
 #include <string>
 #include <thread>
 #include <vector>
 
+#include "absl/strings/str_join.h"
 #include "vigil/c.h"
 #include "vigil/c/loaded_libraries.h"
+#include "vigil/c/openers.h"
 #include "vigil/c/option_lines.h"
 
 namespace vigil::c {
 namespace {
 
-using testing::AllOf;
 using testing::Contains;
 using testing::ElementsAre;
 using testing::HasSubstr;
@@ -155,7 +157,7 @@ TEST(OptionLines, GiveClientsTheirSecrets) {
   EXPECT_THAT(clients, testing::ElementsAre(FieldsAre("a", ClientAccess::kReadOnly),
                                             FieldsAre("b", ClientAccess::kReadWrite),
                                             FieldsAre("c", ClientAccess::kAdmin)));
-  EXPECT_FALSE(CheckSameOptions("read_only_secret a", "admin_secret a").ok());
+  EXPECT_FALSE(CompareOptions("read_only_secret a", "admin_secret a")->empty());
 }
 
 TEST(OptionLines, AWrongLineIsNamedButNotShown) {
@@ -169,15 +171,45 @@ TEST(OptionLines, AWrongLineIsNamedButNotShown) {
 
 TEST(OptionLines, AreTheSameIfTheyMeanTheSame) {
   const auto check = [](const char* other) {
-    return CheckSameOptions("members a=a:1,b=b:1\nsecret hush", other).ToString();
+    return absl::StrJoin(*CompareOptions("members a=a:1,b=b:1\nsecret hush", other), "; ");
   };
   EXPECT_EQ(check("secret hush\nmembers b=b:1,a=a:1\ndatabases 16\n"
                   "log_descriptor 2"),
-            "OK");
+            "");
   EXPECT_THAT(check("members a=a:1,b=b:1\nsecret hush\ndatabases 2"),
               HasSubstr("databases '16', not '2'"));
-  EXPECT_THAT(check("members a=a:1,b=b:1\nsecret hush\ntls_key_file k"), HasSubstr("TLS"));
-  EXPECT_THAT(check("members a=a:1,b=b:1"), AllOf(HasSubstr("secrets"), Not(HasSubstr("hush"))));
+  EXPECT_THAT(check("members a=a:1,b=b:1\nsecret hush\ntls_key_file k"), HasSubstr("tls_key_file"));
+  EXPECT_EQ(check("members a=a:1,b=b:1\nlater_option hush"),
+            "another later_option; another secret");
+}
+
+TEST(Openers, AHostIsOutdatedAfterOnlyOthersHaveWantedItForAWhile) {
+  NodeConfig config = NodeConfig::Of("# version spawner").value();
+  config.sharing.shared = true;
+  const struct {
+    std::string lines;
+    bool attaches, outdates;
+  } cases[] = {{config.lines, true, false},
+               {"# version spawner", true, false},
+               {"# version 99", true, true},
+               {"", true, true},
+               {config.lines + "max_memory 1gb", true, true},
+               {config.lines + "group other", false, true},
+               {config.lines + "data_dir /d", false, true}};
+  for (const auto& [lines, attaches, outdates] : cases) {
+    SCOPED_TRACE(lines);
+    Openers openers(config);
+    MonoTime now;
+    EXPECT_EQ(openers.Admit(1, config.lines, now).value(), "");
+    for (int second = 0; second < 10; ++second, now = now + absl::Seconds(1)) {
+      EXPECT_EQ(openers.Admit(2, lines, now).ok(), attaches);
+      std::set<uint64_t> clients = {2};
+      if (second < 5) clients.insert(1);
+      const Openers::Survey survey = openers.TakeSurvey(clients, now);
+      EXPECT_EQ(survey.is_used, attaches || second < 5);
+      EXPECT_EQ(survey.is_outdated, outdates && second >= 8);
+    }
+  }
 }
 
 TEST(LoadedLibraries, TwoCopiesOfGrpcAreRefused) {

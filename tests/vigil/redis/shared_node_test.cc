@@ -70,10 +70,12 @@ TEST_F(SharedDirectory, AnAttachedOpenerGetsTheOwnersAnswers) {
   EXPECT_THAT(Call(attached, Verb::kMetrics), HasSubstr("vigil_keys"));
 }
 
-TEST_F(SharedDirectory, OtherOptionsAreRefused) {
+TEST_F(SharedDirectory, AnOpenerWithOtherOptionsAttachesAndWarns) {
   Opened();
-  EXPECT_THAT(New("shared yes\nmax_memory 64mb").Open().ToString(),
-              HasSubstr("max_memory '0', not '67108864'"));
+  testing::internal::CaptureStderr();
+  Opened("shared yes\nmax_memory 64mb\nrevision 1");
+  EXPECT_THAT(testing::internal::GetCapturedStderr(),
+              testing::AllOf(HasSubstr("max_memory '0', not '67108864'"), HasSubstr("revision")));
 }
 
 TEST_F(SharedDirectory, ASecondEmbeddedNodeIsToldToShare) {
