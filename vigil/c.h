@@ -122,7 +122,7 @@ void vigil_options_destroy(vigil_options* options);
  * An opener with other options or another version than the host attaches, and warns. The host's
  * options apply until the host is replaced, a few seconds after its own last opener has left
  * (docs/python.md). An opener of another group or node gets VIGIL_UNAVAILABLE until then.
- * VIGIL_PERMISSION_DENIED means that the directory belongs to another user. Root may attach
+ * VIGIL_PERMISSION_DENIED means that the directory belongs to another user, or that everybody may write it. Root may attach
  * to a running host. */
 int vigil_open(const char* lines, vigil_node** node, vigil_error** error);
 

@@ -117,6 +117,24 @@ if os.fork() == 0:
             self.assertRaisesRegex(vigil.PermissionDeniedError, "65534", vigil.Node, data_dir=self.directory, shared=shared)
         self.assertEqual(os.listdir(self.directory), [])
 
+    def test_a_directory_that_everybody_may_write_or_that_has_a_link_is_refused(self):
+        self.directory.chmod(0o777)
+        self.assertRaisesRegex(vigil.PermissionDeniedError, "subfolder", vigil.Node, socket_dir=self.directory, shared=True)
+        vigil.Node(socket_dir=self.directory / "subfolder", shared=True).close()
+        (self.directory / "data").mkdir(0o700)
+        (self.directory / "data/invalidations").symlink_to(self.directory)
+        self.assertRaisesRegex(vigil.PermissionDeniedError, "link", self.open)
+
+    @unittest.skipUnless(os.getuid() == 0, "only root can give a directory away")
+    def test_where_everybody_may_write_root_neither_trusts_nor_locks_out_another_user(self):
+        self.directory.chmod(0o1777)
+        self.assertRaisesRegex(vigil.PermissionDeniedError, "root does not create", self.open)
+        (self.directory / "own").mkdir(0o700), (self.directory / "folder").mkdir(0o700)
+        (self.directory / "link").symlink_to("own")
+        for planted in self.directory / "folder", self.directory / "link":
+            os.lchown(planted, 65534, 65534)
+            self.assertRaisesRegex(vigil.PermissionDeniedError, "anybody", vigil.Node, socket_dir=planted, shared=True)
+
 
 if __name__ == "__main__":
     unittest.main(argv=sys.argv[:1] + sys.argv[2:])

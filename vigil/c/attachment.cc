@@ -7,6 +7,7 @@
 #include "engine/base/reason.h"
 #include "engine/concurrency/fork.h"
 #include "vigil/c/former_host.h"
+#include "vigil/c/shared_directory.h"
 #include "vigil/internal/option_text.h"
 
 namespace vigil::c {
@@ -29,6 +30,8 @@ std::vector<std::string> WordsOf(const ApiRequest& request, MonoTime deadline) {
 }  // namespace
 
 Attempt Attachment::Connect(MonoTime deadline, std::optional<OwnerConnection>& connection) {
+  // Check the directory each time, because it may have been removed, and made again by another user.
+  if (absl::Status s = CheckSharedDirectory(config_.dir); !s.ok()) return {s};
   absl::StatusOr<OwnerConnection> opened = OwnerConnection::Open(config_.dir);
   const bool is_absent = absl::IsUnavailable(opened.status());
   if (!opened.ok()) return {opened.status(), is_absent, is_absent};

@@ -62,8 +62,8 @@ void RotateLog(const std::string& dir) {
   if (fstat(STDERR_FILENO, &log) != 0 || log.st_size < kLogBytesMax) return;
   const std::string path = dir + "/" + kHostLogFile;
   std::error_code ignored;
-  std::filesystem::copy_file(path, path + ".1", std::filesystem::copy_options::overwrite_existing,
-                             ignored);
+  std::filesystem::remove(path + ".1", ignored);  // Overwriting the file would follow a link.
+  std::filesystem::copy_file(path, path + ".1", ignored);
   std::ignore = ftruncate(STDERR_FILENO, 0);
 }
 
@@ -225,7 +225,7 @@ absl::Status StopHost(const std::string& dir) {
   const std::string path = dir + "/" + kOwnerLockFile;
   // Open the lock file only once, so that the loop below waits only for the current host. That host
   // removes the file when it closes, and a successor locks a new file.
-  const Descriptor lock(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  const Descriptor lock(open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC));
   if (lock.get() < 0) {
     if (errno == ENOENT && access(dir.c_str(), F_OK) == 0) return absl::OkStatus();
     return absl::FailedPreconditionError(absl::ErrnoToStatus(errno, dir).message());

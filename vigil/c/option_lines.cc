@@ -15,6 +15,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "vigil/c/owner_lock.h"
+#include "vigil/c/shared_directory.h"
 #include "vigil/internal/option_table.h"
 
 namespace vigil::c {
@@ -196,7 +197,8 @@ absl::StatusOr<NodeConfig> NodeConfig::Of(const std::string& text) {
     return absl::InvalidArgumentError(
         "a shared node needs a data_dir, or a socket_dir if it is to store nothing");
   if (dir.empty()) return config;
-  const absl::StatusOr<std::string> made = MakeDataDir(dir);
+  const absl::StatusOr<std::string> made =
+      config.sharing.shared ? MakeSharedDirectory(dir, !data_dir.empty()) : MakeDataDir(dir);
   if (!made.ok()) return made.status();
   config.dir = dir = *made;
   return config;

@@ -43,8 +43,9 @@ absl::StatusOr<OwnerConnection> OwnerConnection::Open(const std::string& dir) {
   const std::string reason = std::generic_category().message(error);
   if (error == EACCES) {
     return absl::PermissionDeniedError(
-        absl::StrCat("data_dir '", dir, "' cannot be used: ", reason,
-                     ". All its processes must run as the same user"));
+        absl::StrCat("the directory '", dir, "' cannot be used: ", reason,
+                     ". All its processes must run as its owner. If root has created it, stop its "
+                     "host and hand it over with chown -R"));
   }
   return absl::Status(LacksDescriptors(error) ? absl::StatusCode::kResourceExhausted
                                               : absl::StatusCode::kUnavailable,
