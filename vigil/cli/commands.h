@@ -41,7 +41,7 @@ struct Arguments {
   absl::Duration interval = absl::Seconds(1);
   uint64_t count = 0;
   uint32_t keep = 0;
-  std::optional<uint64_t> to_index;
+  std::string to_index;  // A number, "last", or empty.
   std::string bind = "127.0.0.1";
   uint16_t port = 7080;
 

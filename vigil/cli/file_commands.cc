@@ -6,6 +6,7 @@
 #include <iostream>
 #include <set>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/clock.h"
@@ -222,6 +223,13 @@ std::string Abridged(std::string_view value) {
          (value.size() > kBytesMax ? "..." : "");
 }
 
+absl::StatusOr<uint64_t> IndexToRestore(const Arguments& arguments) {
+  if (uint64_t index = 0; absl::SimpleAtoi(arguments.to_index, &index)) return index;
+  const auto range = ReadLogHistory(arguments.path, /*kinds=*/0, [](const LoggedChange&) {});
+  if (!range.ok()) return range.status();
+  return range->newest;
+}
+
 }  // namespace
 
 Answer CheckCopies(Client& client, const Arguments& arguments) {
@@ -275,7 +283,9 @@ Answer Restore(const Arguments& arguments) {
           absl::StrCat("--member is '", member, "'; allowed: NAME=HOST:PORT"));
     node.members.push_back({member.substr(0, equals), member.substr(equals + 1)});
   }
-  if (const auto index = arguments.to_index) {
+  if (!arguments.to_index.empty()) {
+    const absl::StatusOr<uint64_t> index = IndexToRestore(arguments);
+    if (!index.ok()) return index.status();
     const absl::Status restored =
         RestoreToIndex(arguments.path, *index, node, TaskOptionsOf(arguments));
     if (restored.ok()) std::cout << "restored: up to index " << *index << "\n";

@@ -123,7 +123,9 @@ std::optional<std::string> Suggestion(const CLI::App& app) {
 std::string CheckIsIndex(const std::string& word) {
   uint64_t index = 0;
   const bool is_decimal = absl::SimpleAtoi(word, &index) && absl::StrCat(index) == word;
-  return is_decimal ? "" : "'" + word + "' is not an index as `vigil-cli log` prints it";
+  return is_decimal || word == "last"
+             ? ""
+             : "'" + word + "' is not an index as `vigil-cli log` prints it";
 }
 
 // Builds the command line, and remembers which command was chosen.
@@ -404,9 +406,9 @@ class CommandLine {
         ->delimiter(',')
         ->allow_extra_args(false);
     restore
-        .add_option_function<uint64_t>(
-            "--to-index", [this](uint64_t index) { a_.to_index = index; },
-            "Leave out all later records. DIR may then be the data_dir of a stopped node")
+        .add_option("--to-index", a_.to_index,
+                    "Leave out all later records. DIR may then be the data_dir of a stopped node")
+        ->type_name("INDEX|last")
         ->check(CLI::Validator(CheckIsIndex, ""));
     CLI::App& log = Add(app_, "log", "List the writes that a restore of a directory can undo",
                         [this] { return ShowLog(a_); });
