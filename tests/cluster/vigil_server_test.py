@@ -167,6 +167,23 @@ class OneServer(Test):
 
 
 class DataThatAreThere(Test):
+    def test_a_copy_of_a_running_server_starts_only_after_the_command_that_it_names(self):
+        master = self.server(password="p").start().ready()
+        original, copy = self.replica(master, password="p").start(), self.server(password="p")
+        master.redis.set("key", "value")
+        until(lambda: original.redis.get("key"))
+        original.stop(signal.SIGTERM)
+        shutil.copytree(original.folder / f"vigil-{original.port}", copy.folder / f"vigil-{copy.port}")
+        original.start().ready()
+        with socket.create_server(("127.0.0.1", copy.port)):  # The copy must not need its port.
+            self.assertEqual([copy.start().wait(), copy.start().wait()], [1, 1])
+        _, command = re.findall("is a copy of .* run `(.*)`", self.deployment.logs())
+        path = f"{pathlib.Path(self.deployment.program).parent}:{os.environ['PATH']}"
+        subprocess.run(command, shell=True, check=True, env=os.environ | {"PATH": path})
+        copy.start()
+        self.assertEqual(until(lambda: copy.redis.getdel("key")), "value")
+        self.assertEqual(master.redis.get("key"), "value")
+
     def test_no_start_beside_a_backup_that_was_copied_in_but_beside_a_neighbours(self):
         server = self.server("--dbfilename", "own.rdb")
         (server.folder / "dump.rdb").write_text("REDIS")

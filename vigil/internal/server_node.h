@@ -69,6 +69,10 @@ std::map<std::string, NodeFacts> ProbeNodes(const Node& node,
                                             absl::Duration timeout,
                                             const std::string& claimer = {});
 
+// Like ProbeNodes, but for a server that has no node yet. Uses the group and the credentials in
+// `options`, and opens no port. Returns kUnavailable if no proven answer comes within two seconds.
+absl::StatusOr<NodeFacts> ProbeBeforeOpen(const Options& options, const std::string& address);
+
 // Makes `node` the master of a new group, with the data that it has. Its former group continues
 // without it. If the node must first reload its data after an interrupted full sync, it becomes
 // master after this call returns. After kDeadlineExceeded the outcome is unknown.

@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "absl/strings/substitute.h"
 #include "engine/base/reason.h"
 #include "sentinel/protocol/event_names.h"
 #include "vigil/internal/hooks.h"
@@ -25,6 +26,15 @@ absl::Status CheckAnnouncedAddress(const Endpoint& dialled, const std::string& a
   return absl::FailedPreconditionError(
       "it takes replicas only on its own machine. If it was started before that machine had an "
       "address, restart it; or give it replica-announce-ip");
+}
+
+absl::Status CopiedFolderError(const NodeFolder& folder, const std::string& original) {
+  return absl::FailedPreconditionError(absl::Substitute(
+      "$0 is a copy of the folder of the server $1, which is running. To make this server an "
+      "independent master with these data, remove the original's group from its configuration, and "
+      "run `mv '$0' '$0.copied' && vigil-cli restore '$0.copied/data' '$0' --to-index last`. To "
+      "make it a replica, run only the mv",
+      folder.path().string(), original));
 }
 
 }  // namespace
@@ -52,12 +62,23 @@ absl::Status Membership::Place(const Config& config) {
   const PlacementState placement_state = files_.PlacementStateNow(saved.value_or(PlacementState{}));
   // Delete the saved secrets if the server's address has changed. The folder may be a copy of
   // another server's, and the copy must not log in with a password that its config file lacks.
-  if (saved.ok() && saved->address != placement_state.address)
+  if (saved.ok() && saved->address != placement_state.address) {
     std::remove(folder_.secret_file().c_str());
+    if (absl::Status s = CheckIsNoCopy(*saved, config); !s.ok()) return s;
+  }
   driver_.emplace(static_cast<Host&>(*this), placement_state,
                   files_.SettingsFor(placement_state.address, folder_.data_dir()), files_.known(),
                   /*is_new=*/folder_.DataBytes() == 0);
   return absl::OkStatus();
+}
+
+absl::Status Membership::CheckIsNoCopy(const PlacementState& saved, const Config& config) {
+  if (is_private()) return absl::OkStatus();
+  Options options = config.NodeOptions();
+  options.security = access_.ProbeSecurity();
+  const absl::StatusOr<NodeFacts> other = ProbeBeforeOpen(options, saved.address);
+  if (other.ok() && saved.WasSavedBy(*other)) return CopiedFolderError(folder_, saved.address);
+  return absl::IsUnavailable(other.status()) ? absl::OkStatus() : other.status();
 }
 
 Options Membership::OptionsFor(const Config& config) {
@@ -82,6 +103,7 @@ Options Membership::OptionsFor(const Config& config) {
 absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
   const MutexLock lock(mutex_);
   if (absl::Status s = driver_ ? absl::OkStatus() : Place(config); !s.ok()) return s;
+  if (!driver_->original().empty()) return CopiedFolderError(folder_, driver_->original());
   if (absl::Status s = driver_->BeforeOpen(); !s.ok()) return s;
   const PlacementState& placement_state = driver_->placement().state();
   const Options options = OptionsFor(config);
@@ -330,6 +352,7 @@ absl::Status Membership::Execute(const Placement::Step& step) {
     case kRefuse:
     case kReopen:
     case kReplace:
+    case kExit:
       break;
     case kHandOver:
       return node.admin().Failover(step.text);

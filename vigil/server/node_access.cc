@@ -47,6 +47,12 @@ std::optional<TlsOptions> NodeAccess::optional_tls() const {
   return optional_tls_;
 }
 
+SecurityOptions NodeAccess::ProbeSecurity() const {
+  SecurityOptions security = GroupSecurityOf(config(), /*as_replica=*/true);
+  if (!security.tls) security.tls = optional_tls();
+  return security;
+}
+
 ClientOptions NodeAccess::ClientCredentials() const { return ClientOf(SecurityOf(config())); }
 
 std::string NodeAccess::witness_secret() const {

@@ -43,6 +43,8 @@ class NodeAccess {
 
   // Returns the security options for a node that is about to be opened.
   SecurityOptions Prepare(const PlacementState& placement_state, const std::string& secret_file);
+  // Returns the security options for a probe that is sent before any node is open.
+  SecurityOptions ProbeSecurity() const;
   // Call this after opening the node. Returns kFailedPrecondition if the node's credentials cannot
   // work with its group.
   absl::Status Start(Node& node);

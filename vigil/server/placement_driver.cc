@@ -130,15 +130,22 @@ absl::Status PlacementDriver::Decide(const Probes& probes, MonoTime now,
   const ServerFacts own = Refresh(now);
   const Placement before = placement_;
   const Step step = placement_.Decide(own, probes, now);
+  if (step.kind == Step::kExit) {
+    // The original was unreachable when this copy started. Save the original's address again, so
+    // that the next start asks the original before it opens a port.
+    PlacementState copied = placement_.state();
+    copied.address = original_ = step.text;
+    wants_reopen_ = true;
+    host_.Save(copied).IgnoreError();
+    return absl::FailedPreconditionError("this server is a copy of " + original_);
+  }
   const bool refuses = step.kind == Step::kRefuse;
   const absl::Status done =
       refuses ? absl::FailedPreconditionError(step.text) : host_.Execute(step);
   if (!done.ok() && (before_request || !refuses))
     placement_ = before_request ? *before_request : before;
   replaces_ = done.ok() && step.kind == Step::kReplace;
-  // Also reopen the node if its name has changed, because a running node cannot be renamed.
-  wants_reopen_ =
-      replaces_ || step.kind == Step::kReopen || placement_.state().name != before.state().name;
+  wants_reopen_ = replaces_ || step.kind == Step::kReopen;
   if (!replaces_) {
     Persist(Refresh(now));
     return done;

@@ -82,6 +82,9 @@ class PlacementDriver {
   void OnHandedOver(const std::string& successor);
 
   bool wants_reopen() const { return wants_reopen_; }
+  // Returns the address of the running server of which this server has turned out to be a copy, or
+  // an empty string. A copy must exit instead of reopening its node.
+  const std::string& original() const { return original_; }
   const Placement& placement() const { return placement_; }
 
  private:
@@ -94,6 +97,7 @@ class PlacementDriver {
   // replicaof_ and known_ are the values last passed to Host::RewriteConfig().
   std::string replicaof_;
   KnownServers known_;
+  std::string original_;
   MonoTime next_probe_{INT64_MIN};
   uint64_t requests_ = 0;
   bool has_writes_ = false;  // Caches Host::HasWrites(), to avoid reading the log again.

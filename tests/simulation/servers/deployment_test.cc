@@ -251,6 +251,13 @@ TEST_P(Deployment, ACopyForStagingLeavesProductionAlone) {
   EXPECT_TRUE(c().Set("own") && !c().Has("new") && a().Has("old"));
 }
 
+TEST_P(Deployment, ACopyOfARunningServerDoesNotStart) {
+  DeployWithoutStranger();
+  stranger().CopyPlacementFileOf(Any());
+  stranger().Start();
+  EXPECT_FALSE(stranger().serves());
+}
+
 TEST_P(Deployment, AReplicaOfAReplicaVotesOnlyWhenItsSourceIsMaster) {
   DeployWithoutStranger();
   stranger().file = {"c"};

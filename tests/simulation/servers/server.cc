@@ -19,6 +19,10 @@ void Server::Start() {
   const bool stores = !world_.profile.memory_only;
   if (!stores) disk_ = {.dump = disk_.dump};
   redis::PlacementState state = disk_.state.value_or(redis::PlacementState{.name = node_.name()});
+  if (disk_.state && state.address != address()) {
+    const Server* const other = Reach(state.address);
+    if (other != nullptr && state.WasSavedBy(other->facts())) return;
+  }
   state.address = address();
   state.down_after = world_.profile.down_after;
   redis::PlacementSettings settings{
@@ -34,6 +38,7 @@ void Server::Start() {
 }
 
 void Server::Open() {
+  if (!driver_->original().empty()) return Kill();
   phase_ = Phase::kOpening;
   driver_->BeforeOpen().IgnoreError();
   if (disk_.is_damaged && !Repair()) return Kill();

@@ -24,10 +24,12 @@ class Server final : private redis::PlacementDriver::Host {
   Server(World& world, Process& node, Find find)
       : world_(world), node_(node), find_(std::move(find)) {}
 
-  void Start();  // unless its directory is damaged, and it may not give that up
+  // Does nothing if the folder is a copy of a running server's, or is damaged and must be kept.
+  void Start();
   void Kill();
   void Terminate();  // SIGTERM. It lets time pass.
   void Wipe();
+  void CopyPlacementFileOf(const Server& original) { disk_.state = original.disk_.state; }
   // Kills it, and damages the files of its node.
   void Damage();
   // The process dies before its `step`th change of a file or of the node from now, counted from 1.

@@ -178,13 +178,11 @@ TEST(Placement, ReplicaOfInTheConfigFileIsObeyedDependingOnTheTargetsState) {
   EXPECT_EQ(with(Server("c", 2, {Follows("a")})), kStay) << "c and its master have restarted empty";
 }
 
-TEST(Placement, ACopyWhoseOriginalAnswersIsWhatItsFileSays) {
+TEST(Placement, ACopyWhoseOriginalAnswersExits) {
   ServerFacts copy = kVoter, original = kVoter;
   copy.members[1].address = original.address = "old:1";
-  ServerB alone({.new_name = "new"});
-  EXPECT_EQ(alone.Run(copy, {original}), kDetach);
-  EXPECT_EQ(alone.placement.state().name, "new");
-  EXPECT_EQ(ServerB({.replicaof = "a:1"}).Run(copy, {original}), kReplace);
+  EXPECT_EQ(ServerB().Run(copy, {original}), kExit);
+  EXPECT_EQ(ServerB({.replicaof = "a:1"}).Run(copy, {original}), kExit);
   EXPECT_EQ(ServerB().Run(copy), kStay);
 }
 

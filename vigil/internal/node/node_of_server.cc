@@ -4,6 +4,7 @@
 #include "engine/rocksdb/storage.h"
 #include "engine/storage/log_search.h"
 #include "replication/identity.h"
+#include "vigil/internal/config/option_files.h"
 #include "vigil/internal/config/server_route.h"
 #include "vigil/internal/control/group_probe.h"
 #include "vigil/internal/node/node_impl.h"
@@ -32,6 +33,21 @@ std::map<std::string, NodeFacts> ProbeNodes(const Node& node,
     answers[address].note = pong.note;
   }
   return answers;
+}
+
+absl::StatusOr<NodeFacts> ProbeBeforeOpen(const Options& options, const std::string& address) {
+  const auto security = SecurityOf(options.security);
+  if (!security.ok()) return security.status();
+  const replication::Credentials credentials(*security);
+  const SystemClock clock;
+  const auto network =
+      MakeGrpcNetwork(options, credentials, clock, options.logger, /*shared_port=*/nullptr);
+  const auto pongs =
+      PingAll({address}, options.group, {}, network->to_sentinels(), Limit::In(absl::Seconds(2)));
+  network->Shutdown();
+  network->to_master().Close();
+  if (pongs.empty()) return absl::UnavailableError(address + " does not answer");
+  return ToNodeFacts(pongs.at(address).view);
 }
 
 absl::Status Detach(Node& node, absl::Duration timeout) {

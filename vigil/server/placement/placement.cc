@@ -224,10 +224,8 @@ Step Placement::Decide(const ServerFacts& own, const Probes& probes, MonoTime no
   const Turn turn{own, probes, now};
   node_.alarm.clear();
   if (const ServerFacts* original = ProvenAnswerOf(probes, RecordedAddress(own));
-      original && original->id == own.id && original->address != own.address) {
-    state_.name = settings_.new_name;
-    return settings_.replicaof.empty() ? Detach() : Join(settings_.replicaof);
-  }
+      original && original->id == own.id && original->address != own.address)
+    return {Step::kExit, original->address};
   if (state_.requested) return state_.master.empty() ? Promote(turn) : FollowRequest(turn);
   if (!own.has_group()) return Bootstrap(turn);
   if (own.follows_redis) {

@@ -4,7 +4,7 @@
 // the first of these cases that applies:
 //
 //   Case                                            Action
-//   the folder is a copy of a running server's      take a new name, and the role in redis.conf
+//   the folder is a copy of a running server's      exit
 //   an operator has sent REPLICAOF NO ONE           detach, unless the server votes in a group
 //                                                   that has write-ack quorum
 //   an operator has sent REPLICAOF host             follow that server as soon as it has a master
@@ -55,6 +55,7 @@ class Placement {
       kLeaveRedis,
       kReopen,
       kReplace,  // Close the node, move its data away, and open an empty node with route().
+      kExit,     // The folder is a copy of that of the running server at the address `text`.
     };
     Kind kind = kStay;
     std::string text = {};

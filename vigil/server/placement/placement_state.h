@@ -61,6 +61,9 @@ struct PlacementState {
   absl::Duration down_after = {};
 
   bool follows_operator() const { return !master.empty() && master == operators_master; }
+  // Returns true if `other` is the server that saved this state. A server that is starting with the
+  // state then has a copy of that server's folder. REQUIRES: `other` has answered at `address`.
+  bool WasSavedBy(const NodeFacts& other) const { return other.name == name; }
 
   std::string Encode() const;
   static absl::StatusOr<PlacementState> Decode(const ConfigFile& file);
