@@ -75,8 +75,9 @@ std::string WatchList::ClaimOn(const Watched& node, NodeId supported) const {
   const bool is_apart =
       !node.ours || (view.role == replication::Role::kMaster &&
                      view.configuration.recovery != claimer.view->configuration.recovery);
+  // As in Redis, the node's name does not matter, because a recreated container has a new one.
   const bool belongs = node.expected
-                           ? *node.expected == view.name
+                           ? !node.expected->empty()
                            : nodes_.contains(view.address) && &nodes_.at(view.address) == &node;
   return is_apart && belongs ? address : "";
 }

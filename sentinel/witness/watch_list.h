@@ -27,7 +27,7 @@ struct Watched {
   std::optional<replication::MemberView> view = {};
   replication::Member recorded = {};  // The node that the group last had at this address.
   // The name of the group's node at this address, or nullopt if the witness knows only the address.
-  // ClaimOn() ignores a node that answers here under another name.
+  // Empty if the address belongs to a group that is no longer watched, which ClaimOn() ignores.
   std::optional<std::string> expected = {};
   bool ours = false;  // True if `view` shows data of the watched group.
   std::string failure = "no answer yet";

@@ -193,9 +193,9 @@ class WitnessOfThree : public testing::Test {
       {.group = "g", .name = "w", .id = {1}, .join = {AddressOf("a")}, .quorum = 1}, now_};
 };
 
-TEST_F(WitnessOfThree, AForeignNodeAtAReusedAddressIsLeftAlone) {
+TEST_F(WitnessOfThree, ANodeAtAMembersAddressIsClaimedUnderAnyName) {
   EXPECT_EQ(MasterAmong({OtherMaster({"d"}), b_, c_}, 7), "b");
-  EXPECT_THAT(claims_, IsEmpty());
+  EXPECT_THAT(claims_, ElementsAre(Pair("d", AddressOf("b"))));
 }
 
 TEST_F(WitnessOfThree, AReplicaThatItHasLongMissedIsJudgedByItsData) {
@@ -231,6 +231,7 @@ TEST_F(WitnessOfThree, MembersThatReturnLateAreToldOfAWipedMaster) {
 TEST_F(WitnessOfThree, MembersThatReturnLateAreNotNotifiedOfAForeignGroup) {
   const MemberView stranger = OtherMaster({"d", "e", "f"});
   EXPECT_EQ(MasterAmong({stranger}, 7), "d");
+  claims_.clear();  // The witness has claimed d until it gave up the former group.
   MasterAmong({stranger, b_, c_});
   EXPECT_THAT(claims_, IsEmpty());
 }

@@ -182,7 +182,18 @@ TEST_P(Deployment, AnOperatorRepairsStrayReplicaOfRequests) {
   EXPECT_TRUE(!sentinels_.empty() || Master() == &chosen);
 }
 
-TEST_P(Deployment, AForeignServerAtAMembersAddressKeepsItsData) {
+TEST_P(Deployment, AMasterThatReturnsEmptyUnderANewNameBecomesAReplica) {
+  DeployWithoutStranger();
+  a().Kill();
+  world_.network.SwapAddresses(a().machine(), stranger().machine());
+  RunUpTo(20);
+  stranger().Start();
+  Run(40);
+  EXPECT_TRUE(stranger().Has("old") && AllHave("old"));
+  stranger().Kill();
+}
+
+TEST_P(Deployment, AGroupKeepsItsDataIfAForeignServerGetsAMembersAddress) {
   Deploy();
   Server& moved = Any();
   moved.Kill();
@@ -192,6 +203,7 @@ TEST_P(Deployment, AForeignServerAtAMembersAddressKeepsItsData) {
   RunUpTo(40);
   moved.Start();
   EXPECT_TRUE(BecomesOneGroupWith("old"));
+  stranger().Kill();  // As in Redis, the sentinels may have made it a replica.
 }
 
 TEST_P(Deployment, SentinelsReclaimAReplicaButNotTheForeignServerThatItFollows) {
