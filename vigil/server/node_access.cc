@@ -232,7 +232,7 @@ void NodeAccess::MakeOffers(const NodeStatus& status) {
     // Send nothing if this server uses requirepass. The servers of such a deployment have their
     // password in plain text, so a server that rejects this node simply has a different password.
     const Config present = Completed(config());
-    if (present.Text("requirepass").empty() && !present.Text("masterauth").empty() &&
+    if (present.ValidRequirepass().empty() && !present.Text("masterauth").empty() &&
         (server == operators_master_ || ProvesHash(*server, LoginOf(present))))
       Ask(*server).IgnoreError();
   };

@@ -37,6 +37,9 @@ TEST(GroupAccess, OnlyThePasswordsOfAdministratorsAndServersGrantAccess) {
                 "b",
                 {SecretOf("b")}},
                {"requirepass a\nuser backup on >b +psync", {SecretOf("a")}},
+               // The ACL has replaced the password in requirepass.
+               {"requirepass a\nmasterauth b\nuser default on >b +@all", {SecretOf("b")}},
+               {"requirepass a\nuser default on >b +@all", {}},
                {tls, {kPublicSecret}},  // as Redis' PSYNC is open then
                {tls + "requirepass a", {SecretOf("a")}},
                {tls + "user default on nopass +@read", {}},

@@ -123,9 +123,17 @@ bool Config::wants_no_disk() const {
          Text("write-ack") != "disk" && Text("write-ack") != "quorum-durable";
 }
 
-const std::string& Config::GroupPassword(bool as_replica) const {
+std::string Config::ValidRequirepass() const {
+  const std::string& password = Text("requirepass");
+  for (const auto& [name, user] : users) {
+    if (user->Accepts(password) && (name == acl::kDefaultUser || !user->nopass())) return password;
+  }
+  return "";
+}
+
+std::string Config::GroupPassword(bool as_replica) const {
   const std::string& master = Text("masterauth");
-  const std::string& own = Text("requirepass");
+  std::string own = ValidRequirepass();
   if (master.empty()) return own;
   return own.empty() || as_replica || !Text("masteruser").empty() ? master : own;
 }

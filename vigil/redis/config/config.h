@@ -54,9 +54,12 @@ class Config {
   bool wants_no_disk() const;
   bool grants_all_channels() const { return Text("acl-pubsub-default") == "allchannels"; }
 
-  // Returns the password that the servers of a group share: masterauth or requirepass, whichever is
-  // set. If both are set, masterauth is used only if `as_replica` is true or masteruser is set.
-  const std::string& GroupPassword(bool as_replica) const;
+  // Returns requirepass, or an empty string if the ACL no longer accepts that password.
+  std::string ValidRequirepass() const;
+  // Returns the password that the servers of a group share: masterauth or ValidRequirepass(),
+  // whichever is set. If both are set, masterauth is used only if `as_replica` is true or masteruser
+  // is set.
+  std::string GroupPassword(bool as_replica) const;
 
   // Returns notes such as "hz, dynamic-hz: <reason>" about the directives that were set but have no
   // effect in Vigil.

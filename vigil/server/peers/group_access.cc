@@ -21,7 +21,7 @@ bool MayAdminister(const acl::User& user, std::string_view command) {
 
 bool MayBeGroupSecret(const Config& config, const std::string& password, bool as_replica) {
   const bool is_masterauth = !password.empty() && password == config.Text("masterauth");
-  bool is_local = password == config.Text("requirepass");
+  bool is_local = password.empty() || password == config.Text("requirepass");
   for (const auto& [name, user] : config.users) {
     is_local |= user->HasPassword(password);
     // A `nopass` user accepts any password. Count such a user only if it is the default user or the
@@ -67,7 +67,7 @@ Config WithLogin(Config config, const ServerCredentials& login) {
 
 std::string WhyLocked(const Config& config, bool as_replica) {
   if (!config.Text("group-secret").empty()) return "";
-  const std::string& password = config.GroupPassword(as_replica);
+  const std::string password = config.GroupPassword(as_replica);
   if (MayBeGroupSecret(config, password, as_replica)) return "";
   return "the servers need a password that no restricted user has. Give all of them, also the "
          "master, masteruser and masterauth of a user with +psync; or a group-secret";
@@ -83,7 +83,7 @@ SecurityOptions GroupSecurityOf(const Config& config, bool as_replica) {
     return security;
   // Also accept the password that the server would use in the other role (master or replica), so
   // that an operator can change requirepass and masterauth one after the other.
-  const std::string& other = config.GroupPassword(!as_replica);
+  const std::string other = config.GroupPassword(!as_replica);
   if (SecretOf(other) != secret && MayBeGroupSecret(config, other, !as_replica))
     security.secrets.push_back(SecretOf(other));
   return security;
