@@ -137,24 +137,12 @@ class BeforeLogin(Test):
         small.sendall(b" p\r\n")
         self.assertEqual(small.recv(9), b"+OK\r\n", "the others were closed only by the timeout")
 
-    def crowd(self, server):
-        """Opens more connections than the budget has room for. Each has sent half of an AUTH."""
+    def test_only_maxclients_limits_the_clients_with_a_wrong_password(self):
         resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
-        return [self.connect(server, b"AUTH") for _ in range(1700)]
-
-    def test_idle_connections_are_bounded_and_keep_nobody_out(self):
-        server = self.server(password="p").start().ready()
-        self.crowd(server)
-        self.assertLess(redis.Redis(port=server.port, password="p").info()["connected_clients"], 1600)
-
-    def test_a_burst_of_honest_clients_waits_and_nobody_is_evicted(self):
-        server = self.server(password="p").start().ready()
-        self.connect(server, b"*")
-        until(lambda: int(server.redis.client_list()[-1]["age"]) >= 1)
-        links = self.crowd(server)
-        for link in links:
-            link.sendall(b" p\r\n")
-        self.assertEqual({link.recv(9) for link in links}, {b"+OK\r\n"})
+        server = self.server("--maxclients", 1650, password="p").start().ready()
+        for _ in range(1700):  # An embedded port has room for 1,536.
+            self.assertEqual(self.connect(server, b"AUTH old\r\n").recv(10), b"-WRONGPASS")
+        self.assertEqual(redis.Redis(port=server.port, password="p").info()["connected_clients"], 1650)
 
     def test_headers_neither_fill_the_log_nor_forge_a_line(self):
         server = self.server(password="p").start().ready()

@@ -69,7 +69,7 @@ absl::Status LoadingPort::OpenFor(uint64_t bytes) {
   table.Add("", {{"info", -1, kDangerous, info}, {"shutdown", -1, kAdmin, shutdown}});
   table.RefuseAll(kError);
   if (absl::Status s = Restrict(*service, config_); !s.ok()) return s;
-  auto server = Serve(std::move(service), *sockets);
+  auto server = Serve(std::move(service), *sockets, /*moved=*/nullptr, LoginLimit::kMaxClients);
   if (!server.ok()) return server.status();
   server_ = *std::move(server);
   return absl::OkStatus();

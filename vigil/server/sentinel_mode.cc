@@ -428,7 +428,8 @@ absl::Status RunSentinel(ServerHost host, const SentinelConfig& config, const Pr
   AddServerCommands(table, host);
   sentinel.AddCommands(table);
   if (absl::Status s = Restrict(*service, host.config); !s.ok()) return s;
-  const auto port = Serve(std::move(service));
+  const auto port =
+      Serve(std::move(service), /*sockets=*/nullptr, /*moved=*/nullptr, LoginLimit::kMaxClients);
   if (!port.ok()) return port.status();
   sentinel.PublishTo(&channels);
   process.Ready();

@@ -173,7 +173,7 @@ absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host, Membership& membe
   AddProveCommand(service.commands(), [&] { return membership.access().config(); });
   if (absl::Status s = Restrict(service, host.config); !s.ok()) return s;
   membership.Attach(service);
-  const auto port = Serve(std::move(owned), sockets, &clients);
+  const auto port = Serve(std::move(owned), sockets, &clients, LoginLimit::kMaxClients);
   if (!port.ok()) return port.status();
   std::optional<MetricsPort> metrics;
   if (http) {

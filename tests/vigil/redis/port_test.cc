@@ -157,13 +157,41 @@ TEST_F(RedisPort, ClientsOnSeveralThreadsLoseNoUpdate) {
   EXPECT_EQ(node_->Get("n")->data, "300");
 }
 
-TEST_F(RedisPort, TenThousandIdleConnections) {
+// Raises the limit of descriptors, and returns how many connections fit. Both ends are in this
+// process, and the port leaves a reserve.
+size_t AllowManyConnections() {
   rlimit files{};
   getrlimit(RLIMIT_NOFILE, &files);
   files.rlim_cur = files.rlim_max;
   setrlimit(RLIMIT_NOFILE, &files);
-  // Both ends are in this process, and the port leaves a reserve.
-  const size_t count = std::min<size_t>(10'000, files.rlim_max / 2 - 200);
+  return files.rlim_max / 2 - 200;
+}
+
+// Opens more connections than the LoginBudget has room for. Each has sent half of an AUTH.
+std::list<SocketClient> BeginManyLogins(int port) {
+  AllowManyConnections();
+  std::list<SocketClient> crowd;
+  while (crowd.size() < 1700) crowd.emplace_back(port).Send("AUTH");
+  return crowd;
+}
+
+TEST_F(RedisPort, UnfinishedLoginsAreBoundedAndKeepNobodyOut) {
+  const auto server = Start({.port = 0, .password = "p"});
+  const auto crowd = BeginManyLogins(server->port());
+  SocketClient honest(server->port());
+  EXPECT_EQ(honest("auth p"), "+OK\r\n");
+  EXPECT_THAT(honest("info clients"), testing::ContainsRegex("connected_clients:15[0-9][0-9]"));
+}
+
+TEST_F(RedisPort, ABurstOfHonestLoginsWaitsAndNobodyIsEvicted) {
+  const auto server = Start({.port = 0, .password = "p"});
+  auto crowd = BeginManyLogins(server->port());
+  for (SocketClient& client : crowd) client.Send(" p\r\n");
+  for (SocketClient& client : crowd) ASSERT_EQ(client.Next(), "+OK\r\n");
+}
+
+TEST_F(RedisPort, TenThousandIdleConnections) {
+  const size_t count = std::min<size_t>(10'000, AllowManyConnections());
   const auto server = Start({.port = 0, .max_clients = count});
   std::list<SocketClient> idle;
   while (idle.size() < count) ASSERT_EQ(idle.emplace_back(server->port())("ping"), "+PONG\r\n");

@@ -120,8 +120,12 @@ bool MakeRoom(Clients& clients) {
 class AsioServer {
  public:
   AsioServer(std::unique_ptr<Service> service, std::shared_ptr<const PortSockets> sockets,
-             std::vector<MovedClient>* moved = nullptr)
-      : service_(std::move(service)), sockets_(std::move(sockets)), moved_(moved) {}
+             std::vector<MovedClient>* moved = nullptr,
+             LoginLimit login_limit = LoginLimit::kBudget)
+      : service_(std::move(service)),
+        sockets_(std::move(sockets)),
+        moved_(moved),
+        login_limit_(login_limit) {}
 
   ~AsioServer() {
     if (loops_.empty()) return;
@@ -221,7 +225,8 @@ class AsioServer {
     constexpr size_t kEvictingMax = 8;
     for (int i = 0; i < kAcceptedAtOnce; ++i) {
       if (service_->clients().evicting() >= kEvictingMax) return pause(1);
-      if (logins_.is_exhausted() && !EvictPendingLogin()) return pause(1);
+      if (login_limit_ == LoginLimit::kBudget && logins_.is_exhausted() && !EvictPendingLogin())
+        return pause(1);
       auto accepted = Accept(listener.socket.native_handle(), service_->options()->tcp_keepalive,
                              listener.relay);
       if (!accepted.ok()) {
@@ -287,6 +292,7 @@ class AsioServer {
   const Subscription replicas_ = ServeReplicas(*service_);
   std::shared_ptr<const PortSockets> sockets_;
   std::vector<MovedClient>* const moved_;
+  const LoginLimit login_limit_;
   LoginBudget logins_;
   // The state of EvictPendingLogin().
   struct {
@@ -355,13 +361,15 @@ class ForkSafeServer final : public RedisServer {
 
 absl::StatusOr<std::unique_ptr<RedisServer>> Serve(std::unique_ptr<Service> service,
                                                    std::shared_ptr<const PortSockets> sockets,
-                                                   std::vector<MovedClient>* moved) {
+                                                   std::vector<MovedClient>* moved,
+                                                   LoginLimit login_limit) {
   const std::shared_ptr<const RedisServerOptions> options = service->options();
   absl::Status status = options->Validate();
   status.Update(service->CheckAck(options->ack));
   if (!status.ok()) return status;
   try {
-    auto server = std::make_unique<AsioServer>(std::move(service), std::move(sockets), moved);
+    auto server =
+        std::make_unique<AsioServer>(std::move(service), std::move(sockets), moved, login_limit);
     if (status = server->Open(*options); !status.ok()) return status;
     return std::make_unique<ForkSafeServer>(std::move(server));
   } catch (const std::exception& error) {

@@ -13,6 +13,12 @@
 
 namespace vigil::redis {
 
+// What limits the number of connections that have not logged in.
+enum class LoginLimit {
+  kBudget,      // LoginBudget, which protects the memory of an application that embeds the port.
+  kMaxClients,  // Only max_clients, as in Redis. Failing logins then delay no other client.
+};
+
 // Like RedisServer::Start, but uses the options of `service`. The server owns the service. If
 // `sockets` is null, the server opens its own listening sockets. If successive servers share
 // `sockets`, a client that connects between the two servers waits instead of being refused.
@@ -21,7 +27,7 @@ namespace vigil::redis {
 // in `moved` when it starts. When it stops, it adds the clients that Service::Drain has kept open.
 absl::StatusOr<std::unique_ptr<RedisServer>> Serve(
     std::unique_ptr<Service> service, std::shared_ptr<const PortSockets> sockets = nullptr,
-    std::vector<MovedClient>* moved = nullptr);
+    std::vector<MovedClient>* moved = nullptr, LoginLimit login_limit = LoginLimit::kBudget);
 
 }  // namespace vigil::redis
 
