@@ -555,7 +555,7 @@ class WithSentinels(Test):
         self.assertNotEqual(new, first.port)
         switch = f"127.0.0.1 {first.port} 127.0.0.1 {new}\n"
         until(lambda: f"+switch-master m {switch}" in calls.read_text()
-              and f"m observer start {switch}" in calls.read_text())
+              and calls.read_text().count(f"m leader start {switch}") >= 2)
 
         until(lambda: f"monitor m 127.0.0.1 {new} 2\n"
               in (sentinels[1].folder / "sentinel.conf").read_text())

@@ -180,9 +180,10 @@ void Sentinel::OnEvent(MasterView& view, const PublishedEvent& event) {
     scripts_.Add({config.notification_script, event.name, event.text});
   if (config.client_reconfig_script.empty() || event.name != "+switch-master") return;
   // The script's arguments are the master's name, this sentinel's role, "start", and the old and
-  // new addresses. Scripts expect exactly one sentinel to have the role "leader".
+  // new addresses. Many scripts act only in the role "leader". Every sentinel takes that role,
+  // because the servers lead the failover, and any chosen sentinel may have died with the master.
   std::vector<std::string> words = absl::StrSplit(event.text, ' ');
-  words.insert(words.begin() + 1, {view.IsLeader(owner_.id) ? "leader" : "observer", "start"});
+  words.insert(words.begin() + 1, {"leader", "start"});
   words.insert(words.begin(), config.client_reconfig_script);
   scripts_.Add(std::move(words));
 }

@@ -165,10 +165,8 @@ TEST_F(MasterViewTest, ASentinelThatRestartsIsCountedOnce) {
   view_.OnSentinel("2", {"s", 1}, t + absl::Seconds(1));
   view_.OnSentinel("1", {"s", 1}, t);
   EXPECT_THAT(view_.Summary(), HasSubstr("sentinels=2"));
-  EXPECT_FALSE(view_.IsLeader("3"));
   view_.Tick(t + absl::Minutes(1));
   EXPECT_EQ(Events().back(), "+sdown sentinel 2 s 1 @ m a 1");
-  EXPECT_TRUE(view_.IsLeader("3"));
 }
 
 // a is a Redis, and b a vigil-server that follows it.

@@ -436,11 +436,6 @@ std::string MasterView::WhyNoSuccessor() const {
                       " replicas that have a vote and the data, and there are ", survivors);
 }
 
-bool MasterView::IsLeader(const std::string& id) const {
-  return std::ranges::all_of(
-      sentinels_, [&](const auto& each) { return each.second.down || id < each.second.run_id; });
-}
-
 std::vector<const RedisInstance*> MasterView::Replicas() const {
   std::vector<const RedisInstance*> replicas;
   for (const auto& [name, server] : servers_) {

@@ -108,8 +108,6 @@ class MasterView {
   const std::map<std::string, RedisInstance>& servers() const { return servers_; }
   int voters() const;
   bool watches_redis() const { return watches_redis_; }
-  // Returns true if `id` is the lowest ID among the sentinels that are up.
-  bool IsLeader(const std::string& id) const;
 
   // The following methods produce the replies to INFO and to the SENTINEL subcommands.
   std::string Summary() const;
