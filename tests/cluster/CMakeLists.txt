@@ -112,12 +112,14 @@ if(VIGIL_BUILD_REDIS)
     set(old_folder ${PROJECT_BINARY_DIR}/old/${old_commit})
     set(old_server ${old_folder}/build/bin/vigil-server)
     set(old_application ${old_folder}/build/upgrade_application)
-    add_custom_command(OUTPUT ${old_server} ${old_application} DEPENDS upgrade/application.cc
+    add_custom_command(OUTPUT ${old_server} ${old_application} ${old_folder}/build/vigil/c/vigil-host
+      DEPENDS upgrade/application.cc
       COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/upgrade/build_old_version ${old_commit} ${old_folder}
         -DCMAKE_CXX_COMPILER=${CMAKE_CXX_COMPILER} "-DCMAKE_PREFIX_PATH=${CMAKE_PREFIX_PATH}"
         -DVIGIL_BUILD_LUA=${VIGIL_BUILD_LUA}
       COMMENT "Building the vigil-server of commit ${old_commit}" USES_TERMINAL VERBATIM)
     add_custom_target(old_server DEPENDS ${old_server})
+    set_target_properties(old_server PROPERTIES OLD_FOLDER ${old_folder})
     add_dependencies(old_server vigil-server vigil-cli)  # two builds at once need twice the memory
     vigil_program(upgrade_application SOURCES upgrade/application.cc LINK vigil::vigil)
     add_dependencies(upgrade_tests old_server upgrade_application)
