@@ -480,18 +480,28 @@ class WithoutSentinels(Test):
         self.backup_into(self.master_that_knows(empty)).start()
         until(lambda: empty.redis.get("backup"))
 
-    def test_a_replica_whose_dump_has_no_keys_follows_an_empty_master(self):
-        replica = self.replica(self.server().start().ready())
-        (replica.folder / "dump.rdb").write_bytes(b"REDIS0009\xff" + bytes(8))
-        replica.start()
-        until(lambda: replica.redis.info("replication")["master_link_status"] == "up")
+    def test_a_replica_with_a_leftover_dump_follows_a_master_that_needs_it_to_write(self):
+        master = self.server("--min-replicas-to-write", "1").start().ready()
+        self.assertIn("NOREPLICAS", redis_cli(master.port, "set key value"))
+        replica = self.backup_into(self.replica(master)).start()
+        until(lambda: master.redis.set("key", "value"))
+        until(lambda: replica.redis.mget("key", "backup") == ["value", None])
 
-    def test_a_replica_with_a_backup_does_not_follow_an_empty_master_and_says_why(self):
-        empty = self.server().start().ready()
-        replica = self.backup_into(self.replica(empty)).start()
-        until(lambda: "has a backup" in cli(replica, "explain").stdout)
-        until(lambda: replica.redis.execute_command("REPLICAOF", "NO", "ONE"))
-        until(lambda: replica.redis.get("backup"))
+    def test_a_dump_without_keys_is_no_backup(self):
+        master = self.server().start().ready()
+        master.redis.set("key", "value")
+        late = self.master_that_knows(master)
+        (late.folder / "dump.rdb").write_bytes(b"REDIS0009\xff" + bytes(8))
+        late.start()
+        until(lambda: late.redis.get("key"))
+
+    def test_a_server_with_a_backup_waits_beside_a_group_with_writes_and_says_why(self):
+        master = self.server().start().ready()
+        master.redis.set("key", "value")
+        late = self.backup_into(self.master_that_knows(master)).start()
+        until(lambda: "start this server first" in cli(late, "explain").stdout)
+        late.redis.execute_command("REPLICAOF", "127.0.0.1", master.port)
+        until(lambda: late.redis.mget("key", "backup") == ["value", None])
 
     def test_a_manual_failover_may_repoint_the_others_before_the_promotion(self):
         old = self.server().start().ready()

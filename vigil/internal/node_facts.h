@@ -96,9 +96,8 @@ struct NodeRoute {
   // The address of the member that is to be master if the group restarts and no majority appears
   // (sentinel/witness/takeover.h).
   std::string initial_master = {};
-  // The origin and founding time to record if the node founds a group. A time of 0 means now.
+  // The origin to record if the node founds a group.
   Origin origin = Origin::kEmpty;
-  uint64_t founded_ms = 0;
   // Whether other nodes can connect to this node. If they cannot, this node must not get a vote.
   bool accepts_calls = true;
   // If not empty, the node refuses replicas with this reason while it is alone in its group.

@@ -224,14 +224,7 @@ void DescribeRedisFiles(const Config& config, const std::string& data_dir,
     settings.dump = SeenFiles(config).IsNew(file) ? Origin::kBackup : Origin::kOwnDump;
   // backup_ms is the time at which a backup was put in place. Leave it unset without a data_dir:
   // such a server cannot remember the files that it has seen, so they look new at every start.
-  if (data_dir.empty()) return;
-  if (settings.dump == Origin::kBackup) {
-    settings.backup_ms = ArrivalMsOf(file);
-  } else if (ArrivalMsOf(fs::path(data_dir).parent_path() / "placement") == 0) {
-    // A data_dir without a `placement` file was created by vigil-cli restore, so treat it as a
-    // backup that arrived when RocksDB's CURRENT file did.
-    settings.backup_ms = ArrivalMsOf(fs::path(data_dir) / "CURRENT");
-  }
+  if (!data_dir.empty() && settings.dump == Origin::kBackup) settings.backup_ms = ArrivalMsOf(file);
 }
 
 absl::Status AdoptRedisFiles(const Options& node, const PlacementState& placement_state,

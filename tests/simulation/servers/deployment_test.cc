@@ -328,6 +328,32 @@ TEST_P(Deployment, TheSentinelsDecideBetweenABackupAndAForgottenMaster) {
   EXPECT_TRUE(BecomesOneGroupWith("backup"));
 }
 
+TEST_P(Deployment, ABackupThatArrivesLateWaitsForAnOperator) {
+  a().rewrites = true;
+  Deploy();
+  for (Server* server : all()) server->Wipe();
+  b().file = {}, c().file = {"b"};
+  b().Start(), c().Start();
+  ASSERT_TRUE(BecomesOneGroup() && b().Set("new"));
+  a().GiveDump("backup");
+  for (int start = 0; start < 2; ++start) {
+    a().Kill(), a().Start();
+    Run(15);
+    ASSERT_FALSE(a().facts().has_group());
+    EXPECT_THAT(a().Explanation(), testing::HasSubstr("start this server first"));
+  }
+  const bool restores = GetParam() % 2 == 0;
+  if (restores) {
+    a().Kill(), b().Wipe(), c().Wipe();
+    a().Start();
+    Run(8);
+    StartAll();
+  } else {
+    ASSERT_EQ(a().ReplicaOf("b"), absl::OkStatus());
+  }
+  EXPECT_TRUE(BecomesOneGroupWith(restores ? "backup" : "new"));
+}
+
 TEST_P(Deployment, NoServerBelievesAnAnswerWithoutAProof) {
   Deploy(/*watched=*/false);
   a().impostor = stranger().facts();
@@ -496,6 +522,13 @@ TEST_P(Caches, KeepTheirDataWhileOneServerRuns) {
     ASSERT_TRUE(BecomesOneGroupWith("old"));
     Run(4);  // until all vote
   }
+}
+
+TEST_P(Caches, ReplicasWithLeftoverDumpsFollowAMasterThatHasNoWrites) {
+  b().GiveDump("leftover"), c().GiveDump("leftover");
+  StartAll();
+  Run(3);
+  EXPECT_EQ(Master(), &a());
 }
 
 TEST_P(Caches, FailOverByHand) {

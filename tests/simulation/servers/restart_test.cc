@@ -92,7 +92,7 @@ class Restart : Site {
 
  private:
   bool Deploy() {
-    if (clocks_agree_) SynchronizeClocks();
+    if (Toss()) SynchronizeClocks();
     for (Server* server : all()) server->rewrites = true, server->Start();
     StartSentinels();
     Run(8);
@@ -182,10 +182,11 @@ class Restart : Site {
     if (is_whole && Master() != master) return "BAD: the sentinels name another";
     if (kept >= 2 && given_.strict && !master->Has("old")) return "BAD: a quorum's write is lost";
     const bool has_data = master->Has("old") || master->Has("backup");
-    if (is_whole && Count(Combination::kBackup) > 0 && !has_data && !master->Has("new"))
+    const bool backup_counts =
+        given_.strict ? Count(Combination::kBackup) > 0 : has_backup_to_restore_;
+    if (is_whole && backup_counts && !has_data && !master->Has("new"))
       return "BAD: a backup is replaced by nothing";
-    // Only the clocks tell that a backup was there before an empty master began.
-    if (!has_data && (kept > 0 || (given_.stores && clocks_agree_ && has_backup_to_restore_)))
+    if (!has_data && (kept > 0 || (given_.strict && given_.stores && has_backup_to_restore_)))
       return "BAD: a master that started empty has won";
     return is_whole ? kOneGroup : "one master, and a refusal";
   }
@@ -193,10 +194,9 @@ class Restart : Site {
   const Combination given_;
   std::string last_master_ = "a";
   bool has_founder_ = false;
-  bool has_waiting_backup_ = false;  // it follows no empty master
+  bool has_waiting_backup_ = false;  // In strict mode it follows no empty master
   bool has_client_ = false;
   bool has_backup_to_restore_ = false;
-  const bool clocks_agree_ = Toss();
 };
 
 // Runs each `stride`th combination, on all cores. With VIGIL_PART="I N", the Ith of N parts of

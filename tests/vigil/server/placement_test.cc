@@ -218,12 +218,29 @@ TEST(Bootstrap, AnEmptyServerFoundsNothingWhileAPeerHasDataOrIsLoading) {
 TEST(Bootstrap, ABackupOverrulesOnlyTheReplicaOfThatVigilWrote) {
   PlacementSettings settings{.replicaof = "a:1", .dump = Origin::kBackup, .backup_ms = 2};
   EXPECT_EQ(Bootstrap(settings, {}), "waits");
-  EXPECT_EQ(Bootstrap(settings, {Server("a", 3, {kNoWrites})}), "waits");
+  EXPECT_EQ(Bootstrap(settings, {Server("a", 3, {kNoWrites})}), "joins a:1");
   EXPECT_EQ(Bootstrap(settings, {Server("a", 3)}), "joins a:1");
   settings.replicaof_is_generated = true;
   EXPECT_EQ(Bootstrap(settings, {}), "founds");
-  EXPECT_EQ(Bootstrap(settings, {Server("a", 3)}), "founds") << "a has started empty";
-  EXPECT_EQ(Bootstrap(settings, {Server("a", 1)}), "joins a:1");
+  EXPECT_EQ(Bootstrap(settings, {Server("a", 3, {kNoWrites})}), "founds");
+}
+
+TEST(Bootstrap, AStrictReplicaWithABackupFollowsNoEmptyMaster) {
+  const PlacementSettings settings{.strict = true, .replicaof = "a:1", .dump = Origin::kBackup};
+  EXPECT_EQ(Bootstrap(settings, {Server("a", 3, {kNoWrites})}), "waits");
+}
+
+TEST(Bootstrap, ABackupWaitsBesideAGroupWithWritesWhicheverIsOlder) {
+  PlacementSettings settings{
+      .replicaof = "a:1", .replicaof_is_generated = true, .dump = Origin::kBackup, .backup_ms = 2};
+  EXPECT_EQ(Bootstrap(settings, {Server("a", 1)}), "waits");
+  EXPECT_EQ(Bootstrap(settings, {Server("a", 3)}), "waits");
+  EXPECT_EQ(Bootstrap(settings, {Server("a", 1, {Members("ab")})}), "joins a:1");
+  settings.initial_members = {"a:1", "b:1"};
+  EXPECT_EQ(Bootstrap(settings, {Server("a", 3)}), "waits");
+  EXPECT_EQ(Bootstrap(settings, {Server("a", 3, {From(Origin::kBackup)})}), "joins a:1");
+  settings.backup_ms = 0;
+  EXPECT_EQ(Bootstrap(settings, {Server("a", 3)}), "joins a:1") << "it has no disk";
 }
 
 TEST(Bootstrap, AStrictServerFoundsOnlyWithAllInitialMembers) {

@@ -63,7 +63,6 @@ NodeFacts ToNodeFacts(const replication::ReplicatorStatus& member,
 
 void ApplyRoute(const NodeRoute& route, replication::Options& options) {
   options.await_witness = options.policy.mode == replication::Mode::kAvailable;
-  if (route.founded_ms != 0) options.policy.founded_ms = route.founded_ms;
   options.refusal_when_alone = route.refusal_when_alone;
   if (!route.accepts_calls) options.autopilot.reset();
 }

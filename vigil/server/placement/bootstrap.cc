@@ -39,11 +39,21 @@ struct Bootstrap {
   // Returns true if the data in this server's RDB or append-only files (its "dump") take precedence
   // over the data of `server`'s group (see split_brain.h).
   bool DumpOutranks(const ServerFacts& server) const {
-    if (state.follows_operator() || settings.strict || !settings.initial_members.empty())
-      return settings.dump == Origin::kBackup && !server.has_writes;
-    const bool started_empty = server.origin == Origin::kEmpty && state.backup_ms != 0 &&
-                               state.backup_ms < server.founded_ms && !server.Find(state.name);
-    return settings.dump != Origin::kEmpty && (!server.has_writes || started_empty);
+    if (server.has_writes || (state.follows_operator() && !settings.strict)) return false;
+    if (settings.strict || !settings.initial_members.empty())
+      return settings.dump == Origin::kBackup;
+    return settings.dump != Origin::kEmpty;
+  }
+
+  // Returns true if only an operator can choose between this server's backup and the writes of
+  // `server`'s group.
+  bool BackupConflictsWith(const ServerFacts& server) const {
+    // A group that still lists this server syncs its node in any case, as Redis' sentinels would.
+    if (server.Find(state.name)) return false;
+    // The initial members may all have been given the backup, and the group needs each of them.
+    if (IsInitial(state.address) && server.origin == Origin::kBackup) return false;
+    return state.backup_ms != 0 && settings.dump == Origin::kBackup && !state.follows_operator() &&
+           server.has_writes;
   }
 
   // Returns the address of the best server for which HasOurGroup() is true. Empty if there is none.
@@ -107,11 +117,17 @@ BootstrapPlan PlanBootstrap(const PlacementSettings& settings, const PlacementSt
   const Bootstrap own{settings, state, probes};
   const bool has_list = !settings.initial_members.empty();
   if (const std::string group = own.FindGroup(); !group.empty()) {
+    if (own.BackupConflictsWith(*probes.at(group))) {
+      return {kDefer, "this server has a backup in its dir, but the group of " + group +
+                          " already has writes. To ignore the backup, send this server REPLICAOF "
+                          "with that address. To restore it, stop all servers, move the other "
+                          "servers' folders and dump files away, and start this server first"};
+    }
     if (!own.DumpOutranks(*probes.at(group))) return {kJoin, group};
     if (has_list || !own.MayFound()) {
       return {kWait,
-              "this server has a backup in its dir, and follows " + group +
-                  " only once that server has writes. To ignore the backup, send this server "
+              "this server has a backup in its dir, but the group of " + group +
+                  " has begun without it. To ignore the backup, send this server "
                   "REPLICAOF with that address. To restore it, " +
                   (settings.strict ? "stop the other servers, and start them without their folders"
                                    : "send this server REPLICAOF NO ONE, and the others REPLICAOF "

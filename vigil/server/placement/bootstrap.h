@@ -13,6 +13,9 @@
 //                                   has an RDB or append-only file to load
 //   a replicaof set by an operator  never
 //
+// A server with a disk and a new backup does not join a group that has writes, unless an operator
+// has set its `replicaof` or the group still lists it. It waits for the operator's choice.
+//
 // Two servers that can reach each other never both found a group. A server publishes `may_found`
 // before its last probe, and founds a group only if no other server publishes that flag. It clears
 // `may_found` if it sees a better founder (Burns' algorithm for mutual exclusion).
@@ -29,7 +32,7 @@ namespace vigil::redis {
 struct BootstrapPlan {
   enum Kind {
     kWait,   // `text` is the reason, or empty if the server just waits for its master.
-    kDefer,  // Like kWait, but waits for a server that will soon have a group.
+    kDefer,  // Like kWait, but waits for a server that has a group or will soon have one.
     kJoin,   // Join the group of the server at the address `text`.
     kFound,
   };

@@ -171,11 +171,9 @@ NodeRoute Placement::route() const {
       .operators_seed = state_.operators_master,
       .may_chain = state_.follows_operator() &&
                    !absl::c_linear_search(settings_.initial_members, state_.address),
-      .initial_master = settings_.replicaof.empty() ? state_.address : settings_.replicaof,
-      .founded_ms = state_.backup_ms};
+      .initial_master = settings_.replicaof.empty() ? state_.address : settings_.replicaof};
   if (bootstrap_.kind == BootstrapPlan::kFound) {
     if (state_.master.empty()) route.origin = settings_.dump;
-    if (route.origin != Origin::kBackup) route.founded_ms = 0;
     route.may_chain = false;
     return route;
   }
