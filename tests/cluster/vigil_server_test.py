@@ -345,15 +345,14 @@ class WithoutSentinels(Test):
                          sorted([one.port, two.port]))
         self.assertEqual(one.redis.info()["master_port"], master.port)
 
-        # An empty master does not empty its replicas.
+        # The master loses its disk, and returns after the promotion.
         master.stop()
         wipe(master.folder)
-        master.start().ready()
         two.redis.execute_command("REPLICAOF", "127.0.0.1", self.deployment.free_port())
         self.assertEqual(two.redis.get("key"), "value")
         one.redis.execute_command("REPLICAOF", "NO", "ONE")
         self.assertEqual(redis_cli(one.port, "auth p", "set new master"), "OK\nOK\n")
-        master.redis.set("stray", "write")
+        master.start().ready().redis.set("stray", "write")
         for other in master, two:
             other.redis.execute_command("REPLICAOF", "127.0.0.1", one.port)
             self.assertIn("READONLY", redis_cli(other.port, "auth p", "set late write"))
@@ -366,7 +365,7 @@ class WithoutSentinels(Test):
         until(lambda: one.redis.set("new", "again"))
         until(lambda: master.redis.get("new") == "again")
 
-    def test_status_fails_at_an_emptied_master_until_an_operator_decides(self):
+    def test_a_replica_follows_an_emptied_master_and_keeps_its_old_folder(self):
         master = self.server().start().ready()
         replica = self.replica(master).start()
         master.redis.set("old", "data")
@@ -375,11 +374,8 @@ class WithoutSentinels(Test):
         wipe(master.folder)
         master.start()
         until(lambda: master.redis.set("new", "data"))
-        until(lambda: "older data" in cli(master, "explain").stdout)
-        self.assertEqual([cli(each, "status").returncode for each in (master, replica)], [1, 1])
-        self.assertEqual(replica.redis.mget("old", "new"), ["data", None])
-        replica.redis.execute_command("REPLICAOF", "127.0.0.1", master.port)
         until(lambda: replica.redis.mget("old", "new") == [None, "data"])
+        self.assertEqual(len(list(replica.folder.glob("*.replaced-*"))), 1)
 
     def test_replicaof_keeps_the_connections_that_wait_for_nothing(self):
         master, server = (self.server(password="p").start().ready() for _ in range(2))

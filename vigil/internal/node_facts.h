@@ -35,7 +35,6 @@ struct NodeFacts {
   // True if the group records the node's current identity as a voter or read replica.
   bool listed = false;
   bool promotable = false;
-  bool is_founder = false;  // True if the node founded its group, under its current identity.
   std::pair<uint64_t, uint64_t> position = {};  // The epoch and index of the node's last record.
 
   // The node's own name if it is the master, or else the name of the master that it is linked to.

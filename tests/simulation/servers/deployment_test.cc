@@ -74,29 +74,17 @@ class Deployment : public testing::TestWithParam<int>, private Seed, protected S
     EXPECT_TRUE(!taken || AllHave("new"));
   }
 
-  // The master restarts empty, and its clients go on writing.
-  void WaitForAnOperator() {
-    DrawFiles();
+  void RestartEmptyWithoutSentinels() {
     Deploy(/*watched=*/false);
     a().Wipe();
     a().Start();
-    Run(6);
-    for (int i = 0; i < 30; ++i, Run(5)) {
-      a().Set("new");
-      if (i == 20) c().Kill(), c().Start();
-    }
-    ASSERT_TRUE(b().Has("old"));
-    ASSERT_TRUE(c().Has("old") || world_.profile.memory_only);
-    // If its files have led it to its replicas, the wiped master takes no writes.
-    const bool has_begun_anew = a().Has("new");
-    if (has_begun_anew) {
-      EXPECT_THAT(a().Alarm(), testing::HasSubstr("REPLICAOF NO ONE"));
-    }
-    const bool keeps_old = !has_begun_anew || Toss();
-    Operate(keeps_old ? b() : a());
-    EXPECT_TRUE(BecomesOneGroupWith(keeps_old ? "old" : "new"));
-    Run(15);
-    EXPECT_EQ(a().Alarm(), "");
+    Run(1);
+    const bool writes = Toss();
+    ASSERT_TRUE(!writes || a().Set("new"));
+    Run(10);
+    EXPECT_EQ(Master(), &a());
+    EXPECT_FALSE(b().Has("old") || c().Has("old"));
+    EXPECT_TRUE(!writes || AllHave("new"));
   }
 
   // The first server is damaged while it is master. No file names another server to it.
@@ -120,7 +108,6 @@ class Deployment : public testing::TestWithParam<int>, private Seed, protected S
     for (Server* server : all()) server->Kill();
     a().Wipe();
     a().Start();
-    if (Toss()) std::ranges::for_each(sentinels_, &VirtualWitness::Restart);
     Run(1);
     ASSERT_TRUE(a().Set("new"));
   }
@@ -236,12 +223,12 @@ TEST_P(Deployment, WithoutSentinelsADetachedReplicaStaysMaster) { DetachForGood(
 
 TEST_P(Deployment, AWipedMajorityTakesNoWritesWhileTheLastCopyTakesOver) { WipeTwoAtOnce(); }
 
-TEST_P(Deployment, AWipedMasterYieldsToItsReplicasHoweverLateTheyReturn) {
+TEST_P(Deployment, AWipedMasterYieldsToItsReplicasWhileTheSentinelsWaitForThem) {
   Deploy();
   // Its clock may even say that its new group is the older one.
   if (Toss()) NodeOf(a()).JumpClock(-absl::Hours(24));
   BeginAnew();
-  RunUpTo(100);
+  RunUpTo(5);
   if (Toss()) a().Terminate();
   StartAll();
   Run(20);
@@ -418,9 +405,24 @@ TEST_P(Deployment, AServerThatMissedTheChangeOfTheModeGivesUpItsTakeover) {
   EXPECT_TRUE(BecomesOneGroupWith("kept"));
 }
 
-TEST_P(Deployment, AWipedMasterFollowsASingleOldReplicaThatNoSentinelKnows) {
+TEST_P(Deployment, AnOldServerThatBootsBesideANewerGroupFollowsIt) {
+  DrawFiles();
   Deploy();
-  BeginAnew();
+  if (Toss()) a().Failover(c()), Run(2);
+  c().Kill(), a().Wipe(), b().Wipe();
+  a().file = {}, b().file = {"a"};
+  for (VirtualWitness& sentinel : sentinels_) sentinel.RestartWith({"a"});
+  a().Start(), b().Start();
+  ASSERT_TRUE(BecomesOneGroup() && a().Set("new"));
+  c().Start();
+  for (int i = 0; i < 100; ++i, Run(0.3)) ASSERT_TRUE(a().Set("later"));
+  EXPECT_TRUE(BecomesOneGroupWith("new"));
+}
+
+TEST_P(Deployment, AWipedMasterWithoutWritesFollowsASingleOldReplicaThatNoSentinelKnows) {
+  Deploy();
+  b().Kill(), c().Kill(), a().Wipe();
+  a().Start();
   for (VirtualWitness& sentinel : sentinels_) sentinel.RestartWith({"a"});
   Run(15);
   b().Start();
@@ -493,7 +495,7 @@ TEST_P(Deployment, AGroupThatHasDeletedAllItsKeysStillOutranksAWipedMaster) {
   EXPECT_EQ(a().facts().lineage, lineage);
 }
 
-TEST_P(Deployment, WithoutSentinelsOnlyAnOperatorDecidesForAWipedMaster) { WaitForAnOperator(); }
+TEST_P(Deployment, WithoutSentinelsReplicasFollowAWipedMaster) { RestartEmptyWithoutSentinels(); }
 
 // Servers that store nothing.
 class Caches : public Deployment {
@@ -548,7 +550,7 @@ TEST_P(Caches, WithoutSentinelsADetachedReplicaStaysMaster) { DetachForGood(); }
 
 TEST_P(Caches, ARestartedMajorityTakesNoWritesWhileTheLastCopyTakesOver) { WipeTwoAtOnce(); }
 
-TEST_P(Caches, ReplicasDoNotFollowAMasterThatIsBackEmpty) { WaitForAnOperator(); }
+TEST_P(Caches, WithoutSentinelsReplicasFollowARestartedMaster) { RestartEmptyWithoutSentinels(); }
 
 // A second fault strikes while replicas with nearly full memory are in a full sync. The parameter's
 // bits say whether the group is strict, and whether its servers store nothing.

@@ -186,7 +186,9 @@ class Restart : Site {
         given_.strict ? Count(Combination::kBackup) > 0 : has_backup_to_restore_;
     if (is_whole && backup_counts && !has_data && !master->Has("new"))
       return "BAD: a backup is replaced by nothing";
-    if (!has_data && (kept > 0 || (given_.strict && given_.stores && has_backup_to_restore_)))
+    // In available mode, an empty master that the sentinels have offered to a client may stay.
+    const bool may_stay = !given_.strict && master->Has("new");
+    if (!has_data && !may_stay && (kept > 0 || (given_.stores && has_backup_to_restore_)))
       return "BAD: a master that started empty has won";
     return is_whole ? kOneGroup : "one master, and a refusal";
   }

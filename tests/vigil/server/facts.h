@@ -17,8 +17,7 @@ inline Trait Is(bool ServerFacts::*flag, bool value = true) {
 }
 inline const Trait kStrict = Is(&ServerFacts::strict), kWitnessed = Is(&ServerFacts::witnessed),
                    kPending = Is(&ServerFacts::pending),
-                   kNoWrites = Is(&ServerFacts::has_writes, false),
-                   kFounder = Is(&ServerFacts::is_founder);
+                   kNoWrites = Is(&ServerFacts::has_writes, false);
 
 inline Trait From(Origin origin) {
   return [=](ServerFacts& server) { server.origin = origin; };

@@ -72,8 +72,8 @@ TEST(GoldenBytes, OfAPlacementState) {
 TEST(GoldenBytes, OfTheNoteOfAServer) {
   const std::string note =
       "dump=4 replicaof= loading=1 writes=1 witnessed=1 pending=1 "
-      "follows-redis=1 may-found=1 dropped=a,b";
-  EXPECT_EQ(ServerFacts::FromNote({.note = "later=1 " + note}).ToNote(), note);
+      "follows-redis=1 may-found=1";
+  EXPECT_EQ(ServerFacts::FromNote({.note = "later=1 " + note + " dropped=a,b"}).ToNote(), note);
 }
 
 }  // namespace

@@ -166,15 +166,27 @@ TEST(Placement, ALowerRankedMasterStopsBeforeItFollows) {
   EXPECT_TRUE(b.own.pending);
 }
 
+TEST(Placement, AReplicaWithoutSentinelsOrQuorumWritesFollowsAMasterThatIsBackEmpty) {
+  const ServerFacts replica = Server("b", 1, {kOrphan, Members("a", "b")});
+  const ServerFacts strict = Server("b", 1, {kOrphan, Members("ab"), kStrict});
+  for (const ServerFacts& master : {Server("a", 2), Server("a", 2, {kNoWrites})}) {
+    ServerB b({.replicaof = "a:1"});
+    EXPECT_EQ(b.Run(replica, {master}, 5), kStay) << "a sentinel may still call";
+    EXPECT_EQ(b.Run(replica, {master}), kReplace);
+    EXPECT_EQ(ServerB({.replicaof = "a:1"}).Run(strict, {master}, 600), kStay);
+  }
+}
+
 TEST(Placement, ReplicaOfInTheConfigFileIsObeyedDependingOnTheTargetsState) {
   const auto with = [](const ServerFacts& target) {
     return ServerB({.replicaof = "c:1"})
-        .Run(Server("b", 1, {kOrphan, Members("ac")}), {target}, 600);
+        .Run(Server("b", 1, {kOrphan, Members("ac"), Is(&ServerFacts::watched)}), {target}, 600);
   };
   EXPECT_EQ(with(Server("c", 1, {kDetached})), kReplace);
   EXPECT_EQ(with(Server("c", 2, {From(Origin::kBackup)})), kReplace);
   EXPECT_EQ(with(Server("c", 2, {Follows("x")})), kReplace) << "an operator has sent c away";
-  EXPECT_EQ(with(Server("c", 2, {kWitnessed})), kStay) << "c has restarted empty";
+  EXPECT_EQ(with(Server("c", 2, {kWitnessed})), kReplace) << "the sentinels have chosen c";
+  EXPECT_EQ(with(Server("c", 2)), kStay) << "c has restarted empty";
   EXPECT_EQ(with(Server("c", 2, {Follows("a")})), kStay) << "c and its master have restarted empty";
 }
 

@@ -21,9 +21,10 @@ TEST(SplitBrain, EachPairOfMastersGetsItsExpectedResolution) {
     Resolution expected;
   } rows[] = {
       // clang-format off
-      {"it has started empty", Server("a", 2, {kWitnessed}), Server("b", 1), kKnown, kFollow},
-      {"the other has started empty", Server("a", 1), Server("b", 2, {kWitnessed}), kBoth, kPrevail},
-      {"a wrong clock", Server("a", 1, {kFounder}), Server("b", 2, {Members("ab")}), kClaimed, kFollow},
+      {"an old master returns", Server("a", 2, {kWitnessed}), Server("b", 1), kKnown, kPrevail},
+      {"it is that old master", Server("a", 1), Server("b", 2, {kWitnessed}), kBoth, kFollow},
+      {"an old replica returns", Server("a", 2, {kWitnessed}), Server("b", 1, {kOrphan, Members("ab")}), kClaimed, kNone},
+      {"it has restarted empty", Server("a", 2), Server("b", 1, {kOrphan, kWitnessed}), kClaimed, kFollow},
       {"it has no writes", Server("a", 1, {kNoWrites, kWitnessed}), Server("b", 2), kKnown, kFollow},
       {"sentinels choose a backup", Server("a", 1), Server("b", 2, {backup, kWitnessed}), kKnown, kFollow},
       {"sentinels reject a backup", Server("a", 2, {backup}), Server("b", 1, {kWitnessed}), kClaimed, kFollow},
@@ -37,9 +38,9 @@ TEST(SplitBrain, EachPairOfMastersGetsItsExpectedResolution) {
       {"it has detached", Server("a", 1, {kDetached}), Server("b", 1), kBoth, kNone},
       {"sentinels reclaim it", Server("a", 1, {kDetached}), Server("b", 1, {kWitnessed}), kClaimed, kFollow},
       {"its copy has sentinels", Server("a", 1), Server("b", 1, {kDetached, kWitnessed}), kKnown, kNone},
-      {"the data have no master", Server("a", 2), Server("b", 1, {kOrphan, Members("ab")}), kClaimed, kRefuseWrites},
-      {"and never had sentinels", Server("a", 2), Server("b", 1, {kOrphan, Members("a", "b")}), kClaimed, kNone},
-      {"a standby site", Server("a", 2, {kWitnessed}), Server("b", 1, {kOrphan, Members("ac")}), kClaimed, kNone},
+      {"the data have no master", Server("a", 2, {kNoWrites}), Server("b", 1, {kOrphan, Members("ab")}), kClaimed, kRefuseWrites},
+      {"and never had sentinels", Server("a", 2, {kNoWrites}), Server("b", 1, {kOrphan, Members("a", "b")}), kClaimed, kNone},
+      {"a standby site", Server("a", 2, {kNoWrites, kWitnessed}), Server("b", 1, {kOrphan, Members("ac")}), kClaimed, kNone},
       // clang-format on
   };
   for (const auto& row : rows)

@@ -34,7 +34,6 @@ NodeFacts ToNodeFacts(const replication::MemberView& view) {
   if (view.position.index < 2) return facts;
   facts.lineage = view.lineage.value;
   facts.origin = OriginOf(view.lineage);
-  facts.is_founder = view.lineage == replication::TaggedLineage(view.id, view.lineage.value);
   facts.founded_ms = group.policy ? group.policy->founded_ms : 0;
   facts.strict = group.Is(replication::Mode::kStrict);
   for (const replication::Member& member : group.everybody())

@@ -40,13 +40,6 @@ bool HasMovedBetween(const ServerFacts& own, const ServerFacts& other, const Pro
          (master && absl::c_linear_search(master->left, other.lineage));
 }
 
-std::string AlarmAboutOlderData(const std::string& replica) {
-  return "its replica " + replica +
-         " has older data that this master lacks, and does not follow it. To keep the older data, "
-         "send that replica `REPLICAOF NO ONE`, and the other servers `REPLICAOF` with its "
-         "address. To give them up, send each replica `REPLICAOF` with this master's address.";
-}
-
 }  // namespace
 
 // --- Inputs
@@ -103,9 +96,6 @@ ServerFacts Placement::Observe(ServerFacts own, MonoTime now) {
   own.dump = settings_.dump;
   own.replicaof = state_.master;
   own.left = state_.left;
-  for (const auto& [name, address] : state_.peers) {
-    if (!address.empty() && !own.Find(name)) own.dropped.push_back(name);
-  }
   return node_.last.emplace(std::move(own));
 }
 
@@ -427,9 +417,6 @@ std::optional<Step> Placement::ResolveSplitBrain(const Turn& turn) {
     if (own.retired && !own.has_master() && shares_lineage && server->is_master() &&
         server->recovery > own.recovery)
       return Join(server->address);
-    if (claimed && own.is_master() && !shares_lineage && server->has_writes &&
-        !server->has_master())
-      node_.alarm = AlarmAboutOlderData(server->address);
     const bool has_members_address =
         std::ranges::count(own.members, server->address, &NodeFacts::Member::address) > 0;
     const bool known = state_.peers.contains(server->name) || (claimed && has_members_address);
@@ -460,6 +447,9 @@ std::optional<Step> Placement::ResolveSplitBrain(const Turn& turn) {
   state_.superseded_by.clear();
   node_.outranked_since.reset();
   if (resolution == Resolution::kNone || own.has_master() != own.is_master()) return std::nullopt;
+  // A replica does not hold out against a master that will keep accepting writes anyway.
+  if (!own.has_master() && Resolve(*rival, own, {.claimed = true}) == Resolution::kNone)
+    return std::nullopt;
   return Prevail(turn, *rival);
 }
 
@@ -553,15 +543,14 @@ Step Placement::FollowReplicaOf(const Turn& turn) {
   // True if an operator has moved the target to another group. As in Redis, the target's replicas
   // move with it.
   const bool target_has_moved = !target->is_master() && !own.Find(target->master);
+  // A replica that no sentinel watches follows even an empty master, as in Redis. The grace period
+  // gives sentinels time to reach a replica that has just started.
+  const bool is_abandoned = waited >= kGracePeriod;
   const bool is_chosen = is_fork || target_has_moved || target->origin == Origin::kBackup ||
-                         StartedEmptyBeside(own, *target) ||
-                         (target->witnessed && !StartedEmptyBeside(*target, own));
-  if (!own.has_writes || (target->has_writes && is_chosen)) return Join(state_.master);
-  // This replica has data that its configured master lacks, so it does not follow that master. If
-  // no failover can resolve this, notify the master with a claim after a grace period. The master
-  // then raises an alarm for the operator.
-  if (fails_over || waited < kGracePeriod) return {};
-  return {Step::kStay, {}, {state_.master}, own.address};
+                         (target->witnessed && is_abandoned);
+  const bool follows =
+      !own.has_writes || (target->has_writes && is_chosen) || (!own.watched && is_abandoned);
+  return follows ? Join(state_.master) : Step{};
 }
 
 }  // namespace vigil::redis

@@ -12,7 +12,7 @@
 //   the group follows a real Redis                  join a vigil-server that replaces that Redis
 //   another group belongs to this deployment        see split_brain.h
 //   the server is master                            remove the members that have detached
-//   the `replicaof` server is in another group      join that group, unless it has started empty
+//   the `replicaof` server is in another group      join that group, unless this one can fail over
 //
 // A "request" is an operator's REPLICAOF. To "detach" is to leave a group with its data, as the
 // master of a new group. A "claim" notifies a server that another group, or a sentinel of that

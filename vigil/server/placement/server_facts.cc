@@ -27,7 +27,7 @@ std::string ServerFacts::ToNote() const {
     if (this->*flag) absl::StrAppend(&text, " ", word, "=1");
   }
   if (!left.empty()) absl::StrAppend(&text, " left=", absl::StrJoin(left, ","));
-  return absl::StrCat(text, " dropped=", absl::StrJoin(dropped, ","));
+  return text;
 }
 
 ServerFacts ServerFacts::FromNote(NodeFacts node) {
@@ -35,7 +35,6 @@ ServerFacts ServerFacts::FromNote(NodeFacts node) {
   std::map<std::string, std::string> fields = absl::StrSplit(facts.note, absl::ByAnyChar(" ="));
   for (const auto& [word, flag] : kFlags) facts.*flag = fields.contains(word);
   facts.dump = static_cast<Origin>(ParseInteger(fields["dump"]).value_or(1));
-  facts.dropped = absl::StrSplit(fields["dropped"], ',', absl::SkipEmpty());
   for (const auto word : absl::StrSplit(fields["left"], ',')) {
     if (uint64_t lineage = 0; absl::SimpleAtoi(word, &lineage)) facts.left.push_back(lineage);
   }

@@ -24,8 +24,6 @@ struct ServerFacts : NodeFacts {
   bool may_found = false;      // The server has no group, and is willing to found one.
   Origin dump = Origin::kEmpty;  // The kind of data with which the server would found a group.
   std::string replicaof = {};
-  // The names of former members that were dropped when one member continued alone.
-  std::vector<std::string> dropped = {};
   std::vector<uint64_t> left = {};  // The replication IDs of groups that the server has left.
 
   // False if the facts come from the Redis port, where a server does not prove who it is.

@@ -1,6 +1,5 @@
 #include "vigil/server/placement/split_brain.h"
 
-#include <algorithm>
 #include <tuple>
 
 namespace vigil::redis {
@@ -17,16 +16,10 @@ bool AreTwoGroups(const ServerFacts& own, const ServerFacts& other) {
          (own.is_master() && !(own.Find(other.name) && other.Find(own.name)));
 }
 
-// Returns true if `server` was a member of the group of `other` before it joined its current group.
-bool HasLeft(const ServerFacts& server, const ServerFacts& other) {
-  return other.Find(server.name) || std::ranges::count(other.dropped, server.name) > 0;
-}
-
-// Ranks `server` against `other` by the four rules in split_brain.h. The greater tuple wins.
-auto RankOf(const ServerFacts& server, const ServerFacts& other) {
+// Ranks `server` by the three rules in split_brain.h. The greater tuple wins.
+auto RankOf(const ServerFacts& server) {
   const bool leads_quorum = server.has_quorum_writes() && server.has_master();
-  return std::tuple(leads_quorum, server.has_writes,
-                    leads_quorum || !StartedEmptyBeside(server, other), server.witnessed);
+  return std::tuple(leads_quorum, server.has_writes, server.witnessed);
 }
 
 auto TieBreakerOf(const ServerFacts& server) {
@@ -39,7 +32,7 @@ Resolution AwaitMaster(const ServerFacts& own, const ServerFacts& winner) {
   if (own.has_quorum_writes() || !own.has_master()) return Resolution::kNone;
   if (winner.witnessed || (winner.strict && !own.has_writes)) return Resolution::kFollow;
   // Refuse writes only if sentinels can give the winning group a master. Otherwise keep accepting
-  // writes, and leave the decision to an operator.
+  // writes, as Redis does.
   const bool has_sentinels = winner.votes || (own.witnessed && winner.Find(own.name));
   return has_sentinels ? Resolution::kRefuseWrites : Resolution::kNone;
 }
@@ -54,14 +47,6 @@ bool AreForks(const ServerFacts& a, const ServerFacts& b) {
   return a.founded_ms == b.founded_ms && a.lineage >> 48 == b.lineage >> 48;
 }
 
-bool StartedEmptyBeside(const ServerFacts& a, const ServerFacts& b) {
-  if (a.origin != Origin::kEmpty || a.lineage == b.lineage || !b.has_writes) return false;
-  // Wall clocks may be wrong, so check the membership history before comparing founding times.
-  if (a.is_founder && HasLeft(a, b)) return true;
-  if (HasLeft(b, a) && (b.is_founder || !HasLeft(a, b))) return false;
-  return b.founded_ms < a.founded_ms;
-}
-
 Resolution Resolve(const ServerFacts& own, const ServerFacts& other, Relation relation) {
   using enum Resolution;
   // Do nothing if sentinels back both groups. One set of sentinels agrees on only one group, so
@@ -73,7 +58,7 @@ Resolution Resolve(const ServerFacts& own, const ServerFacts& other, Relation re
   // As in Redis, sentinels also take back a replica that has been pointed at an unrelated master.
   const bool has_strayed =
       is_reclaimed && own.has_master() && !own.is_master() && other.Find(own.name);
-  const auto ours = RankOf(own, other), theirs = RankOf(other, own);
+  const auto ours = RankOf(own), theirs = RankOf(other);
   if (AreForks(own, other) || (has_strayed && !relation.known)) {
     if (!is_reclaimed) return kNone;
   } else if (std::tuple(ours, TieBreakerOf(own)) > std::tuple(theirs, TieBreakerOf(other))) {

@@ -5,8 +5,7 @@
 //
 //   1. A master that may hold quorum-acknowledged writes wins over a master that does not.
 //   2. A group with writes in its log wins over a group without any.
-//   3. A group with data wins over a group that was founded empty while those data existed.
-//   4. The group on which a majority of the sentinels agrees wins.
+//   3. The group on which a majority of the sentinels agrees wins.
 //
 // The loser follows the winner. However, a loser that may hold quorum-acknowledged writes keeps its
 // data and only refuses writes. If no rule decides, the younger group refuses writes.
@@ -42,8 +41,6 @@ Resolution Resolve(const ServerFacts& own, const ServerFacts& other, Relation re
 
 // Returns true if one of the two groups has detached from the other.
 bool AreForks(const ServerFacts& a, const ServerFacts& b);
-// Returns true if the group of `a` was founded empty while the data of `b` existed (rule 3 above).
-bool StartedEmptyBeside(const ServerFacts& a, const ServerFacts& b);
 
 }  // namespace vigil::redis
 
