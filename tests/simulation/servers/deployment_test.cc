@@ -235,6 +235,18 @@ TEST_P(Deployment, AWipedMasterYieldsToItsReplicasWhileTheSentinelsWaitForThem) 
   EXPECT_TRUE(BecomesOneGroupWith("old"));
 }
 
+TEST_P(Deployment, ASwitchByHandHoldsIfTheThirdServerIsToldLate) {
+  DrawFiles();
+  Deploy();
+  ASSERT_EQ(b().ReplicaOf(""), absl::OkStatus());
+  Run(0.1);
+  RunUpTo(4);
+  ASSERT_EQ(a().ReplicaOf("b"), absl::OkStatus());
+  for (int i = 0; i < 100; ++i, Run(0.2)) ASSERT_TRUE(b().Set("new") && !c().Set("split"));
+  ASSERT_EQ(c().ReplicaOf("b"), absl::OkStatus());
+  EXPECT_TRUE(BecomesOneGroupWith("new"));
+}
+
 TEST_P(Deployment, ACopyForStagingLeavesProductionAlone) {
   DrawFiles();
   Deploy();

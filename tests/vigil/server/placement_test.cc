@@ -177,6 +177,21 @@ TEST(Placement, AReplicaWithoutSentinelsOrQuorumWritesFollowsAMasterThatIsBackEm
   }
 }
 
+TEST(Placement, AWatchedReplicaMovesWithAMasterThatFollowsAForkOfItsGroup) {
+  ServerFacts replica = Server("b", 1, {kOrphan, Members("abc"), kWitnessed});
+  const auto with = [&](const ServerFacts& master) {
+    return ServerB({.replicaof = "a:1"}).Run(replica, {master, Server("c", 1, {kDetached})});
+  };
+  ServerFacts syncing = Server("a", 0);
+  syncing.replicaof = "c:1";
+  EXPECT_EQ(with(syncing), kReplace);
+  EXPECT_EQ(with(Server("a", 1, {kDetached, Follows("c")})), kReplace);
+  EXPECT_EQ(with(Server("a", 2, {Follows("x")})), kStay) << "an unrelated group";
+  EXPECT_EQ(with(Server("a", 0)), kStay) << "a has restarted empty";
+  replica.strict = true;
+  EXPECT_EQ(with(syncing), kStay);
+}
+
 TEST(Placement, ReplicaOfInTheConfigFileIsObeyedDependingOnTheTargetsState) {
   const auto with = [](const ServerFacts& target) {
     return ServerB({.replicaof = "c:1"})

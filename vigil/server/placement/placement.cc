@@ -529,6 +529,14 @@ Step Placement::FollowReplicaOf(const Turn& turn) {
   } else if (own.has_master() && fails_over) {
     state_.master = own.master_address;  // Correct `replicaof`, as Redis' sentinels would.
   }
+  // In a switch by hand, the master follows a replica that has detached. Move with the master at
+  // once, or the sentinels would promote this server and undo the switch. The master has no group
+  // during its full sync, so its own `replicaof` then tells where it is going.
+  const ServerFacts* const moved =
+      target->has_group() ? target : ProvenAnswerOf(turn.probes, target->replicaof);
+  if (!own.strict && !own.has_master() && !target->is_master() && moved && moved->has_master() &&
+      !moved->pending && moved->lineage != own.lineage && AreForks(own, *moved))
+    return Join(moved->address);
   // Before following the `replicaof` server into another group, give this server's own group time
   // to fail over. Sentinels need down_after plus two grace periods to promote a single survivor.
   const absl::Duration waited = turn.now - node_.waiting_since;
