@@ -821,14 +821,16 @@ class WhoseDataWin(WithFiles):
 
     def test_a_damaged_first_server_finds_its_group_without_any_file(self):
         first = self.server()
-        servers = self.group_of_three([*strict([first]), *(self.replica(first, "--write-ack", "quorum") for _ in range(2))])
+        servers = self.group_of_three(strict([first, self.replica(first), self.replica(first)]))
         until(lambda: (first.folder / f"vigil-{first.port}/placement").read_text().count("peer") == 2)
         first.stop()
         for log in first.folder.glob("vigil-*/data/*.log"):
             log.unlink()
+        del first.command[-2:]  # Its initial-members now names only itself.
         first.start()
         self.become_one_group(servers, "after")
         self.assertEqual(first.redis.get("before"), "value")
+        until(lambda: "initial-members" in cli(first, "explain").stdout)
 
     def test_a_master_without_its_quorum_answers_no_script(self):
         master, *replicas = self.group_of_three()

@@ -329,7 +329,7 @@ void Membership::Publish(const Placement& placement, const ServerFacts& own) {
                                               : absl::FailedPreconditionError(why))
       .IgnoreError();
   if (why.empty() && access_.is_shut_out()) why = "most servers of the group have another password";
-  Hooks(node).SetAlarm(placement.alarm());
+  Hooks(node).SetAlarm(placement.Alarm(own));
   service_->SetStandby({.master = own.replicaof,
                         .refusal = own.pending   ? Reason::kNotMaster
                                    : why.empty() ? Reason::kNone

@@ -684,6 +684,27 @@ TEST_P(StrictDeployment, AWipedMasterFoundsNoSecondGroup) {
   EXPECT_TRUE(BecomesOneGroupWith("old"));
 }
 
+TEST_P(StrictDeployment, ASoleInitialMemberTakesNoReplicasUntilItListsThem) {
+  for (Server* server : all()) server->initial_members = {"a"};
+  StartAll();
+  Run(10);
+  ASSERT_TRUE(a().Set("old"));
+  Run(1);
+  EXPECT_EQ(a().facts().members.size(), 1u);
+  EXPECT_FALSE(b().Has("old") || c().Has("old"));
+  EXPECT_EQ(a().Alarm(), "");
+  const auto restart_with = [&](std::vector<std::string> initial_members) {
+    a().Terminate();
+    a().initial_members = std::move(initial_members);
+    a().Start();
+    EXPECT_TRUE(BecomesOneGroupWith("old"));
+  };
+  restart_with({"a", "b", "c"});
+  EXPECT_EQ(a().Alarm(), "");
+  restart_with({"a"});
+  EXPECT_THAT(a().Alarm(), testing::HasSubstr("initial-members"));
+}
+
 TEST_P(StrictDeployment, ARepairSurvivesACrashAtEachStep) { RepairWithCrashes(); }
 
 TEST_P(StrictDeployment, AVoterRefusesToDetach) {

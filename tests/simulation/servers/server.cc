@@ -235,7 +235,7 @@ redis::Probes Server::Probe(const Query& query) {
 void Server::Publish(const redis::Placement& placement, const ServerFacts& own) {
   if (!serves()) return;
   const Shown before =
-      std::exchange(shown_, {own.ToNote(), placement.Refusal(own), placement.alarm()});
+      std::exchange(shown_, {own.ToNote(), placement.Refusal(own), placement.Alarm(own)});
   if (before.note != shown_.note) world_.trace.Say(node_.name(), "NOTE " + shown_.note);
 
   node_.SetRoute(placement.route());

@@ -156,12 +156,31 @@ std::set<std::string> Placement::ToProbe(const ServerFacts& own) const {
   return addresses;
 }
 
+// Returns true if this server would found a strict group without asking any other server. After the
+// loss of its disk it would do so again, so its group must not have other servers.
+bool Placement::IsSoleFounder() const {
+  return settings_.strict && settings_.initial_members == std::vector{state_.address};
+}
+
+std::string Placement::Alarm(const ServerFacts& own) const {
+  if (!IsSoleFounder() || own.members.size() <= 1) return {};
+  return "its initial-members names only itself, so it would become a second master if it lost its "
+         "data. List all servers of the group in that line, and restart this server.";
+}
+
 NodeRoute Placement::route() const {
   NodeRoute route{
       .operators_seed = state_.operators_master,
       .may_chain = state_.follows_operator() &&
                    !absl::c_linear_search(settings_.initial_members, state_.address),
       .initial_master = settings_.replicaof.empty() ? state_.address : settings_.replicaof};
+  if (IsSoleFounder()) {
+    route.refusal_when_alone =
+        state_.address +
+        " takes no replicas, because its initial-members names only itself. It would become a "
+        "second "
+        "master if it lost its data. List all servers in that line, and restart that server";
+  }
   if (bootstrap_.kind == BootstrapPlan::kFound) {
     if (state_.master.empty()) route.origin = settings_.dump;
     route.may_chain = false;
@@ -210,7 +229,6 @@ std::string Placement::Refusal(const ServerFacts& own) const {
 
 Step Placement::Decide(const ServerFacts& own, const Probes& probes, MonoTime now) {
   const Turn turn{own, probes, now};
-  node_.alarm.clear();
   if (const ServerFacts* original = ProvenAnswerOf(probes, RecordedAddress(own));
       original && original->id == own.id && original->address != own.address)
     return {Step::kExit, original->address};

@@ -91,7 +91,7 @@ class Placement {
   // empty, the node alone decides whether to accept writes.
   std::string Refusal(const ServerFacts& own) const;
   // Returns the text for NodeStatus::alarm.
-  const std::string& alarm() const { return node_.alarm; }
+  std::string Alarm(const ServerFacts& own) const;
 
  private:
   // The inputs of one decision.
@@ -112,9 +112,9 @@ class Placement {
     // The name of the master that was found at the `replicaof` address.
     std::string confirmed_master = {};
     std::map<std::string, Claim> claims = {};  // Indexed by the claimer's address.
-    std::string alarm = {};
   };
 
+  bool IsSoleFounder() const;
   void TrackGroup(const ServerFacts& own);
   void LeaveGroup();
   Step Join(std::string master);
