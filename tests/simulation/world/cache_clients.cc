@@ -316,14 +316,12 @@ void CacheClients::ChangeSource(Application& application) {
   fresh_.OnCalled(InvalidationOf(application, name));
 
   CachePath& backend = application.process.caches();
-  const auto write = std::make_shared<InvalidatingWrite>(ref, name);
-  if (const absl::Status refused = backend.CheckDeliverable(); !refused.ok())
-    return write->End(refused).IgnoreError();
   Command command{.rule = "cache.invalidate",
                   .key = {name, {engine::kCacheDatabase}},
                   .ack = backend.invalidation_ack(),
                   .timeout = world_.random.Uniform(2) == 0 ? kCacheTimeout : kFailoverTimeout};
   SharedCommand sent = CopyCommand(command);
+  SharedEntry kept;
   if (sets) {
     engine::CacheEntry entry = *ref.service->MakeEntry(
         *ref.cache, ref.options, {absl::StrCat(version, kSetSuffix), {.tags = TagsOf(key)}},
@@ -333,7 +331,11 @@ void CacheClients::ChangeSource(Application& application) {
     command.rule = "cache.set";
     command.value = value;
     sent = CopyCommand(internal::Request(command, entry.cell_expiry().ms).command());
+    kept = std::make_shared<engine::CacheEntry>(std::move(entry));
   }
+  const auto write = std::make_shared<InvalidatingWrite>(ref, name, kept);
+  if (const absl::Status refused = backend.CheckDeliverable(); !refused.ok())
+    return write->End(refused).IgnoreError();
   std::ignore = backend.Begin(*sent, [this, write, sets, version](const auto& outcome) {
     if (write->End(outcome).ok() && sets) fresh_.OnSetAcked(version);
   });
