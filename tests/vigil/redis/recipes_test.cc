@@ -194,6 +194,13 @@ TEST_F(RedisCache, EachReadTakesMaxStalenessAndNoCopyOutlastsIt) {
     EXPECT_THAT(client_(read + " c k maxstaleness 2999"), HasSubstr("allowed: 3s or more"));
 }
 
+TEST_F(RedisCache, ABatchHasOneReplyForEachKey) {
+  EXPECT_EQ(client_("cache.mset c 3 a 1 b 2 c 3 ttl 3600000"), "*3\r\n+OK\r\n+OK\r\n+OK\r\n");
+  EXPECT_EQ(client_("cache.minvalidate c 2 a c timeout 60000"), "*2\r\n+OK\r\n+OK\r\n");
+  EXPECT_EQ(client_("cache.mpeek c 3 a b c maxstaleness 3000"),
+            "*3\r\n$-1\r\n*2\r\n$1\r\n2\r\n:3000\r\n$-1\r\n");
+}
+
 TEST_F(RedisCache, AnUpdateDiscardsALoad) {
   const std::string fill = FillOf("cache.get c k");
   client_("cache.update c k delete");
@@ -370,6 +377,7 @@ TEST_F(RedisRecipes, UnsupportedRequestsAreRefused) {
                            "cache.get c k timeout 60001",
                            "cache.mget c 0 k",
                            "cache.mget c 2 k",
+                           "cache.mset c 2 k v l",
                            "cache.set c k v tag"})
     EXPECT_THAT(client_(line), StartsWith("-ERR")) << line;
   client_("client ack memory");

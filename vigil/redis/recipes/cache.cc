@@ -1,5 +1,7 @@
 // The CACHE.* commands. They expose vigil::Cache, with the Redis client acting as the loader.
 #include <algorithm>
+#include <atomic>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -40,6 +42,16 @@ bool CheckTimeout(Call& call, const CacheOptions& options) {
                                    absl::ToInt64Milliseconds(kMaxTimeout)));
 }
 
+// Parses `numkeys`, which is argument 2. Returns the arguments that it announces.
+std::optional<Arguments> ParseBatch(Call& call, size_t words_per_key = 1) {
+  uint64_t count = 0;
+  if (!ParseArgument(call, 2, &count)) return std::nullopt;
+  if (count < 1 || count > CacheRead::kMaxKeys)
+    return Refuse(call, absl::StrCat("ERR numkeys must be from 1 to ", CacheRead::kMaxKeys));
+  if (count * words_per_key > call.size() - 3) return Refuse(call, kSyntaxError);
+  return call.arguments.subspan(3, count * words_per_key);
+}
+
 // --- Reads.
 
 // Implements CACHE.GET, or CACHE.MGET if `many` is true. The options begin at argument `i`.
@@ -70,13 +82,8 @@ void CacheGet(Call& call) { Read(call, 3, {std::string(call[2])}, /*many=*/false
 
 // CACHE.MGET name numkeys key [key ...] [options]
 void CacheMGet(Call& call) {
-  uint64_t count = 0;
-  if (!ParseArgument(call, 2, &count)) return;
-  if (count < 1 || count > CacheRead::kMaxKeys)
-    return call.reply.Error(absl::StrCat("ERR numkeys must be from 1 to ", CacheRead::kMaxKeys));
-  if (count > call.size() - 3) return call.reply.Error(kSyntaxError);
-  const Arguments keys = call.arguments.subspan(3, count);
-  Read(call, 3 + count, {keys.begin(), keys.end()}, /*many=*/true);
+  if (const auto keys = ParseBatch(call))
+    Read(call, 3 + keys->size(), {keys->begin(), keys->end()}, /*many=*/true);
 }
 
 // CACHE.GETIFPRESENT name key [MAXSTALENESS ms]
@@ -90,31 +97,44 @@ void CacheGetIfPresent(Call& call) {
         });
 }
 
-// CACHE.PEEK name key [HITS count] [MISSES count] [MAXSTALENESS ms]
-void CachePeek(Call& call) {
-  uint64_t hits = 0, misses = 0;
-  CacheOptions options;
-  if (!ParseKeywords(
-          call, 3,
-          {{"hits", &hits}, {"misses", &misses}, {"maxstaleness", &options.max_staleness}}))
-    return;
-  const internal::UntypedCache cache(*call.service().node(), call[1], WithInfinity(options));
-  cache.CountAnswers(hits, misses);
-  auto found = cache.Peek(call[2]);
+void PeekKey(Call& call, const internal::UntypedCache& cache, std::string_view name) {
+  auto found = cache.Peek(name);
   // Under CLIENT TRACKING, start tracking the entry if it exists. Then read it again, because a
   // change before tracking began sends no invalidation.
   if (const auto& mode = call.session().state().tracking;
       found.ok() && mode && mode->tracks_reads()) {
-    const CacheKey entry = CacheKey::OfEntry(call[1], call[2]);
+    const CacheKey entry = CacheKey::OfEntry(call[1], name);
     for (const std::string_view key : {static_cast<KeyName>(entry).name, engine::kAnyCacheEntry})
       call.service().tracking().Remember(call.session().mailbox().id(), key);
-    found = cache.Peek(call[2]);
+    found = cache.Peek(name);
   }
   if (absl::IsNotFound(found.status())) return call.reply.Null();
   if (!found.ok()) return call.reply.Error(CacheErrorOf(found.status()));
   call.reply.Array(2);
   call.reply.Bulk(found->value);
   call.reply.Integer(absl::ToInt64Milliseconds(found->valid_for));
+}
+
+// Implements CACHE.PEEK, or CACHE.MPEEK if `many` is true.
+void PeekKeys(Call& call, Arguments keys, bool many) {
+  uint64_t hits = 0, misses = 0;
+  CacheOptions options;
+  if (!ParseKeywords(
+          call, many ? 3 + keys.size() : 3,
+          {{"hits", &hits}, {"misses", &misses}, {"maxstaleness", &options.max_staleness}}))
+    return;
+  const internal::UntypedCache cache(*call.service().node(), call[1], WithInfinity(options));
+  cache.CountAnswers(hits, misses);
+  if (many) call.reply.Array(keys.size());
+  for (const std::string_view key : keys) PeekKey(call, cache, key);
+}
+
+// CACHE.PEEK name key [HITS count] [MISSES count] [MAXSTALENESS ms]
+void CachePeek(Call& call) { PeekKeys(call, call.arguments.subspan(2, 1), /*many=*/false); }
+
+// CACHE.MPEEK name numkeys key [key ...] [the options of CACHE.PEEK]
+void CacheMPeek(Call& call) {
+  if (const auto keys = ParseBatch(call)) PeekKeys(call, *keys, /*many=*/true);
 }
 
 // --- Commands that complete a load.
@@ -184,26 +204,49 @@ CacheOptions WriteOptionsOf(Call& call) {
           .ack = call.session().client().AckFor(call.command.flags)};
 }
 
-// Calls `write` with an AsyncCache, and replies when the write completes. A replica accepts cache
-// writes even without replica-forward-writes, because it must stop serving the outdated entry.
-void Write(Call& call, const CacheOptions& options, auto write) {
+// Starts write(cache, i) with an AsyncCache for each `i` below `count`, so that the writes wait for
+// the group together. Then replies with their results, which form an array if `many` is true. A
+// replica accepts cache writes even without replica-forward-writes, because it must stop serving the
+// outdated entry.
+void Write(Call& call, const CacheOptions& options, size_t count, bool many, auto write) {
   if (!CheckTimeout(call, options) || !AdmitUnlessStandby(call)) return;
-  // Capturing `state` is safe: the inner lambda runs only if the session still exists.
-  Await(call, write(CacheOf(call, options).async()),
-        [state = &call.session().state()](absl::StatusOr<Receipt> written) {
-          return [state, written](Reply& reply) {
-            if (!written.ok()) return reply.Error(CacheErrorOf(written.status()));
+  struct Writes {
+    explicit Writes(size_t size) : results(size), running(size) {}
+    std::vector<absl::StatusOr<Receipt>> results;
+    std::atomic<size_t> running;
+    Suspension::Answer answer;
+  };
+  const auto writes = std::make_shared<Writes>(count);
+  const ByteCache cache = CacheOf(call, options);
+  writes->answer = call.session().Delegate();
+  for (size_t i = 0; i < count; ++i) {
+    // Capturing `state` is safe: the inner lambda runs only if the session still exists.
+    const auto done = [writes, i, many,
+                       state = &call.session().state()](absl::StatusOr<Receipt> result) {
+      writes->results[i] = std::move(result);
+      if (--writes->running > 0) return;
+      writes->answer([results = std::move(writes->results), many, state](Reply& reply) {
+        if (many) reply.Array(results.size());
+        for (const absl::StatusOr<Receipt>& written : results) {
+          if (written.ok()) {
             state->last_write = *written;
             reply.Ok();
-          };
-        });
+          } else {
+            reply.Error(CacheErrorOf(written.status()));
+          }
+        }
+      });
+    };
+    const AsyncOperation begun = write(cache.async(), i).Then(done);
+    if (!begun.accepted()) done(begun.status());
+  }
 }
 
-// CACHE.SET name key value [TTL ms] [JITTER share] [SWR ms] [SIE ms] [TIMEOUT ms] [TAG tag]...
-void CacheSet(Call& call) {
+// Implements CACHE.SET, or CACHE.MSET if `many` is true. Keys and values alternate in `pairs`.
+void SetEntries(Call& call, Arguments pairs, bool many) {
   CacheOptions options = WriteOptionsOf(call);
   CacheEntryOptions entry;
-  if (!ParseKeywords(call, 4,
+  if (!ParseKeywords(call, many ? 3 + pairs.size() : 4,
                      {{"ttl", &entry.ttl.emplace(options.ttl)},
                       {"jitter", &options.jitter},
                       {"swr", &options.stale_while_revalidate},
@@ -211,8 +254,26 @@ void CacheSet(Call& call) {
                       {"timeout", &options.timeout},
                       {"tag", &entry.tags}}))
     return;
-  Write(call, options,
-        [&](const auto& cache) { return cache.Set(call[2], std::string(call[3]), entry); });
+  Write(call, options, pairs.size() / 2, many, [&](const auto& cache, size_t i) {
+    return cache.Set(pairs[2 * i], std::string(pairs[2 * i + 1]), entry);
+  });
+}
+
+// CACHE.SET name key value [TTL ms] [JITTER share] [SWR ms] [SIE ms] [TIMEOUT ms] [TAG tag]...
+void CacheSet(Call& call) { SetEntries(call, call.arguments.subspan(2, 2), /*many=*/false); }
+
+// CACHE.MSET name numkeys key value [key value ...] [the options of CACHE.SET]
+void CacheMSet(Call& call) {
+  if (const auto pairs = ParseBatch(call, 2)) SetEntries(call, *pairs, /*many=*/true);
+}
+
+// CACHE.MINVALIDATE name numkeys key [key ...] [TIMEOUT ms]
+void CacheMInvalidate(Call& call) {
+  CacheOptions options = WriteOptionsOf(call);
+  const auto keys = ParseBatch(call);
+  if (!keys || !ParseKeywords(call, 3 + keys->size(), {{"timeout", &options.timeout}})) return;
+  Write(call, options, keys->size(), /*many=*/true,
+        [&](const auto& cache, size_t i) { return cache.Invalidate((*keys)[i]); });
 }
 
 // CACHE.UPDATE name key (ADD ms value | INCRBY increment | TOUCH ms | DELETE) [TIMEOUT ms]
@@ -249,7 +310,8 @@ void Invalidate(Call& call, auto invalidate) {
   if (!call.in_transaction()) {
     CacheOptions options = WriteOptionsOf(call);
     if (ParseKeywords(call, required, {{"timeout", &options.timeout}}))
-      Write(call, options, invalidate);
+      Write(call, options, 1, /*many=*/false,
+            [&](const auto& cache, size_t) { return invalidate(cache); });
     return;
   }
   if (!ParseKeywords(call, required, {})) return call.Abort(std::string(kSyntaxError));
@@ -307,6 +369,9 @@ void AddCacheCommands(CommandTable& table) {
                 invalidating("cache.invalidatetag", -3, CacheInvalidateTag,
                              [](Arguments words) { return CacheKey::OfTag(words[1], words[2]); }),
                 {"cache.getifpresent", -3, kAny | kReadOnly | kNoMulti, CacheGetIfPresent, kName},
+                {"cache.minvalidate", -4, kAny | kWrite | kNoMulti, CacheMInvalidate, kName},
+                {"cache.mpeek", -4, kAny | kReadOnly | kNoMulti, CacheMPeek, kName},
+                {"cache.mset", -5, kAny | kWrite | kNoMulti, CacheMSet, kName},
                 {"cache.peek", -3, kAny | kReadOnly | kNoMulti, CachePeek, kName},
                 {"cache.set", -4, kAny | kWrite | kNoMulti, CacheSet, kName},
             });
