@@ -22,7 +22,6 @@
 #include "absl/time/clock.h"
 #include "engine/base/owner_files.h"
 #include "vigil/c/host_process.h"
-#include "vigil/c/orphaned_journals.h"
 #include "vigil/c/owner.h"
 #include "vigil/c/owner_connection.h"
 #include "vigil/internal/hooks.h"
@@ -139,7 +138,7 @@ absl::StatusOr<std::unique_ptr<Owner>> OpenAsHost(NodeConfig config, bool foregr
 std::string AwaitEnd(Owner& owner, const NodeConfig& config, bool foreground) {
   MonoTime next_warning;
   for (MonoTime used_at = SystemClock().Mono();; absl::SleepFor(kHostTick)) {
-    owner.journals().Deliver();
+    owner.journal().Maintain();
     if (is_terminated || owner.is_asked_to_stop()) return "it was asked to";
     if (!owner.IsReachable()) return "its socket or its directory was removed";
     if (absl::Status s = Hooks(owner.node()).ReasonToRestart(); !s.ok())
@@ -160,7 +159,7 @@ std::string AwaitEnd(Owner& owner, const NodeConfig& config, bool foreground) {
     RotateLog(config.dir);
     if (survey.is_used) used_at = now;
     if (now - used_at < config.sharing.idle_timeout) continue;
-    if (!HasUndeliveredInvalidations(owner.node())) return "no process is attached";
+    if (owner.journal().is_delivered()) return "no process is attached";
     used_at = now;
   }
 }
@@ -170,7 +169,7 @@ absl::Status ServeAndClose(Owner& owner, const NodeConfig& config, bool foregrou
   absl::Status status = Hooks(owner.node()).ReasonToRestart();
   const absl::Status closed = owner.Close();
   if (absl::IsUnavailable(closed))
-    LogLine(LogSeverity::kNotice, "the Python package keeps its invalidations for the next host");
+    LogLine(LogSeverity::kNotice, "the journal keeps the invalidations for the next host");
   status.Update(closed);
   return status;
 }

@@ -1,67 +1,142 @@
-#include "vigil/c/orphaned_journals.h"
+#include "vigil/c/journal.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <fstream>
+#include <optional>
 #include <system_error>
 #include <vector>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "engine/base/descriptor.h"
 #include "engine/base/owner_files.h"
-#include "vigil/cache.h"
+#include "engine/base/random.h"
 
 namespace vigil::c {
 namespace {
 
-// Returns whether the journal's process has exited. A process locks its journal before writing the
-// first line, so a non-empty, unlocked file is orphaned.
-bool IsOrphaned(const std::filesystem::path& path) {
-  const Descriptor file(open(path.c_str(), O_RDWR | O_CLOEXEC));
-  return lseek(file.get(), 0, SEEK_END) > 0 && lockf(file.get(), F_TEST, 0) == 0;
+// Indexed by KeptInvalidation::Kind.
+constexpr const char* kJournalVerbs[] = {"CACHE.INVALIDATE", "CACHE.INVALIDATETAG", "CACHE.CLEAR"};
+// A journal with fewer lines takes about a megabyte, and is not worth compacting.
+constexpr size_t kCompactedLinesMin = 10'000;
+
+std::string FormatJournalLine(const KeptInvalidation& kept) {
+  return absl::StrCat(kJournalVerbs[static_cast<int>(kept.kind)], " ",
+                      absl::Base64Escape(kept.cache), " ", absl::Base64Escape(kept.name),
+                      kept.is_set ? " SET\n" : "\n");
 }
 
-// Executes one line of a journal. Errors are ignored, because the node itself retries a failed
-// invalidation. A truncated line is harmless: at worst it invalidates another entry.
-void Replay(Node& node, const std::string& line) {
+// A truncated line is harmless: at worst it invalidates other entries.
+std::optional<KeptInvalidation> ParseJournalLine(const std::string& line) {
   std::vector<std::string> words = absl::StrSplit(line, ' ');
-  words.resize(3);
-  std::string cache_name, name;
-  if (!absl::Base64Unescape(words[1], &cache_name) || !absl::Base64Unescape(words[2], &name))
-    return;
-  const Cache<std::string> cache(node, cache_name, {.timeout = absl::Milliseconds(1)});
-  if (words[0] == "CACHE.INVALIDATE") cache.Invalidate(name).IgnoreError();
-  if (words[0] == "CACHE.INVALIDATETAG") cache.InvalidateTag(name).IgnoreError();
-  if (words[0] == "CACHE.CLEAR") cache.Clear().IgnoreError();
+  words.resize(4);
+  const auto verb = std::find(std::begin(kJournalVerbs), std::end(kJournalVerbs), words[0]);
+  KeptInvalidation kept{.kind = static_cast<KeptInvalidation::Kind>(verb - kJournalVerbs),
+                        .is_set = words[3] == "SET"};
+  if (verb == std::end(kJournalVerbs) || !absl::Base64Unescape(words[1], &kept.cache) ||
+      !absl::Base64Unescape(words[2], &kept.name))
+    return std::nullopt;
+  return kept;
+}
+
+// A process locks its file before it writes the first line, so no process appends to a file that
+// is unlocked and not empty.
+bool IsReleased(const std::filesystem::path& path) {
+  const Descriptor file(open(path.c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW));
+  return lseek(file.get(), 0, SEEK_END) > 0 && lockf(file.get(), F_TEST, 0) == 0;
 }
 
 }  // namespace
 
-bool HasUndeliveredInvalidations(Node& node) {
-  return std::ranges::any_of(node.status().caches, [](const CacheStatus& cache) {
-    return cache.undelivered_invalidations > 0;
+std::shared_ptr<Journal> Journal::Open(std::shared_ptr<CacheService> caches,
+                                       const std::string& dir) {
+  const std::shared_ptr<Journal> journal(
+      new Journal(std::move(caches), Path(dir) / kJournalFolder));
+  journal->ReplayFiles(/*including_locked=*/true);
+  journal->kept_.SetJournal([weak = std::weak_ptr(journal)](const KeptInvalidation& failed) {
+    const std::shared_ptr<Journal> self = weak.lock();
+    if (self == nullptr) return absl::InternalError("the host has closed its journal");
+    const MutexLock lock(self->mu_);
+    return self->Append({&failed, 1});
   });
+  return journal;
 }
 
-OrphanedJournals::OrphanedJournals(Node& node, const std::string& dir)
-    : node_(node), folder_(std::filesystem::path(dir) / kJournalFolder) {}
-
-void OrphanedJournals::Deliver() {
-  std::error_code none;
-  for (const auto& each : std::filesystem::directory_iterator(folder_, none)) {
-    if (replayed_.contains(each.path()) || !IsOrphaned(each.path())) continue;
-    std::ifstream file(each.path());
-    for (std::string line; std::getline(file, line);) Replay(node_, line);
-    if (file.eof()) replayed_.insert(each.path());
+void Journal::Maintain() {
+  ReplayFiles(/*including_locked=*/false);
+  const MutexLock lock(mu_);
+  if (owned_.empty() ||
+      (!kept_.empty() && lines_ < 2 * lines_after_compaction_ + kCompactedLinesMin))
+    return;
+  // Replace the files by one that has only the undelivered invalidations.
+  const std::set<Path> replaced = owned_;
+  const std::vector<KeptInvalidation> undelivered = kept_.List();
+  file_ = Descriptor(-1);
+  lines_ = 0;
+  lines_after_compaction_ = undelivered.size();
+  if (!undelivered.empty() && !Append(undelivered).ok()) return;
+  for (const Path& path : replaced) {
+    if (unlink(path.c_str()) == 0 || errno == ENOENT) owned_.erase(path);
   }
-  if (replayed_.empty() || HasUndeliveredInvalidations(node_)) return;
-  std::erase_if(replayed_, [&](const auto& path) {
-    std::filesystem::remove(path, none);
-    return !none;
-  });
+}
+
+void Journal::ReplayFiles(bool including_locked) {
+  std::error_code ignored;
+  if (!is_directory(symlink_status(folder_, ignored))) return;
+  for (const auto& each : std::filesystem::directory_iterator(folder_, ignored)) {
+    const Path& path = each.path();
+    if (Owns(path) || !is_regular_file(each.symlink_status(ignored))) continue;
+    const bool is_released = IsReleased(path);
+    if (!is_released && !including_locked) continue;
+    std::ifstream file(path);
+    size_t lines = 0;
+    for (std::string line; std::getline(file, line); ++lines) {
+      if (const auto kept = ParseJournalLine(line)) kept_.Add(*kept);
+    }
+    if (!is_released || !file.eof()) continue;
+    const Path renamed = NewPath();
+    const MutexLock lock(mu_);
+    owned_.insert(::rename(path.c_str(), renamed.c_str()) == 0 ? renamed : path);
+    lines_ += lines;
+  }
+}
+
+bool Journal::Owns(const Path& path) {
+  const MutexLock lock(mu_);
+  return owned_.contains(path);
+}
+
+Journal::Path Journal::NewPath() const {
+  return folder_ / absl::StrCat("host-", absl::Hex(RandomFromSystem()));
+}
+
+absl::Status Journal::Append(absl::Span<const KeptInvalidation> failed) {
+  const auto error = [this] {
+    const absl::Status cause = absl::ErrnoToStatus(errno, folder_.native());
+    return absl::InternalError(absl::StrCat(
+        "the group has not confirmed the write, and the host cannot keep it: ", cause.message()));
+  };
+  if (file_.get() < 0) {
+    mkdir(folder_.c_str(), 0700);
+    const Path path = NewPath();
+    const Descriptor folder(open(folder_.c_str(), O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW));
+    if (folder.get() < 0) return error();
+    file_ = Descriptor(openat(folder.get(), path.filename().c_str(),
+                              O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+    if (file_.get() < 0) return error();
+    owned_.insert(path);
+  }
+  std::string text = "\n";  // Ends a line that a full disk may have truncated.
+  for (const KeptInvalidation& each : failed) text += FormatJournalLine(each);
+  lines_ += failed.size();
+  errno = ENOSPC;  // A short write does not set errno.
+  return write(file_.get(), text.data(), text.size()) == std::ssize(text) ? absl::OkStatus()
+                                                                          : error();
 }
 
 }  // namespace vigil::c

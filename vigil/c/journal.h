@@ -1,40 +1,68 @@
-// OrphanedJournals: delivers the cache invalidations that attached processes could not deliver
-// before they exited.
+// Journal: saves the failed writes of a host's caches as invalidations, until the group has them.
 //
-// An attached process journals its undelivered invalidations in a file in the directory
-// `invalidations`, and holds a POSIX lock on the file while it lives
-// (vigil/python/vigil/_journal.py). Each line has the name of a command and its arguments in
-// Base64. A file is kept until the group has confirmed all its invalidations.
+// The journal consists of the files in the folder `invalidations`. The host appends a failed write
+// before it answers. While the host is away, an attached process appends to a file of its own, and
+// holds a POSIX lock on that file (vigil/python/vigil/_journal.py). The process releases the lock
+// when it reconnects or exits. The host then replays the file and renames it, which tells the
+// process that the host no longer serves the old values.
 //
-// Thread-safety: thread-compatible.
-#ifndef VIGIL_C_ORPHANED_JOURNALS_H_
-#define VIGIL_C_ORPHANED_JOURNALS_H_
+// Each line has the name of a command and its arguments in Base64. A failed set ends with the word
+// SET, which version 0.5 ignores. The files are not synced, so they survive the death of a process
+// but not a power cut.
+//
+// Thread-safety: thread-safe, but Maintain() has one caller at a time.
+#ifndef VIGIL_C_JOURNAL_H_
+#define VIGIL_C_JOURNAL_H_
 
+#include <cstddef>
 #include <filesystem>
+#include <memory>
 #include <set>
 #include <string>
+#include <utility>
 
-#include "vigil/node.h"
+#include "absl/status/status.h"
+#include "absl/types/span.h"
+#include "engine/base/descriptor.h"
+#include "engine/concurrency/mutex.h"
+#include "vigil/internal/kept_invalidations.h"
 
 namespace vigil::c {
 
-bool HasUndeliveredInvalidations(Node& node);
-
-class OrphanedJournals {
+class Journal {
  public:
-  // `node` must outlive this object. `dir` is the directory of the node's socket.
-  OrphanedJournals(Node& node, const std::string& dir);
+  // Replays all files, including those of living processes, and begins to save the failed writes of
+  // `caches`. `dir` is the directory of the node's socket.
+  static std::shared_ptr<Journal> Open(std::shared_ptr<CacheService> caches,
+                                       const std::string& dir);
 
-  // Replays the journals of dead processes. Call it several times a second. It takes about a
-  // millisecond for each new invalidation.
-  void Deliver();
+  // Replays the files that processes have released, and removes the lines that are no longer
+  // needed. Call it many times a second, because a process that reconnects waits for it.
+  void Maintain();
+  // Returns true if the group has acknowledged all invalidations that were appended or replayed.
+  bool is_delivered() const { return kept_.empty(); }
 
  private:
-  Node& node_;
-  const std::filesystem::path folder_;
-  std::set<std::filesystem::path> replayed_;
+  using Path = std::filesystem::path;
+
+  Journal(std::shared_ptr<CacheService> caches, Path folder)
+      : kept_(std::move(caches)), folder_(std::move(folder)) {}
+  void ReplayFiles(bool including_locked);
+  bool Owns(const Path& path);
+  Path NewPath() const;
+  absl::Status Append(absl::Span<const KeptInvalidation> failed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+
+  const KeptInvalidations kept_;
+  const Path folder_;
+
+  Mutex mu_;  // Serializes the writes to the files.
+  Descriptor file_ ABSL_GUARDED_BY(mu_){-1};
+  // The files whose lines `kept_` has all received, and the number of those lines.
+  std::set<Path> owned_ ABSL_GUARDED_BY(mu_);
+  size_t lines_ ABSL_GUARDED_BY(mu_) = 0;
+  size_t lines_after_compaction_ ABSL_GUARDED_BY(mu_) = 0;
 };
 
 }  // namespace vigil::c
 
-#endif  // VIGIL_C_ORPHANED_JOURNALS_H_
+#endif  // VIGIL_C_JOURNAL_H_

@@ -17,6 +17,7 @@
 #include "vigil/c/option_lines.h"
 #include "vigil/c/request.h"
 #include "vigil/internal/option_text.h"
+#include "vigil/internal/steps.h"
 #include "vigil/redis/commands/groups.h"
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/net/server.h"
@@ -124,7 +125,8 @@ absl::Status Owner::Open(const TaskOptions& task) {
   auto node = Node::Open(config_.options, task);
   if (!node.ok()) return node.status();
   node_ = *std::move(node);
-  if (kind_ != OwnerKind::kApplication) journals_.emplace(*node_, config_.dir).Deliver();
+  if (kind_ != OwnerKind::kApplication)
+    journal_ = Journal::Open(Hooks(node_->async()).caches(), config_.dir);
   return OpenPort();
 }
 

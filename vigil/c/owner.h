@@ -19,9 +19,9 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "vigil/c/journal.h"
 #include "vigil/c/openers.h"
 #include "vigil/c/option_lines.h"
-#include "vigil/c/orphaned_journals.h"
 #include "vigil/c/owner_lock.h"
 #include "vigil/node.h"
 #include "vigil/redis.h"
@@ -49,14 +49,13 @@ class Owner {
   // Locks the directory and starts listening. Connections are not served until Open has returned.
   // Returns null if another process is the owner.
   static absl::StatusOr<std::unique_ptr<Owner>> TryListen(const NodeConfig& config, OwnerKind kind);
-  // Loads the data and starts serving. Before it serves, a host applies the cache invalidations that
-  // attached processes could not deliver to its predecessor (orphaned_journals.h). Returns the
+  // Loads the data and starts serving. Before it serves, a host replays its journal. Returns the
   // errors of Node::Open and RedisServer::Start.
   absl::Status Open(const TaskOptions& task = {});
 
   Node& node() { return *node_; }
   // REQUIRES: this process is a host.
-  OrphanedJournals& journals() { return *journals_; }
+  Journal& journal() { return *journal_; }
   absl::StatusOr<int> Connect() { return port_->Connect(); }
   Openers::Survey TakeSurvey();
   // Whether the node has keys, locks or jobs that would end with this process.
@@ -83,7 +82,7 @@ class Owner {
   SocketPath socket_{"", Descriptor(-1)};
   std::shared_ptr<redis::PortSockets> listening_;
   std::unique_ptr<Node> node_;
-  std::optional<OrphanedJournals> journals_;
+  std::shared_ptr<Journal> journal_;
   std::unique_ptr<RedisServer> port_;
   redis::Service* service_ = nullptr;  // The service behind port_. Valid until the node closes.
 };
