@@ -10,10 +10,10 @@ import typing
 from ._arguments import Ack, Bytes, Time, to_bytes, to_ms, to_seconds
 from ._cache_read import CacheEntry, CacheRead, awaited, entry_options
 from ._errors import Error, InvalidArgumentError, OutcomeUnknownError, is_transient
-from ._local_copy import DEFAULT_MAX_STALENESS, staleness_option
+from ._journal import OF_CACHE, OF_KEY, OF_TAG
+from ._local_copy import DEFAULT_MAX_STALENESS
 from ._memoize import Memoized, memoize
 from ._node import Node
-from ._outbox import OF_CACHE, OF_KEY, OF_TAG
 from ._waiting import in_executor, refuse_coroutine
 
 if typing.TYPE_CHECKING:
@@ -59,8 +59,7 @@ class Cache:
         self._lifetime = ("TTL", to_ms(ttl), "JITTER", jitter, "SWR", to_ms(stale_while_revalidate),
                           "SIE", to_ms(stale_if_error))
         self._read_options = (*self._lifetime, "NOTFOUNDTTL", to_ms(not_found_ttl), "TIMEOUT", to_ms(timeout),
-                              "ABANDON", to_ms(abandon_load_after), *(("ONCE",) if once_per_group else ()),
-                              *staleness_option(self._max_staleness))
+                              "ABANDON", to_ms(abandon_load_after), *(("ONCE",) if once_per_group else ()))
 
     # --- Reads
 
@@ -111,21 +110,21 @@ class Cache:
 
     def set(self, key: Bytes, value: object, *, ttl: Time | None = None, tags: typing.Sequence[Bytes] = ()) -> None:
         """Replaces the value, and discards the loads of the key that have begun on any node."""
-        self._write((OF_KEY, self._name, to_bytes(key)),
-                    ("CACHE.SET", self._name, key, self._encode(value), *self._lifetime, *entry_options(ttl, tags)))
+        self._write(b"CACHE.SET", to_bytes(key), self._encode(value),
+                    options=(*self._lifetime, *entry_options(ttl, tags)))
 
     def invalidate(self, key: Bytes, *, pipeline: redis.client.Pipeline | None = None) -> None:
         """Discards the entry. Call this after the source has changed. With a `pipeline` from node.redis(), the
         invalidation takes effect atomically with that transaction's other writes."""
-        self._write((OF_KEY, self._name, to_bytes(key)), pipeline=pipeline)
+        self._write(OF_KEY, to_bytes(key), pipeline=pipeline)
 
     def invalidate_tag(self, tag: Bytes, *, pipeline: redis.client.Pipeline | None = None) -> None:
         """As invalidate(), for all entries with this tag."""
-        self._write((OF_TAG, self._name, to_bytes(tag)), pipeline=pipeline)
+        self._write(OF_TAG, to_bytes(tag), pipeline=pipeline)
 
     def clear(self, *, pipeline: redis.client.Pipeline | None = None) -> None:
         """As invalidate(), for all entries."""
-        self._write((OF_CACHE, self._name), pipeline=pipeline)
+        self._write(OF_CACHE, pipeline=pipeline)
 
     # --- Versions for asyncio. A loader may be a coroutine function. Waiting for a load does not occupy a thread.
 
@@ -173,25 +172,22 @@ class Cache:
 
     def _read(self, keys):
         return CacheRead(self._node._caches, self._name, {to_bytes(key): key for key in keys}, self._read_options,
-                         self._timeout, self._encode)
+                         self._timeout, self._max_staleness, self._encode)
 
-    def _write(self, invalidation, words=None, pipeline=None):
+    def _write(self, verb, *item, options=(), pipeline=None):
         if pipeline is not None:
-            return self._node._caches.write_in(pipeline, invalidation)
-        try:
-            return self._node._caches.write(invalidation, words or invalidation, self._timeout, self._ack)
-        except Error as error:
-            if not is_transient(error):
-                raise
-            raise OutcomeUnknownError(f"{error}; it is kept as an invalidation") from None
+            return self._node._caches.write_in(pipeline, (verb, self._name, *item))
+        [reply] = self._node._caches.write(verb, self._name, [item], self._timeout, options, self._ack)
+        if isinstance(reply, Error):
+            raise OutcomeUnknownError(f"{reply}; it is kept as an invalidation") if is_transient(reply) else reply
+        return None
 
     def _discard(self, keys):
         """Invalidates entries that the codec cannot read. The time-out is tiny, because reads must not wait for the
         group."""
         logging.getLogger("vigil").warning("the cache %r has values that its codec cannot read", self._name)
-        for invalidation in ((OF_KEY, self._name, to_bytes(key)) for key in keys):
-            with contextlib.suppress(Error):
-                self._node._caches.write(invalidation, invalidation, seconds=0.01)
+        with contextlib.suppress(Error):
+            self._node._caches.write(OF_KEY, self._name, [(to_bytes(key),) for key in keys], seconds=0.01)
 
     def _encode(self, value):
         return to_bytes(value if self._codec is None else self._codec.dumps(value))

@@ -3,65 +3,84 @@
 from __future__ import annotations
 
 import contextlib
+import logging
+import threading
+import time
 import typing
 import weakref
 
 from ._arguments import to_ms
-from ._errors import ClosedError, UnavailableError
+from ._errors import ClosedError, Error, InvalidArgumentError, PermissionDeniedError, error_of, is_transient
+from ._journal import OF_KEY, Invalidation, Journal
 from ._local_copy import LocalCopy
-from ._outbox import OF_KEY, Invalidation, Outbox
-from ._port import HOST_DOWN, NoHostError, Port
-from ._waiting import POLL_SECONDS, When, now
+from ._port import HOST_DOWN, REPLY_SECONDS, NoHostError, Port
+from ._waiting import BACK_OFF_SECONDS, When
+
+_log = logging.getLogger("vigil")
 
 
 class CacheClient:
-    """Sends cache commands to the node. Reads never raise because the host process is unreachable. A failed write
-    is kept as an invalidation, and delivered later. Thread-safe."""
+    """Sends cache commands to the node. Thread-safe.
+
+    The journal owns a failed write. The host appends a write that the group has not confirmed, and this process
+    appends a write that the host has not answered. The host then counts as down: no call waits for it, and each read
+    is a miss, until a thread has reconnected and the host has replayed the journal."""
 
     def __init__(self, port: Port, host_directory: str | None, copy_bytes: int, host_seconds: float):
-        self.port, self.outbox, self.host_seconds = port, Outbox(port, host_directory), host_seconds
+        self.port, self.host_seconds = port, host_seconds
         self._copy = LocalCopy(port, copy_bytes)
-        # Detects reentry: while the mutex is held, only a signal handler can find this flag set.
+        # Detects reentry: while the copy's mutex is held, only a signal handler can find this flag set.
         self._is_reading = False
         # Weak references to the redis-py pipelines that contain invalidations, and may be executed at any time.
         self._pipelines: list[typing.Callable[[], typing.Any]] = []
+        self._mutex = threading.RLock()  # Guards the journal, and the changes of _is_host_down.
+        self._journal, self._is_host_down = Journal(host_directory), False
 
     def close(self) -> None:
-        if not self.port.is_closed:
-            self.outbox.flush()
         self.port.close()
-        self.outbox.close()
+        with self._mutex:
+            self._journal.release()
         with self._copy.mutex:
             if not self._is_reading:
                 self._copy.disconnect()
 
-    def may_ask(self, cache: bytes, key: bytes) -> bool:
+    def may_ask(self) -> bool:
         if self.port.is_closed:
             raise ClosedError("the node is closed")
-        return not self.outbox.is_host_down and not self.outbox.hides(cache, key)
+        return not self._is_host_down
+
+    # --- Reads
 
     def read(self, cache: bytes, key: bytes, max_staleness: float, *, waits: bool = True,
              counts_miss: bool = False) -> bytes | None:
         """Returns a fresh value, or None. If `waits` is false, reads only this process' local copy."""
+        if not self._is_reading and not self._pipelines:
+            with self._copy.mutex:
+                if self.may_ask() and (value := self._copy.find(cache, key, max_staleness)) is not None:
+                    return value
+        return self.read_many(cache, [key], max_staleness, counts_miss).get(key) if waits else None
+
+    def read_many(self, cache: bytes, keys: typing.Sequence[bytes], max_staleness: float,
+                  counts_miss: bool) -> dict[bytes, bytes]:
+        """Returns the fresh values, with at most one request."""
         copy = self._copy
-        if not waits and self._is_reading:
-            return None
         with copy.mutex:
-            if not self.may_ask(cache, key) or self._is_reading:
-                return None
+            if not self.may_ask() or self._is_reading:
+                return {}
             if self._pipelines:
                 self._pipelines = [each for each in self._pipelines if len(each() or ()) > 0]
                 copy.drop()
             try:
                 self._is_reading = True
-                if (value := copy.find(cache, key, max_staleness)) is None and waits:
-                    value = copy.fetch(cache, key, max_staleness, self.host_seconds)
-                    copy.misses[cache] += counts_miss and value is None
-                return value
+                found = {key: value for key in keys if (value := copy.find(cache, key, max_staleness)) is not None}
+                if missing := [key for key in keys if key not in found]:
+                    found.update(copy.fetch(cache, missing, max_staleness, self.host_seconds))
+                copy.misses[cache] += len(keys) - len(found) if counts_miss else 0
+                return found
             except HOST_DOWN as error:
                 copy.disconnect()
-                self.outbox.note_host_down(error)
-                return None
+                self.note_host_down(error)
+                return {}
             finally:
                 self._is_reading = False
 
@@ -70,54 +89,116 @@ class CacheClient:
             hits, misses = self._copy.hits.pop(cache, 0), self._copy.misses.pop(cache, 0)
         self.port.call("CACHE.PEEK", cache, "", "HITS", hits, "MISSES", misses)
 
-    def write(self, invalidation: Invalidation, words: typing.Sequence[object], seconds: float,
-              ack: object = None) -> typing.Any:
-        """Sends the command `words`. If that fails, keeps `invalidation` for later delivery. The command must
-        invalidate at least what `invalidation` does."""
+    # --- Writes
+
+    def write(self, verb: bytes, cache: bytes, items: typing.Sequence[tuple[bytes, ...]], seconds: float,
+              options: typing.Sequence[object] = (), ack: object = None) -> list[typing.Any]:
+        """Runs the command `verb` with the arguments in each of `items`. Returns a reply for each item. That reply is
+        an Error if the write is kept as an invalidation, or if its arguments are invalid. Raises if the writes can be
+        neither delivered nor kept."""
+        is_set = verb == b"CACHE.SET"
+        invalidations = [(OF_KEY if is_set or verb == b"CACHE.UPDATE" else verb, cache, *item[:1]) for item in items]
         try:
-            if self.outbox.is_host_down:
-                raise NoHostError("the node's host is away")
-            return self._call(invalidation, words, seconds, ack)
-        except BaseException as error:
-            if not self.port.is_closed:
-                self.outbox.keep(invalidation, error)
-            raise
+            with self._mutex:
+                if not self.may_ask():
+                    return self._keep(invalidations, is_set, NoHostError("the node's host is away"))
+            try:
+                return self._send(verb, cache, items, seconds, options, ack)
+            except (ClosedError, PermissionDeniedError):
+                raise
+            except Error as error:
+                return self._keep(invalidations, is_set, error)
+            except BaseException:
+                with contextlib.suppress(Error):
+                    self._keep(invalidations, is_set, NoHostError("a write was interrupted"))
+                raise
+        finally:
+            self._drop(invalidations)
 
     def write_in(self, pipeline: typing.Any, invalidation: Invalidation) -> None:
         self.port.call(*invalidation, pipeline=pipeline)
         with self._copy.mutex:
             self._pipelines = [*(each for each in self._pipelines if len(each() or ()) > 0), weakref.ref(pipeline)]
 
-    def update(self, cache: bytes, key: bytes, words: typing.Sequence[object], seconds: float,
-               retries: bool) -> typing.Any:
-        """Sends CACHE.UPDATE. If `retries` is true, retries for up to `seconds` after errors that applied nothing."""
-        end = now() + seconds
-        while When(lambda: not self.outbox.hides(cache, key)).wait(end - now()):
-            try:
-                return self._call((OF_KEY, cache, key), ("CACHE.UPDATE", cache, key, *words),
-                                  max(end - now(), POLL_SECONDS), None)
-            except UnavailableError:
-                if not retries or When(lambda: now() >= end).wait(POLL_SECONDS):
-                    raise
-        raise UnavailableError("this process has yet to deliver an invalidation of the key")
+    def update(self, cache: bytes, key: bytes, words: typing.Sequence[object], seconds: float) -> typing.Any:
+        """Sends a CACHE.UPDATE that is not kept if it fails."""
+        if not self.may_ask():
+            raise NoHostError("the node's host is away")
+        try:
+            [reply] = self._send(b"CACHE.UPDATE", cache, [(key,)], seconds, words, None)
+        except HOST_DOWN as error:
+            self.note_host_down(error)
+            raise
+        finally:
+            self._drop([(OF_KEY, cache, key)])
+        if isinstance(reply, Error):
+            raise reply
+        return reply
 
-    def _call(self, invalidation, words, seconds, ack):
-        with contextlib.ExitStack() as cleanup:
-            cleanup.callback(self._drop, invalidation)
-            try:
-                port = self.port if ack is None else self.port.with_ack(ack)
-                connection = port.take(self.host_seconds)
-                cleanup.callback(port.release, connection)
-                return connection.call(*words, "TIMEOUT", to_ms(seconds), seconds=seconds + self.host_seconds)
-            except HOST_DOWN as error:
-                self.outbox.note_host_down(error)
-                raise
+    def _send(self, verb, cache, items, seconds, options, ack):
+        """Returns the replies. Raises an error after which the host's journal may lack a write."""
+        port, replies = self.port if ack is None else self.port.with_ack(ack), []
+        connection = port.take(self.host_seconds)
+        try:
+            for reply in connection.call_for_each(verb, cache, items, (*options, "TIMEOUT", to_ms(seconds)),
+                                                  seconds + self.host_seconds):
+                if isinstance(reply, Error) and not isinstance(reply, InvalidArgumentError):
+                    if connection.is_version_0_5 or not is_transient(reply):
+                        raise reply
+                replies.append(reply)
+            return replies
+        finally:
+            port.release(connection)
 
-    def _drop(self, invalidation):
-        """Applies `invalidation` to the local copy now. The host's own notification uses another connection, and so
+    def _drop(self, invalidations):
+        """Applies `invalidations` to the local copy now. The host's own notification uses another connection, and so
         may arrive later."""
         with self._copy.mutex:
-            if invalidation[0] == OF_KEY:
-                self._copy.drop(b"\0".join(invalidation[1:]))
-            else:
-                self._copy.drop()
+            for verb, *names in invalidations:
+                if verb == OF_KEY:
+                    self._copy.drop(b"\0".join(names))
+                else:
+                    self._copy.drop()
+
+    # --- While the host is down
+
+    def note_host_down(self, error: Error) -> None:
+        with self._mutex:
+            if not self._is_host_down:
+                with contextlib.suppress(RuntimeError):  # The interpreter is exiting, or cannot start a thread now.
+                    threading.Thread(target=self._reconnect, args=[str(error)], name="vigil-reconnect",
+                                     daemon=True).start()
+                    self._is_host_down = True
+
+    def _keep(self, invalidations, are_sets, error):
+        with self._mutex:
+            self.note_host_down(error)
+            try:
+                self._journal.append(invalidations, are_sets)
+            except OSError as failure:
+                raise error_of(error.code, f"{error}; the write cannot be kept for later either: {failure}",
+                               error.may_have_been_applied) from None
+            if self.port.is_closed or not self._is_host_down:  # No thread will release the file.
+                self._journal.release()
+        return [error] * len(invalidations)
+
+    def _reconnect(self, reason):
+        # Log on this thread, because other threads may hold a mutex and a log handler may use a cache.
+        _log.warning("the caches work without the node's host for now: %s", reason)
+        while not self.port.is_closed:
+            with self._mutex:
+                forgotten, self._journal.forgotten_sets = self._journal.forgotten_sets, 0
+            if forgotten:
+                _log.warning("too many sets of cache entries have failed, so the oldest %d are forgotten", forgotten)
+            with contextlib.suppress(Error), contextlib.closing(self.port.take(1)) as connection:
+                connection.call("PING", seconds=REPLY_SECONDS)
+                if self._journal.is_replayed() and self._hand_over():
+                    return
+            time.sleep(BACK_OFF_SECONDS)
+
+    def _hand_over(self):
+        """Lets the host replay the journal. Writers wait briefly, because otherwise there might always be more lines."""
+        with self._mutex:
+            self._journal.release()
+            self._is_host_down = not When(self._journal.is_replayed).wait(self.host_seconds / 2)
+            return not self._is_host_down

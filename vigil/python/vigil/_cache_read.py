@@ -12,6 +12,7 @@ import typing
 from ._arguments import Bytes, Time, to_bytes, to_ms
 from ._cache_client import CacheClient
 from ._errors import DeadlineExceededError, Error, FailedPreconditionError, OutcomeUnknownError, UnavailableError
+from ._local_copy import staleness_option
 from ._port import HOST_DOWN, Connection, fields
 from ._waiting import refuse_coroutine
 
@@ -45,6 +46,7 @@ class CacheRead:
     keys: dict[bytes, typing.Any]  # Maps each encoded key to the key as the caller passed it.
     options: typing.Sequence[object]
     timeout: float
+    max_staleness: float
     encode: typing.Callable[[typing.Any], bytes]
     _values: dict[bytes, bytes | None] = dataclasses.field(default_factory=dict)
     _loading: typing.Collection[bytes] = ()
@@ -106,7 +108,7 @@ class CacheRead:
         return self.client.host_seconds + (2 * self.timeout if may_wait_for_others else 0)
 
     def _steps(self):
-        asked = [name for name in self.keys if self.client.may_ask(self.cache, name)]
+        asked = list(self.keys) if self.client.may_ask() else []
         reply = (yield from self._ask("MGET", len(asked), *asked, *self.options)) if asked else {}
         while "token" in reply:
             try:
@@ -130,9 +132,11 @@ class CacheRead:
                 # Send a PING first, to detect a hung host quickly. MGET has a long time-out,
                 # because it may wait for another caller's slow load.
                 yield ("PING",)
+                assert self._connection is not None
+                words += staleness_option(self._connection, self.max_staleness)
             return fields((yield ("CACHE." + verb, self.cache, *words)))
         except HOST_DOWN as error:
-            self.client.outbox.note_host_down(error)
+            self.client.note_host_down(error)
         except UnavailableError:
             pass
         except OutcomeUnknownError as error:

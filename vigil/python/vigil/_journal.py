@@ -1,4 +1,4 @@
-"""A file of this process' undelivered invalidations. If the process exits, the node's host process delivers them."""
+"""Saves the writes of this process as invalidations while the node's host is away. The host delivers them."""
 
 from __future__ import annotations
 
@@ -8,44 +8,75 @@ import fcntl
 import os
 import typing
 
+# The words of a command: its name, the cache, and perhaps a key or a tag.
+Invalidation = typing.Tuple[bytes, ...]
+OF_KEY, OF_TAG, OF_CACHE = b"CACHE.INVALIDATE", b"CACHE.INVALIDATETAG", b"CACHE.CLEAR"
+
+_SET = b" SET"
+_SETS_MAX = 50_000  # How many sets a compaction keeps. They take a few megabytes.
+
 
 class Journal:
-    """Writes the journal in the format that vigil/c/orphaned_journals.h describes. The file is not synced, so it
-    survives the death of a process but not a power cut."""
+    """This process' file in the journal that vigil/c/journal.h describes. Thread-compatible."""
 
     def __init__(self, directory: str | None):
         self._directory = directory  # None if the node is embedded, and so has no host.
         self._file: typing.BinaryIO | None = None
-        self.is_complete = True  # False if an invalidation could not be written.
+        self._lines_until_compaction = 0
+        self._released: list[str] = []
+        self.forgotten_sets = 0
 
-    def append(self, invalidation: tuple[bytes, ...]) -> None:
-        verb, *arguments = invalidation
-        line = b" ".join([verb, *map(base64.b64encode, arguments)]) + b"\n"
-        try:
-            self._file = self._file or self._create()
-            self.is_complete &= self._file is not None and self._file.write(line) == len(line)
-        except OSError:
-            self.is_complete = False
+    def append(self, invalidations: typing.Sequence[Invalidation], are_sets: bool) -> None:
+        """Raises OSError if the invalidations cannot be saved."""
+        if self._file is None:
+            self._file, self._lines_until_compaction = self._create(), 2 * _SETS_MAX
+        _write(self._file, [b" ".join([verb, *map(base64.b64encode, arguments)]) + (_SET if are_sets else b"")
+                            for verb, *arguments in invalidations])
+        self._lines_until_compaction -= len(invalidations)
+        with contextlib.suppress(OSError):  # The old file is still complete.
+            if self._lines_until_compaction <= 0:
+                self._compact(self._file)
 
-    def replace(self, invalidations: typing.Iterable[tuple[bytes, ...]]) -> None:
-        old, self._file, self.is_complete = self._file, None, True
-        for each in invalidations:
-            self.append(each)
-        if old is not None:
-            with old, contextlib.suppress(OSError):
-                os.unlink(old.name)
+    def release(self) -> None:
+        """Leaves the file to the host."""
+        file, self._file = self._file, None
+        if file is not None:
+            with file:
+                if file.tell() > 0:  # The host ignores an empty file.
+                    self._released.append(file.name)
 
-    def leave_to_host(self) -> None:
-        old, self._file = self._file, None
-        if old is not None:
-            old.close()
+    def is_replayed(self) -> bool:
+        """Whether the host has applied all released files."""
+        self._released = list(filter(os.path.exists, self._released))
+        return not self._released
+
+    def _compact(self, old):
+        """Removes repeated lines and the oldest sets."""
+        old.seek(0)
+        newest_first = dict.fromkeys(reversed(old.read().splitlines()))
+        forgotten = set([line for line in newest_first if line.endswith(_SET)][_SETS_MAX:])
+        lines = [line for line in reversed(newest_first) if line not in forgotten]
+        self._lines_until_compaction = max(len(lines), _SETS_MAX)
+        _write(new := self._create(), lines)
+        self._file = new
+        with old:
+            os.unlink(old.name)
+        self.forgotten_sets += len(forgotten)
 
     def _create(self):
-        # Keep no journal if the host runs as another user, because the host could not remove this
-        # process' files. That happens if this process runs as root.
-        if self._directory is None or os.stat(self._directory + "/host-log.txt").st_uid != os.geteuid():
-            return None
+        if self._directory is None:
+            raise OSError("an embedded node has no journal")
+        if os.lstat(self._directory + "/host-log.txt").st_uid != os.geteuid():
+            raise PermissionError("the host runs as another user, who could not use a journal of this process")
         os.makedirs(folder := self._directory + "/invalidations", 0o700, exist_ok=True)
-        file = open(f"{folder}/{os.urandom(8).hex()}", "xb", buffering=0)
+        if os.path.islink(folder):
+            raise NotADirectoryError(folder + " is a link")
+        file = open(f"{folder}/{os.urandom(8).hex()}", "xb+", buffering=0)
         fcntl.lockf(file, fcntl.LOCK_EX)  # Unlike flock(), this lock is not inherited by a forked child.
         return file
+
+
+def _write(file, lines):
+    rest = b"\n".join([b"", *lines, b""])  # The first line break ends a line that a full disk may have truncated.
+    while rest:
+        rest = rest[file.write(rest):]

@@ -7,11 +7,11 @@ import threading
 import typing
 
 from ._arguments import to_ms
+from ._errors import Error
 from ._port import Connection, Port
 from ._waiting import now
 
-# Entries are fetched again after this time, so that the node sees them used and does not evict them. The limit also
-# bounds how long stale values are served while the host hangs.
+# Entries are fetched again after this time, so that the node sees them used and does not evict them.
 _AGE_SECONDS_MAX = 10
 _ENTRY_OVERHEAD_BYTES = 300
 # The node sends an invalidation for this special key when a tag or a whole cache is invalidated.
@@ -19,10 +19,9 @@ _ANY_ENTRY = b"\0"
 DEFAULT_MAX_STALENESS = 10
 
 
-def staleness_option(seconds: float) -> tuple[object, ...]:
-    """Returns the words for a read's max_staleness. The default is omitted, because a host of version 0.5 refuses the
-    option."""
-    return () if seconds == DEFAULT_MAX_STALENESS else ("MAXSTALENESS", to_ms(seconds))
+def staleness_option(connection: Connection, seconds: float) -> tuple[object, ...]:
+    """Returns the words for a read's max_staleness."""
+    return () if seconds == DEFAULT_MAX_STALENESS or connection.is_version_0_5 else ("MAXSTALENESS", to_ms(seconds))
 
 
 class LocalCopy:
@@ -51,23 +50,23 @@ class LocalCopy:
         self.hits[cache] += 1
         return entry[0]
 
-    def fetch(self, cache: bytes, key: bytes, max_staleness: float, seconds: float) -> bytes | None:
-        """Fetches the value from the node, and applies the invalidations that have arrived."""
-        asked = now()
-        reply = self._connect(seconds).call("CACHE.PEEK", cache, key, "HITS", self.hits.pop(cache, 0),
-                                            "MISSES", self.misses.pop(cache, 0), *staleness_option(max_staleness),
-                                            seconds=seconds)
-        self.drop(name := cache + b"\0" + key)
-        if reply is None:
-            return None
-        value, valid_ms = reply
-        self.hits[cache] += 1
-        if valid_ms > 0 and (size := len(name) + len(value) + _ENTRY_OVERHEAD_BYTES) <= self._bytes_max // 8:
-            self._entries[name] = value, asked + min(valid_ms / 1000, _AGE_SECONDS_MAX), max_staleness
-            self._bytes += size
-            while self._entries and self._bytes > self._bytes_max:
-                self.drop(next(iter(self._entries)))
-        return value
+    def fetch(self, cache: bytes, keys: list[bytes], max_staleness: float, seconds: float) -> dict[bytes, bytes]:
+        """Fetches the values from the node, and applies the invalidations that have arrived."""
+        connection, asked, found = self._connect(seconds), now(), {}
+        options = staleness_option(connection, max_staleness)
+        if len(keys) == 1 or not connection.is_version_0_5:  # Several requests would repeat the counts.
+            options += ("HITS", self.hits.pop(cache, 0), "MISSES", self.misses.pop(cache, 0))
+        for key, reply in zip(keys, connection.call_for_each(b"CACHE.PEEK", cache, list(zip(keys)), options, seconds)):
+            self.drop(name := cache + b"\0" + key)
+            if isinstance(reply, Error):
+                raise reply
+            if reply is not None:
+                found[key], valid_ms = reply
+                if valid_ms > 0:
+                    expiry = asked + min(valid_ms / 1000, max_staleness, _AGE_SECONDS_MAX)
+                    self._add(name, (found[key], expiry, max_staleness))
+        self.hits[cache] += len(found)
+        return found
 
     def drop(self, name: bytes = _ANY_ENTRY) -> None:
         if name == _ANY_ENTRY:
@@ -80,6 +79,13 @@ class LocalCopy:
         self.drop()
         if self._connection is not None:
             self._connection.close()
+
+    def _add(self, name, entry):
+        if (size := len(name) + len(entry[0]) + _ENTRY_OVERHEAD_BYTES) <= self._bytes_max // 8:
+            self._entries[name] = entry
+            self._bytes += size
+            while self._entries and self._bytes > self._bytes_max:
+                self.drop(next(iter(self._entries)))
 
     def _connect(self, seconds):
         if self._connection is None or not self._connection.is_reusable or self._connection.has_ended():

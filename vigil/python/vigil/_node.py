@@ -42,9 +42,8 @@ _open_nodes: set[Node] = set()
 
 @atexit.register
 def _before_exit():
-    """Flushes invalidations and logs at exit. The nodes stay open for other threads, until C's exit() closes them."""
+    """Flushes the logs at exit. The nodes stay open for other threads, until C's exit() closes them."""
     for node in list(_open_nodes):
-        node._caches.outbox.flush()
         node._remove_temporary_dir()
         if node._log is not None:
             node._log.end()

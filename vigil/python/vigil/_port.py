@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 import collections
 import contextlib
+import itertools
 import os
 import select
 import socket
@@ -94,6 +95,8 @@ class Connection:
         self._readable.register(connected, select.POLLIN)
         self.on_push: typing.Callable[[list], None] = lambda _: None
         self.is_reusable = True  # False if the next command could receive the previous command's reply.
+        # A host of version 0.5 has no batches, no max_staleness, and no journal for its own failed writes.
+        self.is_version_0_5 = False
 
     def close(self) -> None:
         self.is_reusable = False
@@ -108,10 +111,11 @@ class Connection:
     def has_ended(self) -> bool:
         return any(events & select.POLLHUP for _, events in self._readable.poll(0))
 
-    def call(self, *words: object, seconds: float, stop: threading.Event | None = None) -> typing.Any:
+    def call(self, *words: object, seconds: float, stop: threading.Event | None = None,
+             raises: bool = True) -> typing.Any:
         """Sends a command and returns its reply. Once `stop` is set, returns None unless a reply is already in
-        flight."""
-        steps, end, has_stopped = self._exchange(words), now() + seconds, False
+        flight. If `raises` is false, an error reply is returned like any other."""
+        steps, end, has_stopped = self._exchange(words, raises), now() + seconds, False
         try:
             while True:
                 waiting = select.poll()
@@ -134,6 +138,17 @@ class Connection:
         finally:
             self.is_reusable &= not has_stopped
 
+    def call_for_each(self, verb: bytes, cache: bytes, items: typing.Sequence[tuple[bytes, ...]],
+                      options: typing.Sequence[object], seconds: float) -> typing.Iterator[typing.Any]:
+        """Runs a CACHE command with the arguments in each of `items`, and yields each reply or error reply. Several
+        items travel as one batch, such as CACHE.MSET for CACHE.SET."""
+        if len(items) == 1 or self.is_version_0_5:
+            for item in items:
+                yield self.call(verb, cache, *item, *options, seconds=seconds, raises=False)
+        else:
+            yield from self.call(verb.replace(b".", b".M"), cache, len(items), *itertools.chain(*items), *options,
+                                 seconds=seconds)
+
     async def call_async(self, *words: object, seconds: float) -> typing.Any:
         loop, steps, end = asyncio.get_running_loop(), self._exchange(words), now() + seconds
         descriptor, is_late = self._socket.fileno(), False
@@ -154,7 +169,7 @@ class Connection:
                 (loop.remove_reader if event == select.POLLIN else loop.remove_writer)(descriptor)
             is_late = now() >= end
 
-    def _exchange(self, words):
+    def _exchange(self, words, raises=True):
         rest = memoryview(_encode(words))
         self.is_reusable = False
         while rest:
@@ -167,7 +182,7 @@ class Connection:
         yield select.POLLIN
         reply = yield from self._read()
         self.is_reusable = True
-        if isinstance(reply, errors.Error):
+        if raises and isinstance(reply, errors.Error):
             raise reply
         return reply
 
@@ -233,6 +248,8 @@ class Port:
         try:
             if (connection := self._take_idle()) is None:
                 connection = Connection(self._connect(seconds))
+                known = connection.call("COMMAND", "INFO", "CACHE.MSET", seconds=seconds, raises=False)
+                connection.is_version_0_5 = known == [None]
                 if self._ack is not None:
                     connection.call("CLIENT", "ACK", self._ack, seconds=seconds)
             return connection

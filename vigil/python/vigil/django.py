@@ -5,26 +5,34 @@ LOCATION names the cache. OPTIONS are those of vigil.Node, which is always share
 
 from __future__ import annotations
 
+import contextlib
 import logging
 import math
 import pickle
 import re
 import typing
+import warnings
 
+from django.conf import settings
 from django.contrib.sessions.backends import cache as cache_sessions
+from django.core import checks
 from django.core.cache.backends.base import DEFAULT_TIMEOUT, BaseCache
 
-from ._arguments import to_ms
+from . import _cache
+from ._arguments import to_ms, to_seconds
 from ._errors import Error, InvalidArgumentError, UnavailableError, is_transient
+from ._journal import OF_CACHE, OF_KEY
 from ._local_copy import DEFAULT_MAX_STALENESS
 from ._node import Node
-from ._outbox import OF_CACHE, OF_KEY
 from ._waiting import in_executor
 
-__all__ = ["Cache", "DurableCache", "SessionStore"]
+__all__ = ["Cache", "DurableCache", "IncrementError", "SessionStore"]
 
 _OPEN_SECONDS = 2  # How long a worker waits for the host process to start, before serving without it.
-_WRITE_SECONDS = 5  # The time-out of the calls that raise an error during an outage.
+# How long add, incr and touch wait for a new master. A failover may take down_after plus this time.
+_FAILOVER_SECONDS = 2
+# The limits of one request. A larger batch would delay the other workers' requests.
+_BATCH_KEYS_MAX, _BATCH_BYTES_MAX = 1000, 4 << 20
 _MISSING = object()
 _log = logging.getLogger("vigil")
 # Django makes a backend for each thread and task, so the nodes are kept here, by their options.
@@ -40,6 +48,36 @@ def _loads(data):
     return pickle.loads(data) if data.startswith(pickle.PROTO) else int(data)
 
 
+def _batches(items):
+    batch, size = [], 0
+    for item in items:
+        batch.append(item)
+        if (size := size + sum(map(len, item))) >= _BATCH_BYTES_MAX or len(batch) == _BATCH_KEYS_MAX:
+            yield batch
+            batch, size = [], 0
+    if batch:
+        yield batch
+
+
+@checks.register(checks.Tags.caches)
+def _check_sessions(**_):
+    engines = __name__, "django.contrib.sessions.backends.cache", "django.contrib.sessions.backends.cached_db"
+    if not settings.configured or settings.SESSION_ENGINE not in engines:
+        return []
+    if settings.CACHES.get(settings.SESSION_CACHE_ALIAS, {}).get("BACKEND") != "vigil.django.Cache":
+        return []
+    return [checks.Warning("Sessions are cached in vigil.django.Cache, so they can outlast a logout in an outage.",
+                           hint="Keep them only in the database, or in vigil.django.DurableCache.", id="vigil.W001")]
+
+
+class IncrementError(Error, ValueError):
+    """incr or decr has failed in an outage. Callers that catch ValueError treat the counter as missing."""
+
+    def __init__(self, cause: Error):
+        super().__init__(cause)
+        self.code, self.may_have_been_applied = cause.code, cause.may_have_been_applied
+
+
 class _Backend(BaseCache):
     def __init__(self, location: str, params: dict[str, typing.Any]):
         options = params.get("OPTIONS", {})
@@ -52,11 +90,15 @@ class _Backend(BaseCache):
     def node(self) -> Node:
         """The node of this backend, for locks, queues and vigil.Cache. The first use opens it."""
         if self._node_key not in _nodes:
+            # Django runs the check only if this module was imported early, as through INSTALLED_APPS.
+            for warning in _check_sessions():
+                if not warning.is_silenced():
+                    warnings.warn(f"{warning.msg} {warning.hint}", RuntimeWarning)
             opened = Node(**self._options)
             try:
                 opened.connect(_OPEN_SECONDS).close()
             except UnavailableError as error:
-                opened._caches.outbox.note_host_down(error)
+                opened._caches.note_host_down(error)
             except Error:
                 pass  # Later calls raise the same error.
             if _nodes.setdefault(self._node_key, opened) is not opened:
@@ -89,57 +131,65 @@ class _Backend(BaseCache):
         return self.get(key, _MISSING, version) is not _MISSING
 
     # Override these async methods, because Django's default versions do not call this class's
-    # synchronous versions, and so would not be atomic.
+    # synchronous versions, and so would be neither atomic nor batched.
     async def aincr(self, key, delta=1, version=None):
         return await in_executor(self.incr, key, delta, version)
+
+    async def aget_many(self, keys, version=None):
+        return await in_executor(self.get_many, keys, version)
+
+    async def adelete_many(self, keys, version=None):
+        return await in_executor(self.delete_many, keys, version)
 
     async def aset_many(self, data, timeout=DEFAULT_TIMEOUT, version=None):
         return await in_executor(self.set_many, data, timeout, version)
 
 
 class Cache(_Backend):
-    """A cache backend whose entries are evicted at max_memory. In an outage only add, incr and touch raise an
-    error."""
+    """A cache backend whose entries are evicted at max_memory. In an outage only incr and decr raise an error."""
 
     def __init__(self, location: str, params: dict[str, typing.Any]):
         super().__init__(location, params)
-        self._max_staleness = float(params.get("MAX_STALENESS", DEFAULT_MAX_STALENESS))
+        self._max_staleness = float(to_seconds(params.get("MAX_STALENESS", DEFAULT_MAX_STALENESS)))
+        if not self._max_staleness >= 3:
+            raise InvalidArgumentError(f"MAX_STALENESS is {self._max_staleness}; allowed: 3 seconds or more")
 
     def get(self, key, default=None, version=None):
         data = self.node._caches.read(self._name, self._key(key, version), self._max_staleness, counts_miss=True)
-        try:
-            return default if data is None else _loads(data)
-        except Exception as error:  # A deployment may have removed the pickled value's class.
-            _log.warning("the cached value of %r cannot be read: %r", key, error)
-            return default
+        return self._decode(key, data, default)
+
+    def get_many(self, keys, version=None):
+        names, found = {key: self._key(key, version) for key in keys}, {}
+        for batch in _batches(zip(names.values())):
+            found.update(self.node._caches.read_many(self._name, [name for name, in batch], self._max_staleness,
+                                                     counts_miss=True))
+        return {key: value for key, name in names.items()
+                if (value := self._decode(key, found.get(name), _MISSING)) is not _MISSING}
 
     def set(self, key, value, timeout=DEFAULT_TIMEOUT, version=None):
         self.set_many({key: value}, timeout, version)
 
     def set_many(self, data, timeout=DEFAULT_TIMEOUT, version=None):
-        ttl = self._ttl_ms(timeout)
-        replies = self._write([("CACHE.SET", self._key(key, version), _dumps(value), "TTL", ttl)
-                               for key, value in data.items()])
-        return [key for key, reply in zip(data, replies) if reply is None]
+        if (ttl := self._ttl_ms(timeout)) == 0:
+            self.delete_many(data, version)
+            return []
+        items = [(self._key(key, version), _dumps(value)) for key, value in data.items()]
+        return [key for key, reply in zip(data, self._write(b"CACHE.SET", items, "TTL", ttl)) if reply != b"OK"]
 
     def delete(self, key, version=None):
-        return bool(self._write([("CACHE.UPDATE", self._key(key, version), "DELETE")])[0])
+        return self._write(b"CACHE.UPDATE", [(self._key(key, version),)], "DELETE") == [1]
 
     def delete_many(self, keys, version=None):
-        self._write([(OF_KEY, self._key(key, version)) for key in keys])
+        self._write(OF_KEY, [(self._key(key, version),) for key in keys])
 
     def clear(self):
-        caches, invalidation = self.node._caches, (OF_CACHE, self._name)
-        try:
-            caches.write(invalidation, invalidation, caches.host_seconds)
-        except Error as error:
-            _log.warning("the cache is cleared on other machines later: %s", error)
+        self._write(OF_CACHE, [()])
 
     def add(self, key, value, timeout=DEFAULT_TIMEOUT, version=None):
-        return bool(self._update(self._key(key, version), "ADD", self._ttl_ms(timeout), _dumps(value)))
+        return self._update(self._key(key, version), "ADD", self._ttl_ms(timeout), _dumps(value)) == 1
 
     def touch(self, key, timeout=DEFAULT_TIMEOUT, version=None):
-        return bool(self._update(self._key(key, version), "TOUCH", self._ttl_ms(timeout)))
+        return self._update(self._key(key, version), "TOUCH", self._ttl_ms(timeout)) == 1
 
     def get_or_set(self, key, default, timeout=DEFAULT_TIMEOUT, version=None):
         if (value := self.get(key, _MISSING, version)) is not _MISSING:
@@ -152,37 +202,55 @@ class Cache(_Backend):
         return await in_executor(self._get_or_add, key, default() if callable(default) else default, timeout, version)
 
     def _get_or_add(self, key, value, timeout, version):
+        caches, name, ttl, data = self.node._caches, self._key(key, version), self._ttl_ms(timeout), _dumps(value)
         try:
-            if not self.node._caches.outbox.is_host_down:
-                self._update(self._key(key, version), "ADD", self._ttl_ms(timeout), _dumps(value),
-                             seconds=self.node._caches.host_seconds, retries=False)
-        except Error as error:
-            _log.warning("the value of %r may not have been cached: %s", key, error)
+            caches.update(self._name, name, ("ADD", ttl, data), caches.host_seconds)
+        except Error:
+            # Offer the value as the result of a load, which the node caches without its group.
+            with contextlib.suppress(Error):
+                cache = _cache.Cache(self.node, self._name, timeout=caches.host_seconds,
+                                     max_staleness=self._max_staleness)
+                cache.get(name, lambda: _cache.CacheEntry(data, ttl / 1000))
         return self.get(key, value, version)
 
     def _add_to(self, key, delta):
-        return self._update(key, "INCRBY", delta)
+        if isinstance(total := self._update(key, "INCRBY", delta), Error):
+            raise IncrementError(total)
+        return total
 
-    def _update(self, key, *words, seconds=_WRITE_SECONDS, retries=True):
-        return self.node._caches.update(self._name, key, words, seconds, retries)
+    def _update(self, key, *words):
+        """Returns the reply, or the Error in an outage."""
+        caches = self.node._caches
+        try:
+            return caches.update(self._name, key, words, max(_FAILOVER_SECONDS, caches.host_seconds))
+        except Error as error:
+            if not is_transient(error) and not error.may_have_been_applied:
+                raise
+            _log.warning("the update of %r has failed: %s", key, error)
+            return error
 
-    def _write(self, commands):
-        """Sends the commands and returns their replies. A failed write has the reply None, and is kept as an
-        invalidation. After the first transient error the remaining commands are not sent, so an outage costs only
-        one time-out."""
-        caches, replies, outage = self.node._caches, [], None
-        for verb, key, *words in commands:
-            reply, invalidation = None, (OF_KEY, self._name, key)
-            try:
-                if outage is None:
-                    reply = caches.write(invalidation, (verb, self._name, key, *words), caches.host_seconds)
-                else:
-                    caches.outbox.keep(invalidation, outage)
-            except Error as error:
-                _log.warning("the write of %r is kept as an invalidation: %s", key, error)
-                outage = error if is_transient(error) else None
-            replies.append(reply)
+    def _write(self, verb, items, *options):
+        """Returns the replies of CacheClient.write(). An outage costs only one time-out, even with several batches."""
+        caches, replies = self.node._caches, []
+        errors: list[Error] = []
+        for batch in _batches(items):
+            seconds = 0.001 if any(error.may_have_been_applied for error in errors) else caches.host_seconds
+            replies += caches.write(verb, self._name, batch, seconds, options)
+            errors += [reply for reply in replies[-len(batch):] if isinstance(reply, Error)]
+        for error in errors:
+            if isinstance(error, InvalidArgumentError) and verb != b"CACHE.SET":  # A value may just be too large.
+                raise error
+        if errors:
+            _log.warning("%d failed writes are kept as invalidations: %s", len(errors), errors[0])
         return replies
+
+    @staticmethod
+    def _decode(key, data, default):
+        try:
+            return default if data is None else _loads(data)
+        except Exception as error:  # A deployment may have removed the pickled value's class.
+            _log.warning("the cached value of %r cannot be read: %r", key, error)
+            return default
 
 
 class DurableCache(_Backend):
