@@ -61,6 +61,7 @@ std::shared_ptr<Journal> Journal::Open(std::shared_ptr<CacheService> caches,
   journal->kept_.SetJournal([weak = std::weak_ptr(journal)](const KeptInvalidation& failed) {
     const std::shared_ptr<Journal> self = weak.lock();
     if (self == nullptr) return absl::InternalError("the host has closed its journal");
+    self->Compact();
     const MutexLock lock(self->mu_);
     return self->Append({&failed, 1});
   });
@@ -69,6 +70,10 @@ std::shared_ptr<Journal> Journal::Open(std::shared_ptr<CacheService> caches,
 
 void Journal::Maintain() {
   ReplayFiles(/*including_locked=*/false);
+  Compact();
+}
+
+void Journal::Compact() {
   const MutexLock lock(mu_);
   if (owned_.empty() ||
       (!kept_.empty() && lines_ < 2 * lines_after_compaction_ + kCompactedLinesMin))

@@ -1,4 +1,4 @@
-// Journal: saves the failed writes of a host's caches as invalidations, until the group has them.
+// Journal: saves the failed writes of a node's caches as invalidations, until the group has them.
 //
 // The journal consists of the files in the folder `invalidations`. The host appends a failed write
 // before it answers. While the host is away, an attached process appends to a file of its own, and
@@ -36,9 +36,11 @@ class Journal {
   static std::shared_ptr<Journal> Open(std::shared_ptr<CacheService> caches,
                                        const std::string& dir);
 
-  // Replays the files that processes have released, and removes the lines that are no longer
-  // needed. Call it many times a second, because a process that reconnects waits for it.
+  // Replays the files that processes have released, and calls Compact(). A process that reconnects
+  // waits for this call. REQUIRES: the node is open.
   void Maintain();
+  // Removes the files if all their lines are delivered, and rewrites them if they have grown much.
+  void Compact();
   // Returns true if the group has acknowledged all invalidations that were appended or replayed.
   bool is_delivered() const { return kept_.empty(); }
 

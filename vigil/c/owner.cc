@@ -205,7 +205,9 @@ absl::Status Owner::Close() {
     for (const auto& client : service_->clients().List()) EndInputOf(*client);
     absl::SleepFor(absl::Milliseconds(1));
   }
-  return node_->Close();
+  const absl::Status closed = node_->Close();
+  if (journal_) journal_->Compact();
+  return closed;
 }
 
 }  // namespace vigil::c

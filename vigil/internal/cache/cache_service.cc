@@ -427,6 +427,8 @@ absl::Status CacheService::AppendToJournal(const Invalidation& failed) {
   {
     const MutexLock lock(mu_);
     journal = journal_;
+    // EndInvalidation() does nothing after Stop(), but the journal must find the write in the core.
+    if (stopped_) core_.OnInvalidationAnswered(failed, std::nullopt, std::nullopt);
   }
   return journal ? journal(failed) : absl::OkStatus();
 }

@@ -185,20 +185,21 @@ class CacheClient:
     def _reconnect(self, reason):
         # Log on this thread, because other threads may hold a mutex and a log handler may use a cache.
         _log.warning("the caches work without the node's host for now: %s", reason)
-        while not self.port.is_closed:
+        is_back = False
+        while not is_back and not self.port.is_closed:
+            with contextlib.suppress(Error), contextlib.closing(self.port.take(1)) as connection:
+                connection.call("PING", seconds=REPLY_SECONDS)
+                is_back = self._journal.is_replayed() and self._hand_over()
             with self._mutex:
                 forgotten, self._journal.forgotten_sets = self._journal.forgotten_sets, 0
             if forgotten:
                 _log.warning("too many sets of cache entries have failed, so the oldest %d are forgotten", forgotten)
-            with contextlib.suppress(Error), contextlib.closing(self.port.take(1)) as connection:
-                connection.call("PING", seconds=REPLY_SECONDS)
-                if self._journal.is_replayed() and self._hand_over():
-                    return
-            time.sleep(BACK_OFF_SECONDS)
+            time.sleep(0 if is_back else BACK_OFF_SECONDS)
 
     def _hand_over(self):
         """Lets the host replay the journal. Writers wait briefly, because otherwise there might always be more lines."""
         with self._mutex:
             self._journal.release()
+            self.port.connect(self.host_seconds).close()  # An embedded node replays only when a process attaches.
             self._is_host_down = not When(self._journal.is_replayed).wait(self.host_seconds / 2)
             return not self._is_host_down

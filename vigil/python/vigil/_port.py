@@ -229,7 +229,7 @@ class Port:
     """A pool of connections, for one process. Thread-safe."""
 
     def __init__(self, connect: typing.Callable[[float], socket.socket], ack: object = None):
-        self._connect, self._ack = connect, ack
+        self.connect, self._ack = connect, ack
         self._by_ack: dict[object, Port] = {}
         self._idle: collections.deque[Connection] = collections.deque(maxlen=_IDLE_MAX)
         self.is_closed = False
@@ -242,12 +242,12 @@ class Port:
 
     def with_ack(self, ack: object) -> Port:
         """Returns the pool whose writes wait for `ack`."""
-        return self._by_ack.get(ack) or self._by_ack.setdefault(ack, Port(self._connect, ack))
+        return self._by_ack.get(ack) or self._by_ack.setdefault(ack, Port(self.connect, ack))
 
     def take(self, seconds: float) -> Connection:
         try:
             if (connection := self._take_idle()) is None:
-                connection = Connection(self._connect(seconds))
+                connection = Connection(self.connect(seconds))
                 known = connection.call("COMMAND", "INFO", "CACHE.MSET", seconds=seconds, raises=False)
                 connection.is_version_0_5 = known == [None]
                 if self._ack is not None:
