@@ -43,6 +43,10 @@ std::string RequestFilter::Objection(const Question& question) const {
   if (question.group != options_.group) {
     return absl::StrCat("is of group \"", question.group, "\", not \"", options_.group, "\"");
   }
+  if (question.caches_only != options_.caches_only) {
+    return question.caches_only ? "is a CacheNode, and this is a group of ordinary nodes"
+                                : "is an ordinary node, and this is a group of CacheNodes";
+  }
   if (!question.to.empty() && question.to != options_.name) {
     return absl::StrCat("means to reach '", question.to, "', and this is '", options_.name, "'");
   }

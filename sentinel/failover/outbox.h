@@ -17,7 +17,11 @@ namespace vigil::sentinel {
 
 class Outbox {
  public:
-  explicit Outbox(const Options& options) : caller_{options.group, options.name, options.id, {}} {}
+  explicit Outbox(const Options& options)
+      : caller_{.group = options.group,
+                .from = options.name,
+                .id = options.id,
+                .caches_only = options.caches_only} {}
 
   void SetLeap(const Epoch& leap) { caller_.leap = leap; }
 

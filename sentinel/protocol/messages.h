@@ -118,6 +118,7 @@ struct Question {
   // node that the caller may promote. Members that kept a quorum without that election refuse the
   // caller's requests other than pings, so that their own writes are not overwritten (topology.h).
   Epoch leap = {};
+  bool caches_only = false;  // The caller's Options::caches_only.
 };
 
 // A Body is answered by the alternative with the same index.

@@ -84,6 +84,9 @@ struct Options {
   // Sent with every answer to a ping.
   Profile profile = {};
 
+  // True in a CacheNode, which may discard its data. Nodes that differ in this refuse each other.
+  bool caches_only = false;
+
   bool asks_for_takeovers() const { return takeover_after != absl::InfiniteDuration(); }
 
   absl::Duration ping_period() const { return std::min(absl::Seconds(1), down_after / 4); }

@@ -17,6 +17,9 @@ struct AskResult {
   absl::StatusOr<Answer> answer;
   // What kind of failure it was, if there is no answer.
   Failure failure = Failure::kOther;
+  // True if the host says that nothing listens at the address. Failure::kRefused also covers a
+  // program that accepts the connection and then closes it.
+  bool no_listener = false;
 };
 
 class Transport {

@@ -10,6 +10,7 @@
 #include <variant>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/time/time.h"
 #include "engine/concurrency/clock.h"
 #include "proto/sentinel.pb.h"
@@ -31,6 +32,7 @@ using replication::ParseAs;
 using replication::UnaryMethod;
 
 constexpr char kAskPath[] = "/vigil.v1.Sentinel/Ask";
+constexpr char kNoListener[] = "Connection refused";
 
 // A generous limit: a typical question or answer takes a few hundred bytes.
 constexpr size_t kMessageBytesMax = 64 << 10;
@@ -43,8 +45,8 @@ Failure FailureOf(const absl::Status& why) {
   if (absl::IsDeadlineExceeded(why)) return Failure::kTimeout;
   if (absl::IsUnauthenticated(why) || absl::IsPermissionDenied(why)) return Failure::kRejected;
   if (!absl::IsUnavailable(why)) return Failure::kOther;
-  for (const char* words : {"Connection refused", "Socket closed", "Connection reset",
-                            "Broken pipe", "is closing", "Cancelling all calls"}) {
+  for (const char* words : {kNoListener, "Socket closed", "Connection reset", "Broken pipe",
+                            "is closing", "Cancelling all calls"}) {
     if (why.message().find(words) != absl::string_view::npos) return Failure::kRefused;
   }
   return Failure::kOther;
@@ -96,7 +98,9 @@ class GrpcTransport final : public Transport {
     // After any error, have the address resolved again, because the member may have moved. Even a
     // refusal may come from another node that now has the member's IP address.
     channel_.MarkSuspect(connection.address());
-    return {.answer = connection.Explain(in.status()), .failure = failure};
+    return {.answer = connection.Explain(in.status()),
+            .failure = failure,
+            .no_listener = absl::StrContains(in.status().message(), kNoListener)};
   }
 
   GrpcLoop& loop_;

@@ -171,7 +171,8 @@ VIGIL_PROTO_FIELDS(v1::Ping, F(epoch), F(opinion), F(introduction), F(awaited), 
                    F(claimed_by, replication::ReadWord))
 VIGIL_PROTO_FIELDS(v1::VoteRequest, F(pre), F(number))
 VIGIL_PROTO_FIELDS(v1::Question, F(group), F(from), F(id), F(to), F(protocol), F(leap),
-                   ONE_OF(ping, value.body, Ping), ONE_OF(vote, value.body, VoteRequest),
+                   F(caches_only), ONE_OF(ping, value.body, Ping),
+                   ONE_OF(vote, value.body, VoteRequest),
                    ONE_OF(fence, value.body, replication::FenceRequest),
                    ONE_OF(promote, value.body, replication::PromoteRequest),
                    ONE_OF(replica_of, value.body, replication::ReplicaOfRequest))
