@@ -14,6 +14,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/descriptor.h"
 
 namespace vigil::replication {
 namespace {
@@ -90,6 +91,21 @@ std::vector<std::string> LiteralEndpoints(const std::string& address) {
 
 absl::StatusOr<std::vector<std::string>> LookUpEndpoints(const std::string& address) {
   return GetAddrInfo(address, 0);
+}
+
+// Connecting a UDP socket only makes the kernel choose the route.
+std::string SourceEndpointTowards(const std::string& endpoint) {
+  const addrinfo hints{.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_DGRAM};
+  addrinfo* to = nullptr;
+  if (getaddrinfo(HostIn(endpoint).c_str(), PortIn(endpoint).c_str(), &hints, &to) != 0) return {};
+  const Descriptor udp(socket(to->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  sockaddr_storage storage{};
+  sockaddr* const source = reinterpret_cast<sockaddr*>(&storage);
+  socklen_t source_bytes = sizeof(storage);
+  const bool has_route = connect(udp.get(), to->ai_addr, to->ai_addrlen) == 0 &&
+                         getsockname(udp.get(), source, &source_bytes) == 0;
+  freeaddrinfo(to);
+  return has_route ? EndpointOf(*source) : "";
 }
 
 bool IsLocalOnly(const std::string& address) {

@@ -37,6 +37,10 @@ std::vector<std::string> LiteralEndpoints(const std::string& address);
 // of preference, or kUnavailable with the reason.
 absl::StatusOr<std::vector<std::string>> LookUpEndpoints(const std::string& address);
 
+// Returns the endpoint from which this machine would send to `endpoint`, with an arbitrary port, or
+// an empty string if there is no route. Sends nothing.
+std::string SourceEndpointTowards(const std::string& endpoint);
+
 // True if `address` is a loopback address or a Unix socket. Makes no DNS look-up.
 bool IsLocalOnly(const std::string& address);
 

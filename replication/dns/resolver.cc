@@ -98,6 +98,18 @@ std::vector<std::string> Resolver::List(const std::string& address, MonoTime now
   return host->needs_dns ? host->endpoints : std::vector<std::string>{};
 }
 
+absl::StatusOr<std::vector<std::string>> Resolver::LatestAnswer(const std::string& address,
+                                                                MonoTime now) {
+  Resolve(address, now);
+  // Described first, because a look-up may end at any moment.
+  const std::string failure = DescribeDnsFailure(address, now);
+  const std::shared_ptr<Host> host = HostAt(address);
+  MutexLock lock(host->mu);
+  if (failure.empty() || (host->last_look_up.ok() && !host->endpoints.empty()))
+    return host->endpoints;
+  return absl::UnavailableError(failure);
+}
+
 void Resolver::Reached(const std::string& address, const std::string& endpoint, MonoTime now) {
   const std::shared_ptr<Host> host = HostAt(address);
   MutexLock lock(host->mu);

@@ -61,6 +61,10 @@ class Resolver {
   // needs no look-up.
   std::vector<std::string> List(const std::string& address, MonoTime now);
 
+  // Returns the result of the host's last look-up, even if that has failed, or the endpoints of an
+  // address that needs no look-up.
+  absl::StatusOr<std::vector<std::string>> LatestAnswer(const std::string& address, MonoTime now);
+
   // Records that the node at `address` has answered at `endpoint`.
   void Reached(const std::string& address, const std::string& endpoint, MonoTime now);
   // Records that connecting to `endpoint` has failed.
