@@ -94,6 +94,21 @@ std::optional<size_t> ClearBucketOf(std::string_view own_key) {
   return LoadLittleEndian<2>(&own_key[6]) % kClearBuckets;
 }
 
+std::array<std::string, kClearBuckets> KeysOfAllCaches() {
+  std::array<std::string, kClearBuckets> keys;
+  for (int number = 0; std::ranges::count(keys, "") > 0; ++number) {
+    const std::string key = CacheKeyOf("", CacheScope::kCache, std::to_string(number));
+    keys[MarkId::Of(key).hash % kClearBuckets] = key;
+  }
+  return keys;
+}
+
+std::string BucketWithOwnFloor() {
+  std::string bytes;
+  AppendFixed64(kOwnIndex, bytes);
+  return bytes;
+}
+
 uint64_t FindMark(const KeyState& bucket, uint64_t hash) {
   uint64_t listed = 0;
   const uint64_t floor = VisitBucket(bucket, [&](uint64_t of, uint64_t index) {

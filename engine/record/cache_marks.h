@@ -81,6 +81,15 @@ inline constexpr size_t kClearBuckets = 64;
 // Returns the bucket's number if `own_key` names a bucket for CacheScope::kCache.
 std::optional<size_t> ClearBucketOf(std::string_view own_key);
 
+// Returns one key for each of those buckets. These keys have an empty cache name, which no cache
+// has. Their mark becomes the floor of the bucket, so invalidating all of them clears all caches.
+std::array<std::string, kClearBuckets> KeysOfAllCaches();
+inline bool IsKeyOfAllCaches(std::string_view key) {
+  return key.starts_with(static_cast<char>(CacheScope::kCache));
+}
+// Returns the value of a bucket whose floor is the index of the current write.
+std::string BucketWithOwnFloor();
+
 // Returns the mark (the index of the last invalidation) for `hash`, or 0 if there is none.
 uint64_t FindMark(const KeyState& bucket, uint64_t hash);
 // Returns a new value for `bucket`, in which `mark` is set to the index of the current write.

@@ -42,6 +42,10 @@ uint64_t MarkOfKey(Invocation& op, const KeyRef& key) {
 void LeaveMark(Invocation& op, const KeyRef& key) {
   if (!op.MayWrite()) return;
   const MarkId mark = MarkId::Of(key.key);
+  if (IsKeyOfAllCaches(key.key)) {
+    op.draft().PutOwn(BucketKey(mark), BucketWithOwnFloor());
+    return;
+  }
   const KeyState bucket = ReadBucket(op, BucketKey(mark));
   uint8_t overflow_buckets = OverflowBucketsOf(bucket);
   if (overflow_buckets == 0 && op.limits().formats.Allows(kProtocolWithOverflowBuckets)) {
