@@ -1,11 +1,12 @@
 set(node_files "/vigil/internal/node/(node_[a-z_]+|backup|background)\\.cc$")
 string(APPEND node_files "|/vigil/internal/client/(client|client_async|client_cache_backend|client_parts|client_runtime|witness)\\.cc$")
 string(APPEND node_files "|/vigil/internal/rpc/(admin_server|node_calls)\\.cc$")
+string(APPEND node_files "|/vigil/internal/cache_node/(cache_node|inner_node|supervisor)\\.cc$")
 
 # The parts of the API's implementation that need neither gRPC nor RocksDB.
 vigil_layer(vigil_front
   SOURCES internal/*/*.cc EXCEPT "${VIGIL_GRPC_FILES}|${node_files}|/internal/(dashboard|recipes)/"
-  TOGETHER write+tasks+forward+read+watch node+config+metrics+control+rpc cache+client
+  TOGETHER write+tasks+forward+read+watch node+config+metrics+control+rpc cache+cache_node+client
   PUBLIC vigil_replication vigil_sentinel)
 
 # The recipes, which are built on top of the API.
@@ -18,7 +19,7 @@ vigil_layer(vigil_front_grpc
 
 # The node itself, which links all parts, including gRPC and RocksDB.
 vigil_layer(vigil_node
-  SOURCES internal/*/*.cc ONLY ${node_files} TOGETHER node+client+rpc
+  SOURCES internal/*/*.cc ONLY ${node_files} TOGETHER node+cache_node+client+rpc
   PRIVATE vigil_front_grpc vigil_sentinel_grpc vigil_engine_rocksdb)
 target_compile_definitions(vigil_node PRIVATE VIGIL_VERSION="${PROJECT_VERSION}")
 

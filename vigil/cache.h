@@ -46,6 +46,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "vigil/async.h"
+#include "vigil/cache_node.h"
 #include "vigil/cache_options.h"
 #include "vigil/codec.h"
 #include "vigil/items.h"
@@ -104,6 +105,9 @@ class Cache {
 
   Cache(Store& store, std::string_view name, const CacheOptions& options = {})
       : cache_(store, name, options) {}
+  // All calls work on a CacheNode, except In(), because a CacheNode has no transactions.
+  Cache(CacheNode& node, std::string_view name, const CacheOptions& options = {})
+      : cache_(node, name, options) {}
 
   // Returns the value of `key`. After a miss it calls loader() or loader(CacheEntryOptions&), which
   // returns a T or an absl::StatusOr<T>. The loader runs on this thread, under no lock, and may

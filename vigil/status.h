@@ -479,9 +479,16 @@ struct DroppedCounters {
   std::string dropped_file;  // The latest file of dropped writes, or empty if there is none.
 };
 
-// The complete status of a node. It inherits the fields of the three structs above, such as
+// How often a CacheNode has changed its group since it was opened. The log has the reasons.
+struct FormationCounters {
+  uint64_t foundings = 0;  // The node has founded a group.
+  uint64_t restarts = 0;   // The node has started over, because it had no quorum.
+  uint64_t merges = 0;     // The node has left one of two groups for the other.
+};
+
+// The complete status of a node. It inherits the fields of the four structs above, such as
 // status.keys and status.full_syncs.
-struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
+struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters, FormationCounters {
   RoleView role;
   bool linked = false;   // True on a replica whose stream from the master is up.
   bool syncing = false;  // True on a replica during a full sync or a rewind.

@@ -16,6 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "vigil/async.h"
+#include "vigil/cache_node.h"
 #include "vigil/cache_options.h"
 #include "vigil/items.h"
 #include "vigil/status.h"
@@ -23,7 +24,8 @@
 
 namespace vigil {
 struct CacheHandle;
-}
+class CacheService;
+}  // namespace vigil
 
 #pragma GCC visibility push(default)
 namespace vigil::internal {
@@ -45,6 +47,7 @@ class UntypedCache {
   using Parse = bool(size_t index, std::string& bytes);
 
   UntypedCache(Store& store, std::string_view name, const CacheOptions& options);
+  UntypedCache(CacheNode& node, std::string_view name, const CacheOptions& options);
 
   absl::Status Get(std::string_view key, absl::FunctionRef<Parse> parse,
                    absl::FunctionRef<absl::StatusOr<std::string>(CacheEntryOptions&)> loader) const;
@@ -91,6 +94,10 @@ class UntypedCache {
   CacheStatus status() const;
 
  private:
+  // `store` is null if `service` belongs to a CacheNode.
+  UntypedCache(Store* store, const std::shared_ptr<CacheService>& service, std::string_view name,
+               const CacheOptions& options);
+
   std::shared_ptr<const CacheHandle> handle_;
 };
 

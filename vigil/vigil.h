@@ -8,6 +8,7 @@
 #include "vigil/backup.h"                // IWYU pragma: export
 #include "vigil/batch.h"                 // IWYU pragma: export
 #include "vigil/cache.h"                 // IWYU pragma: export
+#include "vigil/cache_node.h"            // IWYU pragma: export
 #include "vigil/change.h"                // IWYU pragma: export
 #include "vigil/client.h"                // IWYU pragma: export
 #include "vigil/coroutine.h"             // IWYU pragma: export

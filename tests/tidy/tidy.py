@@ -53,7 +53,8 @@ FOLDERS = {
     "sentinel": ["protocol", "detection", "failover", "witness", "rpc", ""],
     "vigil": ["", "internal/tasks", "internal/config", "internal/write", "internal/forward",
               "internal/read", "internal/api", "internal/cache", "internal/watch", "internal/metrics", "internal/control",
-              "internal/rpc", "internal/client", "internal/node", "internal/recipes", "testing",
+              "internal/rpc", "internal/client", "internal/node", "internal/cache_node",
+              "internal/recipes", "testing",
               "redis/rdb", "redis/resp", "redis/acl", "redis/config", "redis/pubsub",
               "redis/dispatch", "redis/session", "redis/lua/sandbox", "redis/lua", "redis/types",
               "redis/types/stream", "redis/recipes", "redis/commands", "redis/net", "redis/client",
@@ -135,7 +136,8 @@ SKIP = (r"(?P<condition>\bif \((?:[^;{}]*;)?[^;{}]*\)\s*\{?\s*)?"
 EXPORT = "#pragma GCC visibility push(default)"
 OWNING_MEMBER = r"^  (std::optional<)?std::(string|vector|map|set|function|\w+_ptr)\b[^=]* \w+ ="
 # No asynchronous call takes these options, or those of the Redis port.
-NEVER_AWAITED = ["ClientOptions", "GroupOptions", "Options", "ScanOptions",
+NEVER_AWAITED = ["CacheNodeOptions",
+                 "ClientOptions", "GroupOptions", "Options", "ScanOptions",
                  "SecurityOptions", "TlsOptions", "WatchOptions", "WitnessOptions"]
 PUBLIC_INCLUDE = re.compile(
     r'<[a-z_0-9]+>|<std(def|int)\.h>|"absl/(status|time)/[a-z_]+\.h"|"vigil/(recipes/|types/|redis/)?[a-z_]+\.h"'

@@ -14,12 +14,14 @@
 #include "vigil/node.h"
 
 namespace vigil {
+class CacheService;
 struct ClientRuntime;  // Defined in client/client_runtime.h.
-}
+}  // namespace vigil
 
 #pragma GCC visibility push(default)
 namespace vigil {
 
+class CacheNode;
 class Client;
 struct ClientOptions;
 class Witness;
@@ -124,6 +126,10 @@ class HookedNode : public Node {
 };
 
 inline HookedNode& Hooks(Node& node) { return static_cast<HookedNode&>(node); }
+
+// Like HookedNode::ListenToKeys. When the node gains or loses its group, any key may have changed.
+[[nodiscard]] Subscription ListenToKeys(CacheNode& node, HookedNode::KeyListener listener);
+std::shared_ptr<CacheService> CachesOf(CacheNode& node);
 
 // Returns `options` with its limits replaced by `limits`.
 inline Options WithLimits(Options options, const LimitsInForce& limits) {

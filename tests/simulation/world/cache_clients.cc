@@ -174,7 +174,7 @@ void CacheClients::Read(Application& application, const CacheShape& cache,
   uint64_t not_stored = 0;
   for (size_t i = 0; i < call->keys.size(); ++i) {
     const std::string& key = call->keys[i];
-    if (TryStoredHit(*ref, data, key, i, parse)) {
+    if (TryStoredHit(*ref, ref->service->backend(), data, key, i, parse)) {
       ++world_.faults["cache_stored_hit"];
       continue;
     }

@@ -123,7 +123,8 @@ TEST(StatusTable, HasARowForEachMember) {
   ExpectARowForEachMember<BackPressureStatus>();
   ExpectARowForEachMember<UnreplicatedStatus>();
   ExpectARowForEachMember<ForwardingStatus>();
-  ExpectARowForEachMember<NodeStatus, StoreStatus, ReplicaCounters, DroppedCounters>();
+  ExpectARowForEachMember<NodeStatus, StoreStatus, ReplicaCounters, DroppedCounters,
+                          FormationCounters>();
 }
 
 TEST(AdminWire, KeysAreBytesTextsAreEscapedAndNeverStaysNever) {

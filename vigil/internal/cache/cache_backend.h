@@ -50,6 +50,10 @@ class CacheBackend {
   virtual std::optional<LogEnd> log_end() const = 0;
   // Returns Replicator::confirmed_at(), or {} on a client. Call this before reading the data.
   virtual MonoTime confirmed_at() const = 0;
+  // Returns CacheReader::IsMergedAfter(), or false on a client.
+  virtual bool IsMergedAfter(const engine::MarkId& mark, uint64_t index) const {
+    return data() != nullptr && data()->IsMergedAfter(mark, index);
+  }
   // Reports a hit in data(), so that the master does not evict the entry.
   virtual void NoteHit(std::string_view key) = 0;
   // Reports that this process has invalidated a key, before the invalidation reaches the stored

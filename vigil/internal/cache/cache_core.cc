@@ -364,6 +364,7 @@ void CacheCore::Sweep(const std::optional<LogEnd>& end, MonoTime confirmed_at,
   int visited = 0;
   pending_.RemoveWhile([&](const Fill& fill) {
     if (++visited > kSweptFillsMax) return false;
+    if (fill.stamp.sequence <= replaced_at_) return true;
     // The stored data count again. If they lack the key, the next load is shared with the group.
     if (fill.is_stopgap && fill.loaded_at < confirmed_at) return true;
     return fill.entry->expires_at <= now || (end && fill.stamp.end.epoch < end->epoch);

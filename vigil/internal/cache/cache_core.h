@@ -170,6 +170,8 @@ class CacheCore {
   // data need. Call this regularly unless idle() is true.
   void Sweep(const std::optional<LogEnd>& end, MonoTime confirmed_at, const CacheLimits& limits,
              WallTime now);
+  // Call this when a CacheNode gains or loses its stored data. Sweep() then frees the older fills.
+  void OnDataReplaced() { replaced_at_ = sequence_; }
   bool idle() const { return pending_.empty() && invalidations_.empty() && loads_.empty(); }
 
  private:
@@ -198,7 +200,8 @@ class CacheCore {
   void AddFill(const Load& load, SharedEntry entry, const CacheLimits& limits, WallTime now,
                MonoTime mono);
 
-  uint64_t sequence_ = 1;  // A counter that orders loads, invalidations and changes.
+  uint64_t sequence_ = 1;     // A counter that orders loads, invalidations and changes.
+  uint64_t replaced_at_ = 0;  // The value of `sequence_` at the last OnDataReplaced().
   PendingFills pending_;
   LocalInvalidations invalidations_;
   // The newest running load of each key.

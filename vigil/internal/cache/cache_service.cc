@@ -240,9 +240,8 @@ void CacheService::Finish(absl::Span<const std::shared_ptr<Load>> loads,
 // Notes for the statistics if the marks of other keys have outdated `load`.
 void CacheService::NoteIfTooSlow(const Load& load) {
   if (guard_.would_refuse()) return;  // The body of a transaction may hold the lock of the mark.
-  const engine::CacheReader* const data = backend_.data();
   const engine::MarkId mark = engine::MarkId::Of(load.key);
-  if (data != nullptr && load.stamp.end.epoch && data->IsMergedAfter(mark, load.stamp.end.index))
+  if (load.stamp.end.epoch && backend_.IsMergedAfter(mark, load.stamp.end.index))
     WithCore([&](CacheCore& core) { core.NoteLostFill(mark.hash, MissCause::kSlowLoad); });
 }
 

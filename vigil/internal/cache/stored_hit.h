@@ -11,14 +11,15 @@
 
 #include "absl/functional/function_ref.h"
 #include "vigil/internal/cache/cache_call.h"
+#include "vigil/internal/cache/replaceable_backend.h"
 
 namespace vigil {
 
 // Returns true if `key` has a fresh value in `data` and parse(index, value) succeeds. `data` is
-// CacheBackend::data().
+// backend.data().
 [[gnu::always_inline]] inline bool TryStoredHit(
-    const CacheRef& ref, const engine::CacheReader* data, std::string_view key, size_t index,
-    absl::FunctionRef<internal::UntypedCache::Parse> parse) {
+    const CacheRef& ref, CacheBackend& backend, const engine::CacheReader* data,
+    std::string_view key, size_t index, absl::FunctionRef<internal::UntypedCache::Parse> parse) {
   NamedCache& cache = *ref.cache;
   // Skip the fast path while this process has invalidations that may not have reached the stored
   // data. Checking this before reading the data cannot miss an invalidation, because CacheCore
@@ -26,7 +27,6 @@ namespace vigil {
   if (data == nullptr || cache.local_invalidations != 0) return false;
   internal::SmallBuffer<128> stored_key(cache.entry_prefix);
   stored_key.append(key);
-  CacheBackend& backend = ref.service->backend();
   const Clock& clock = backend.clock();
   const MonoTime confirmed_at = backend.confirmed_at();
   if (confirmed_at != MonoTime::InfiniteFuture() &&
@@ -40,6 +40,14 @@ namespace vigil {
   cache.answers.Add(NamedCache::kHit);
   backend.NoteHit(stored_key.view());
   return true;
+}
+
+// The same for a CacheNode, whose inner node cannot be replaced during the call.
+[[gnu::always_inline]] inline bool TryStoredHit(
+    const CacheRef& ref, const ReplaceableBackend& backend, std::string_view key, size_t index,
+    absl::FunctionRef<internal::UntypedCache::Parse> parse) {
+  const auto inner = backend.inner();
+  return inner && TryStoredHit(ref, *inner, inner->data(), key, index, parse);
 }
 
 }  // namespace vigil

@@ -34,13 +34,20 @@ struct CacheHandle {
   absl::StatusOr<Receipt> Write(const KeyName& key, const WriteCommand& what) const;
   AsyncOperation BeginWrite(const KeyName& key, const WriteCommand& what, Done<Receipt> done) const;
 
-  Store& store;
+  absl::StatusOr<Outcome> Execute(const Command& command) const;
+  absl::StatusOr<HookedAsync::Answer> Accept(absl::AnyInvocable<void(absl::Status)> done) const;
+  // REQUIRES: `store` is null.
+  ReplaceableBackend& cache_node() const {
+    return static_cast<ReplaceableBackend&>(ref->service->backend());
+  }
+
+  Store* const store;  // Null in a CacheNode.
   const std::string name;
   const CallGuard guard;
   absl::Status valid = {};
   // `ref` and `data` are set only if `valid` is OK.
   std::shared_ptr<const CacheRef> ref = nullptr;
-  const engine::CacheReader* data = nullptr;  // Null in a client.
+  const engine::CacheReader* data = nullptr;  // Null except in a Node.
 };
 
 namespace {
@@ -62,7 +69,8 @@ absl::Status InvalidateIn(Transaction& transaction, std::string_view name, const
 
 bool CacheHandle::TryHit(std::string_view key, size_t index,
                          absl::FunctionRef<internal::UntypedCache::Parse> parse) const {
-  return TryStoredHit(*ref, data, key, index, parse);
+  if (data != nullptr) return TryStoredHit(*ref, ref->service->backend(), data, key, index, parse);
+  return store == nullptr && TryStoredHit(*ref, cache_node(), key, index, parse);
 }
 
 absl::StatusOr<std::shared_ptr<CacheCall>> CacheHandle::CallFor(
@@ -89,8 +97,22 @@ absl::StatusOr<std::shared_ptr<CacheCall>> CacheHandle::CallFor(
 // --- Writes
 
 Ack CacheHandle::ResolveAck() const {
-  return internal::Access::Resolve(store, ref->options.ack,
-                                   ref->service->backend().invalidation_ack());
+  const Ack minimum = ref->service->backend().invalidation_ack();
+  return store ? internal::Access::Resolve(*store, ref->options.ack, minimum)
+               : internal::Resolve(ref->options.ack, minimum);
+}
+
+absl::StatusOr<Outcome> CacheHandle::Execute(const Command& command) const {
+  if (store == nullptr) return cache_node().Execute(command);
+  Outcome outcome;
+  if (absl::Status s = internal::Access::Execute(*store, command, outcome); !s.ok()) return s;
+  return outcome;
+}
+
+absl::StatusOr<HookedAsync::Answer> CacheHandle::Accept(
+    absl::AnyInvocable<void(absl::Status)> done) const {
+  return store ? Hooks(store->async()).Accept(std::move(done))
+               : cache_node().Accept(std::move(done));
 }
 
 CacheHandle::WriteCommand CacheHandle::InvalidateCommand(const KeyName& key) const {
@@ -124,11 +146,9 @@ absl::StatusOr<Receipt> CacheHandle::Write(const KeyName& key, const WriteComman
   CacheService& service = *ref->service;
   if (absl::Status s = service.backend().limits().CheckKey(key.name); !s.ok()) return s;
   InvalidatingWrite write(*ref, key.name, value);
-  absl::Status sent = command.ok() ? service.backend().CheckDeliverable() : command.status();
-  Outcome outcome;
-  if (sent.ok()) sent = internal::Access::Execute(store, **command, outcome);
-  if (!sent.ok()) return write.End(sent);
-  return write.End(std::move(outcome));
+  const absl::Status may_send =
+      command.ok() ? service.backend().CheckDeliverable() : command.status();
+  return write.End(may_send.ok() ? Execute(**command) : may_send);
 }
 
 AsyncOperation CacheHandle::BeginWrite(const KeyName& key, const WriteCommand& what,
@@ -145,7 +165,7 @@ AsyncOperation CacheHandle::BeginWrite(const KeyName& key, const WriteCommand& w
   const absl::Status may_send =
       command.ok() ? service.backend().CheckDeliverable() : command.status();
   if (may_send.ok()) return service.backend().Begin(**command, std::move(end));
-  const absl::StatusOr<HookedAsync::Answer> answer = Hooks(store.async()).Accept(std::move(end));
+  const absl::StatusOr<HookedAsync::Answer> answer = Accept(std::move(end));
   if (answer.ok()) (*answer)(may_send);
   return OperationOf(answer.status());
 }
@@ -174,8 +194,11 @@ absl::Status CacheInTransaction::Clear() const {
 
 namespace internal {
 
-UntypedCache::UntypedCache(Store& store, std::string_view name, const CacheOptions& options) {
-  const std::shared_ptr<CacheService> service = Hooks(store.async()).caches();
+UntypedCache::UntypedCache(Store& store, std::string_view name, const CacheOptions& options)
+    : UntypedCache(&store, Hooks(store.async()).caches(), name, options) {}
+
+UntypedCache::UntypedCache(Store* store, const std::shared_ptr<CacheService>& service,
+                           std::string_view name, const CacheOptions& options) {
   const auto handle =
       std::make_shared<CacheHandle>(CacheHandle{store, std::string(name), service->guard()});
   handle_ = handle;
@@ -221,8 +244,7 @@ AsyncOperation UntypedCache::BeginGet(const std::vector<std::string>& keys, bool
   if (absl::Status s = handle_->Check(); !s.ok()) return OperationOf(s);
   const std::vector<std::string_view> views(keys.begin(), keys.end());
   const auto call = handle_->CallFor(views, {std::move(parse), std::move(loader), many});
-  absl::StatusOr<HookedAsync::Answer> answer =
-      Hooks(handle_->store.async()).Accept(std::move(done));
+  absl::StatusOr<HookedAsync::Answer> answer = handle_->Accept(std::move(done));
   if (!answer.ok()) return OperationOf(answer.status());
   if (!call.ok() || *call == nullptr) {
     (*answer)(call.status());
@@ -264,7 +286,6 @@ absl::StatusOr<UntypedCache::Peeked> UntypedCache::Peek(std::string_view key) co
   CacheBackend& backend = ref.service->backend();
   const WallTime now = backend.clock().Wall();
   const MonoTime mono = backend.clock().Mono();
-  const MonoTime confirmed_at = std::min(backend.confirmed_at(), mono);
   KeyRead read{.cache = *ref.cache,
                .options = ref.options,
                .query = {std::string(ref.cache->entry_prefix).append(key)},
@@ -272,8 +293,10 @@ absl::StatusOr<UntypedCache::Peeked> UntypedCache::Peek(std::string_view key) co
   CacheDecision found{CacheDecision::kObserveAgain};
   while (found.kind == CacheDecision::kObserveAgain) {
     ref.service->WithCore([&](CacheCore& core) { core.Prepare(read); });
-    Observation seen =
-        Observe(*handle_->data, backend.log_end().value(), confirmed_at, read.query, now);
+    Observation seen;
+    backend.Observe({&read.query, 1}, /*may_block=*/true,
+                    [&](std::vector<Observation> one) { seen = std::move(one.front()); });
+    seen.confirmed_at = std::min(seen.confirmed_at, mono);
     found = ref.service->WithCore(
         [&](CacheCore& core) { return core.Decide(read, std::move(seen), now, mono); });
   }

@@ -281,6 +281,19 @@ absl::Status ValidateFounder(const Options& options) {
   return check.status();
 }
 
+absl::Status ValidateProtectedMode(const SecurityOptions& security, const std::string& exposed) {
+  const std::optional<TlsOptions>& tls = security.tls;
+  const bool has_credentials =
+      !replication::IsOpen(security.secrets) || (tls && tls->client_certificates && !tls->optional);
+  if (has_credentials || !security.protected_mode) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "protected mode: anybody who reaches ", exposed,
+      " could read and change all data. Give all nodes a secret (security.secrets; in a CacheNode, "
+      "in C and "
+      "Python: secret) or certificates. If you trust the whole network, turn the option "
+      "protected_mode off"));
+}
+
 absl::Status ValidateWitness(const WitnessOptions& options) {
   OptionCheck check;
   check.Name("group", options.group);

@@ -19,6 +19,10 @@ absl::Status ValidateInGroupOf(int members, Options options);
 // options, because it finds its former group and resolves the split brain.
 absl::Status ValidateFounder(const Options& options);
 
+// Returns kFailedPrecondition if SecurityOptions::protected_mode forbids listening on `exposed`,
+// which other machines may reach.
+absl::Status ValidateProtectedMode(const SecurityOptions& security, const std::string& exposed);
+
 // Validates the options that are specific to a witness. ClientOptions::Validate checks the others.
 absl::Status ValidateWitness(const WitnessOptions& options);
 

@@ -60,6 +60,10 @@ absl::Status NodeAdminImpl::Failover(const std::string& target, Duration timeout
 
 absl::StatusOr<RecoveryReport> NodeAdminImpl::Recover(const RecoverOptions& options) {
   if (guard_.refuses()) return guard_.Refusal();
+  if (parts_.owner) {
+    return absl::InvalidArgumentError(
+        "CacheNodes without a quorum found a new group by themselves; nothing was changed");
+  }
   if (!parts_.monitor) {
     return absl::FailedPreconditionError(
         "a private store has no group to recover; nothing was changed");
@@ -117,6 +121,11 @@ absl::Status NodeAdminImpl::TakeOver(Duration timeout) {
 
 absl::Status NodeAdminImpl::SetOptions(const OptionChanges& changes) {
   if (guard_.refuses()) return guard_.Refusal();
+  if (parts_.owner) {
+    return absl::InvalidArgumentError(
+        "a CacheNode keeps the options that it was opened with; nothing was changed. Deploy "
+        "replicas with the new options");
+  }
   const replication::MemberView own = parts_.replicator->view();
   const absl::Status set = parts_.live_options->Set(changes, own.configuration.size());
   if (!set.ok() || own.role != replication::Role::kMaster ||

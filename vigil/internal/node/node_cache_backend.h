@@ -28,6 +28,7 @@ class NodeCacheBackend final : public CacheBackend {
     Logger logger;
     // Returns the status of this node's sentinel, or an empty status in a private store.
     std::function<sentinel::Status()> sentinel_status;
+    AckDelivery delivery = AckDelivery::kPosted;  // Applies to Begin().
   };
   explicit NodeCacheBackend(Ports ports) : ports_(std::move(ports)) {}
 
@@ -61,7 +62,7 @@ class NodeCacheBackend final : public CacheBackend {
     ports_.commands.Send(command, std::move(done));
   }
   AsyncOperation Begin(const Command& command, Done<Outcome> done) override {
-    return ports_.commands.Begin(command, std::move(done));
+    return ports_.commands.Begin(command, std::move(done), ports_.delivery);
   }
 
  private:

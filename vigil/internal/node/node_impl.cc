@@ -22,22 +22,6 @@
 namespace vigil {
 namespace {
 
-// How long to wait for the application's logger when no other timeout applies. This is enough for a
-// logger that keeps up with its messages, even on a busy machine.
-constexpr absl::Duration kReportGrace = absl::Milliseconds(500);
-
-void EndWithin(absl::Duration timeout, const Logger& logger, const std::function<void()>& end) {
-  const auto task = BlockingTask::Begin("vigil-end", "the end of the node", Limit::In(timeout),
-                                        [end](const Limit&) {
-                                          end();
-                                          return absl::OkStatus();
-                                        });
-  const absl::Status ended = task->Await();
-  // If no thread could be started, run `end` on this thread.
-  if (absl::IsResourceExhausted(ended)) return end();
-  if (!ended.ok()) LogMessage(logger, LogSeverity::kWarning, ended.ToString());
-}
-
 // Makes exit() wait for `task` for up to `timeout`. An Open that timed out or was cancelled may
 // still be running inside RocksDB, and exit() destroys RocksDB's static objects.
 void AwaitAtExit(const std::weak_ptr<BlockingTask>& task, absl::Duration timeout) {
@@ -54,11 +38,24 @@ Value ToValue(engine::Entry&& entry) {
 
 // Do not inline this function. If it were inlined, g++ would warn that NodeImpl's destroying
 // operator delete does not match this `new`.
-[[gnu::noinline]] std::unique_ptr<NodeImpl> NewNode(const Options& options, const Clock* clock) {
-  return std::unique_ptr<NodeImpl>(::new NodeImpl(options, clock));
+[[gnu::noinline]] std::unique_ptr<NodeImpl> NewNode(const Options& options, const Clock* clock,
+                                                    const NodeOwner* owner = nullptr) {
+  return std::unique_ptr<NodeImpl>(::new NodeImpl(options, clock, owner));
 }
 
 }  // namespace
+
+void EndWithin(absl::Duration timeout, const Logger& logger, const std::function<void()>& end) {
+  const auto task = BlockingTask::Begin("vigil-end", "the end of the node", Limit::In(timeout),
+                                        [end](const Limit&) {
+                                          end();
+                                          return absl::OkStatus();
+                                        });
+  const absl::Status ended = task->Await();
+  // If no thread could be started, run `end` on this thread.
+  if (absl::IsResourceExhausted(ended)) return end();
+  if (!ended.ok()) LogMessage(logger, LogSeverity::kWarning, ended.ToString());
+}
 
 int OwnThreadSlot() { return ThisThreadSlot(); }
 
@@ -115,13 +112,27 @@ absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(const Options& options,
   }
   // Deliver the startup messages to the logger before Open returns.
   reporter.Flush(kReportGrace);
-  NodeParts& parts = *(*held)->parts_;
-  parts.callbacks.executor.Begin();
-  parts.admin_server.Open(**held, {parts.commands->turns().get(), &*parts.changes, &*parts.engine});
+  (*held)->BeginServing();
   // Exit handlers run in reverse order of registration. The hook is registered after the node has
   // used its libraries, so that it runs before their static objects are destroyed.
   (*held)->exit_hook_.emplace([halted = held->get()] { halted->Halt(); }, options.close_timeout);
   return std::move(*held);
+}
+
+absl::StatusOr<std::unique_ptr<Node>> NodeImpl::OpenInner(const Options& options,
+                                                          const NodeOwner& owner) {
+  if (absl::Status s = CheckHeadroomToOpen(options); !s.ok()) return s;
+  auto node = NewNode(options, /*clock=*/nullptr, &owner);
+  const Limit limit = Limit::In(options.sentinel.failover_timeout);
+  if (absl::Status s = node->parts_->Start(/*open_storage=*/nullptr, limit); !s.ok()) return s;
+  node->BeginServing();
+  return node;
+}
+
+void NodeImpl::BeginServing() {
+  parts_->callbacks.executor.Begin();
+  parts_->admin_server.Open(*this,
+                            {parts_->commands->turns().get(), &*parts_->changes, &*parts_->engine});
 }
 
 void NodeImpl::operator delete(NodeImpl* node, std::destroying_delete_t) {
@@ -146,6 +157,10 @@ void NodeImpl::operator delete(NodeImpl* node, std::destroying_delete_t) {
 // destroys the parts, and that thread is abandoned after close_timeout.
 NodeImpl::~NodeImpl() {
   AnnounceClose();
+  if (parts_->owner) {
+    delete parts_;
+    return;
+  }
   const auto gate = parts_->callbacks.gate;
   const Logger logger = parts_->callbacks.logger;
   const Reporter reporter = parts_->callbacks.reporter;
@@ -475,11 +490,15 @@ Subscription NodeImpl::WakeOnChange(absl::Span<const KeyName> keys, std::string_
 
 Subscription NodeImpl::ListenToKeys(KeyListener listener) {
   if (guard_.refuses()) return {};
-  const std::shared_ptr<engine::KeyWaiters> waiters = parts_->engine->waiters();
-  const auto kept = std::make_shared<KeyListener>(std::move(listener));
+  return ListenTo(parts_->engine->waiters(), std::move(listener));
+}
+
+Subscription ListenTo(std::shared_ptr<engine::KeyWaiters> waiters,
+                      HookedNode::KeyListener listener) {
+  const auto kept = std::make_shared<HookedNode::KeyListener>(std::move(listener));
   Subscription listening([waiters, kept] { waiters->Unlisten(*kept); });
   waiters->Listen(*kept);
-  return OfThisProcess(std::move(listening));
+  return NodeImpl::OfThisProcess(std::move(listening));
 }
 
 }  // namespace vigil

@@ -31,6 +31,17 @@
 
 namespace vigil {
 
+// How long to wait for the application's logger when no other timeout applies. This is enough for a
+// logger that keeps up with its messages, even on a busy machine.
+inline constexpr absl::Duration kReportGrace = absl::Milliseconds(500);
+
+// Runs `end` on another thread, and abandons that thread with a warning after `timeout`.
+void EndWithin(absl::Duration timeout, const Logger& logger, const std::function<void()>& end);
+
+// Adds `listener` to `waiters` until the subscription ends.
+Subscription ListenTo(std::shared_ptr<engine::KeyWaiters> waiters,
+                      HookedNode::KeyListener listener);
+
 class NodeImpl final : public HookedNode {
  public:
   // Implements Node::Open with a replaceable storage, network and clock. A null `network` means
@@ -41,8 +52,13 @@ class NodeImpl final : public HookedNode {
       std::unique_ptr<NodeNetwork> network = nullptr,
       std::shared_ptr<SharedPort> shared_port = nullptr, const Clock* clock = nullptr);
 
-  NodeImpl(const Options& options, const Clock* clock)
-      : HookedNode(options.default_ack), parts_(new NodeParts(options, clock)) {}
+  // Opens the inner node of a CacheNode. Such a node has no disk that could hang, so it starts and
+  // ends on the caller's thread. `owner` must outlive the node, and must end it at exit().
+  static absl::StatusOr<std::unique_ptr<Node>> OpenInner(const Options& options,
+                                                         const NodeOwner& owner);
+
+  NodeImpl(const Options& options, const Clock* clock, const NodeOwner* owner)
+      : HookedNode(options.default_ack), parts_(new NodeParts(options, clock, owner)) {}
   // Returns after close_timeout at the latest.
   ~NodeImpl() override;
   // Runs the destructor, except in a forked child and during exit().
@@ -142,10 +158,12 @@ class NodeImpl final : public HookedNode {
   // The non-virtual methods of Node use the private members of this class.
   friend class Node;
   friend NodeParts& PartsOf(const Node& node);
+  friend Subscription ListenTo(std::shared_ptr<engine::KeyWaiters> waiters, KeyListener listener);
 
   static NodeImpl& Of(Node& node) { return static_cast<NodeImpl&>(node); }
   static const NodeImpl& Of(const Node& node) { return static_cast<const NodeImpl&>(node); }
 
+  void BeginServing();
   absl::Status Stop();  // Implements Node::Close.
   absl::Status ExecuteCommand(const Command& command, Outcome& outcome) override {
     if (guard_.refuses()) return guard_.Refusal();

@@ -16,6 +16,7 @@
 #include "replication/rpc/grpc_replication.h"
 #include "sentinel/rpc/grpc_sentinel.h"
 #include "vigil/internal/config/layer_options.h"
+#include "vigil/internal/config/validation.h"
 #include "vigil/internal/forward/grpc_forwarding.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/internal/rpc/grpc_admin.h"
@@ -110,16 +111,8 @@ class GrpcNetwork final : public NodeNetwork {
   }
 
   absl::Status CheckProtectedMode(const SecurityOptions& security) const override {
-    const std::optional<TlsOptions>& tls = security.tls;
-    const bool has_credentials = !replication::IsOpen(security.secrets) ||
-                                 (tls && tls->client_certificates && !tls->optional);
-    if (has_credentials || !security.protected_mode || !server_.is_exposed())
-      return absl::OkStatus();
-    return absl::FailedPreconditionError(absl::StrCat(
-        "protected mode: anybody who reaches ", absl::StrJoin(server_.endpoints(), " or "),
-        " could read and change all data. Give all nodes a secret (security.secrets; in C and "
-        "Python: secret) or certificates. If you trust the whole network, turn the option "
-        "protected_mode off"));
+    if (!server_.is_exposed()) return absl::OkStatus();
+    return ValidateProtectedMode(security, absl::StrJoin(server_.endpoints(), " or "));
   }
   uint64_t failed_logins() const override {
     return authenticator_ ? authenticator_->failed_logins() : 0;

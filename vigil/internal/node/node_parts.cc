@@ -262,7 +262,7 @@ bool NodeParts::AwaitsRemoval() const {
 void NodeParts::LeaveGroup(MonoTime deadline) {
   // A change of the members does not always wake this thread, so it polls.
   constexpr absl::Duration kPollInterval = absl::Milliseconds(10);
-  const bool gives_up_vote = AwaitsRemoval();
+  const bool gives_up_vote = owner != nullptr || AwaitsRemoval();
   if (gives_up_vote) {
     replication::Options changed = ReplicationOptionsOf(*live_options->get());
     changed.leaving = true;
@@ -440,15 +440,18 @@ void NodeParts::OpenOperations() {
   messages.emplace(*changes, facts, ask_now, executor.exceptions());
   auto command_options = MakeCommandOptions(options, *engine);
   command_options.forwarder.on_out_of_memory = [this] { engine->FailForLackOfMemory(); };
+  command_options.writer.caches_only = owner != nullptr;
   commands.emplace(
       CommandExecutor::Ports{*engine, *replicator, network ? network->to_master() : no_network,
-                             executor, clock, [this] { return NotMaster(); }, *presence},
+                             owner ? owner->callbacks : executor, clock,
+                             [this] { return NotMaster(); }, *presence},
       command_options);
   reader = std::make_shared<FreshReader>(*engine, *replicator, executor, clock);
   transactions.emplace(Transactions::Ports{*engine, *commands, *reader, clock, *presence});
   cache_backend.emplace(
       NodeCacheBackend::Ports{*engine, *replicator, *commands, executor, clock, callbacks.logger,
-                              [this] { return monitor ? monitor->status() : sentinel::Status{}; }});
+                              [this] { return monitor ? monitor->status() : sentinel::Status{}; },
+                              owner ? AckDelivery::kInline : AckDelivery::kPosted});
   caches = std::make_shared<CacheService>(*cache_backend, RandomFromSystem());
   async.emplace(*commands, reader, *transactions, caches,
                 options.is_private() ? "" : options.node_id);
@@ -495,6 +498,7 @@ replication::Options NodeParts::ReplicationOptionsOf(const Options& from) const 
 sentinel::Options NodeParts::SentinelOptionsOf(const Options& from) const {
   sentinel::Options to = MakeSentinelOptions(from, *replicator);
   if (shared_port) ApplyRoute(shared_port->route(), to);
+  to.caches_only = owner != nullptr;
   to.profile = {.version = VIGIL_VERSION, .labels = from.labels};
   to.clock_origin = {clock.Wall().ms - clock.Mono().ns / 1'000'000};
   const replication::Configuration first = replicator->view().configuration;
@@ -522,6 +526,7 @@ absl::Status NodeParts::OpenMonitor() {
                                                                    : LogSeverity::kNotice,
              event.name, event.text);
   };
+  const auto note = [this] { return shared_port ? shared_port->note() : ""; };
   monitor.emplace(
       to, state,
       sentinel::Monitor::Ports{.transport = network->to_sentinels(),
@@ -530,7 +535,7 @@ absl::Status NodeParts::OpenMonitor() {
                                .save = save,
                                .announce = announce,
                                .on_out_of_memory = [this] { engine->FailForLackOfMemory(); },
-                               .note = [this] { return shared_port ? shared_port->note() : ""; }});
+                               .note = owner ? owner->note : note});
   return absl::OkStatus();
 }
 
@@ -595,8 +600,8 @@ void NodeParts::ApplyOptions(const Options& changed) {
 
 void NodeParts::Tick() {
   policy->Tick();
-  ReportReads();
-  if (monitor) WarnOfQuorumOutage();
+  if (!owner) ReportReads();
+  if (monitor && !owner) WarnOfQuorumOutage();
   if (const uint64_t index = engine->TakeUnreportedFlush())
     Announce(LogSeverity::kNotice, sentinel::event_names::kFlush, absl::StrCat("at index ", index));
   // These calls start the background threads that have work due, including threads that the system
@@ -613,11 +618,13 @@ void NodeParts::ReportReads() {
       engine->evicts() && !replicator->write_terms().epoch && ReachesMaster(*replicator);
   const auto touch = commands->recent_reads().Take(wanted);
   if (touch == nullptr) return;
+  const auto send = [this, touch] {
+    commands->Send(*touch, [this](const auto&) { commands->recent_reads().OnAnswered(); });
+  };
+  if (owner) return send();
   // Send the report from the callback thread, so as not to delay the replicator's thread. A thread
   // that calls the forwarder may have to send and complete other callers' writes too.
-  callbacks.executor.Post([this, touch] {
-    commands->Send(*touch, [this](const auto&) { commands->recent_reads().OnAnswered(); });
-  });
+  callbacks.executor.Post(send);
 }
 
 void NodeParts::WarnOfQuorumOutage() {

@@ -64,12 +64,22 @@
 
 namespace vigil {
 
+// What the inner node of a CacheNode gets from that CacheNode. The functions run on any thread.
+struct NodeOwner {
+  // The node uses these two, so that it needs no threads of its own for the log and for callbacks.
+  Reporter reporter;
+  Executor& callbacks;
+  const CacheService& caches;         // The caches that the status describes.
+  std::function<std::string()> note;  // Returns Pong::note.
+  std::function<void(NodeStatus&)> amend_status;
+};
+
 // NodeCallbacks: all the ways in which a node calls the application.
 //
 // Thread-safe. It is built before the other parts of a node, and outlives them.
 struct NodeCallbacks {
-  explicit NodeCallbacks(const Options& options)
-      : reporter(options),
+  NodeCallbacks(const Options& options, const NodeOwner* owner)
+      : reporter(owner ? owner->reporter : Reporter(options)),
         on_dropped_writes(CallbackGate::Guard(gate, options.on_dropped_writes)),
         events(executor, CallbackGate::Guard(gate, options.on_event)) {}
 
@@ -94,6 +104,8 @@ std::optional<absl::Time> LastBackupOf(const engine::Engine& engine);
 // The following functions build a node's reports about itself. They are defined in node_status.cc.
 RoleView ToRoleView(const replication::ReplicatorStatus& status);
 
+// Adds the statistics of `caches` to a status.
+void ReportCaches(const CacheService& caches, NodeStatus& to);
 // Returns the full status. `opened` is the time at which the node began to open.
 // REQUIRES: the parts have started.
 NodeStatus CollectStatus(NodeParts& parts, MonoTime opened);
@@ -115,8 +127,11 @@ using OpenStorage = std::function<absl::StatusOr<std::unique_ptr<engine::Storage
 
 class NodeParts {
  public:
-  NodeParts(const Options& valid, const Clock* other_clock)
-      : options(valid), clock(other_clock ? *other_clock : system_clock), callbacks(valid) {}
+  NodeParts(const Options& valid, const Clock* other_clock, const NodeOwner* cache_node)
+      : options(valid),
+        owner(cache_node),
+        clock(other_clock ? *other_clock : system_clock),
+        callbacks(valid, owner) {}
   // Shuts down all parts. Waits for the disk without a time limit.
   ~NodeParts();
 
@@ -144,6 +159,8 @@ class NodeParts {
   absl::Status AwaitReady(absl::Duration timeout);
   // Implements Detach() of server_node.h: leaves the group and becomes the master of a new group.
   absl::Status Detach(const Limit& limit);
+  // Tells the master which keys were read. An `owner` must call this regularly, on one thread.
+  void ReportReads();
   // Returns the kFailedPrecondition error that names the current master.
   absl::Status NotMaster() const;
   // Returns how often this node has repaired its data, including a repair during Start().
@@ -157,6 +174,7 @@ class NodeParts {
   // `options` holds the options given to Open, except that Start() replaces a port of 0 with the
   // port that was bound.
   Options options;
+  const NodeOwner* const owner;  // Null unless this is the inner node of a CacheNode.
   const SystemClock system_clock{};
   const Clock& clock;
   NodeCallbacks callbacks;
@@ -213,7 +231,6 @@ class NodeParts {
   absl::Status AwaitMastership(const Limit& limit);
   void ApplyOptions(const Options& changed);
   void Tick();
-  void ReportReads();
   void WarnOfQuorumOutage();
   void PublishRole();
   void Announce(LogSeverity severity, const std::string& name, const std::string& text);

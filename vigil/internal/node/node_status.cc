@@ -218,6 +218,14 @@ RoleView ToRoleView(const replication::ReplicatorStatus& status) {
   return view;
 }
 
+void ReportCaches(const CacheService& caches, NodeStatus& to) {
+  to.caches = caches.status();
+  for (const CacheStatus& cache : to.caches) {
+    to.hits += cache.hits + cache.stale_hits;
+    to.misses += cache.misses;
+  }
+}
+
 NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   const std::shared_ptr<const Options> options = parts.live_options->get();
   const replication::ReplicatorStatus from = parts.replicator->status();
@@ -240,11 +248,7 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   ReportEngine(*parts.engine, to);
   to.confirmed = parts.clock.Mono() <
                  TrustedUntil(parts.replicator->confirmed_at(), CacheOptions().max_staleness);
-  to.caches = parts.caches->status();
-  for (const CacheStatus& cache : to.caches) {
-    to.hits += cache.hits + cache.stale_hits;
-    to.misses += cache.misses;
-  }
+  ReportCaches(parts.owner ? parts.owner->caches : *parts.caches, to);
   ReportWrites(*parts.commands, to);
   ReportRecipes(*parts.engine, internal::kQueuePrefix, "queue.status", to.queues);
   ReportRecipes(*parts.engine, internal::kLockPrefix, "lock.status", to.locks);
@@ -283,6 +287,7 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   if (parts.network) to.server.port = parts.network->port();
   ReportUnavailability(parts, from, *options, to);
   ReportStall(from, to.unavailable_reason);
+  if (parts.owner) parts.owner->amend_status(to);
   return to;
 }
 
@@ -319,6 +324,7 @@ admin::NodeReport CollectReport(NodeParts& parts) {
 }
 
 bool IsLiveForProbes(const NodeParts& parts) {
+  if (parts.owner) return true;  // A CacheNode replaces a failed inner node by itself.
   const bool works = parts.engine->health().ok() && !parts.replicator->view().old_copy;
   // A node that restarts before its disk failure is recorded cannot know that it has lost writes.
   // The mark is checked last, so that a failure between the two checks is not reported too early.
@@ -326,6 +332,7 @@ bool IsLiveForProbes(const NodeParts& parts) {
 }
 
 bool IsReadyForProbes(NodeParts& parts) {
+  if (parts.owner) return true;  // A CacheNode serves without a group.
   const replication::ReplicatorStatus from = parts.replicator->status();
   const sentinel::Status monitor = parts.monitor->status();
   NodeStatus status;

@@ -5,9 +5,22 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
+#include "engine/types/rule.h"
 #include "vigil/internal/write/ack.h"
 
 namespace vigil {
+namespace {
+
+// An empty batch is allowed, because the master uses one to record the result of a refused write.
+bool IsAllowedInCacheNode(const Command& command) {
+  if (!command.names_rule()) return command.kind == Command::Kind::kCacheFills;
+  if (command.rule == internal::kBatchRule)
+    return command.value.empty() && command.arguments.empty();
+  const engine::Rule* const rule = engine::FindRule(command.rule);
+  return rule != nullptr && rule->has(engine::Rule::kOfCaches);
+}
+
+}  // namespace
 
 absl::StatusOr<Epoch> WriteAdmission::Admit(const Command& command, OnFull on_full,
                                             const Deadline& deadline, bool from_source) {
@@ -15,7 +28,7 @@ absl::StatusOr<Epoch> WriteAdmission::Admit(const Command& command, OnFull on_fu
   // Fast path: admit a write with Ack::kMemory at once if none of the conditions that could refuse
   // it holds.
   if (command.ack == Ack::kMemory && terms.epoch && !terms.lacks_replicas && !closed_ &&
-      !suspended_ && !options_.refuses_when_isolated && !has_bounds())
+      !suspended_ && has_fast_path_ && !has_bounds())
     return terms.epoch;
   return AdmitOrRefuse(command, on_full, deadline, from_source);
 }
@@ -24,6 +37,11 @@ absl::StatusOr<Epoch> WriteAdmission::Admit(const Command& command, OnFull on_fu
                                                                       OnFull on_full,
                                                                       const Deadline& deadline,
                                                                       bool from_source) {
+  if (options_.caches_only && !IsAllowedInCacheNode(command)) {
+    return absl::InvalidArgumentError(
+        "a CacheNode holds only caches; nothing was applied. Keys, locks, queues and transactions "
+        "need a group of ordinary nodes");
+  }
   absl::StatusOr<Epoch> epoch = TryAdmit(command, from_source);
   const auto at_bound = [&] { return !epoch.ok() && engine::IsBackPressure(epoch.status()); };
   if (!at_bound()) return epoch;

@@ -42,6 +42,7 @@ struct WriterOptions {
   bool forwards = false;
   // If true, a master that cannot reach a quorum refuses all writes, whatever their Ack.
   bool refuses_when_isolated = false;
+  bool caches_only = false;  // If true, only the writes of caches are admitted.
 };
 
 class WriteAdmission {
@@ -99,6 +100,7 @@ class WriteAdmission {
   ReplicationPort& port_;
   const Clock& clock_;
   const WriterOptions options_;
+  const bool has_fast_path_ = !options_.refuses_when_isolated && !options_.caches_only;
   AtomicWriteBounds bounds_{options_.bounds};
   WaitMeter delays_;  // Measures how long writes wait at a max_unreplicated_ bound.
   mutable Mutex mu_;

@@ -1,0 +1,130 @@
+// CacheNode: the caches of one replica of a service. All replicas open it with the same options,
+// find each other by one name, and need neither a volume nor an operator.
+//
+//   auto node = vigil::CacheNode::Open(
+//       {.group = "shop", .peers = {"shop-headless:7001"}, .secret = secret});
+//   vigil::Cache<Product> products(**node, "products", {.ttl = 10min});
+//
+// A CacheNode holds only caches (cache.h), so it may discard all that it has. If its group loses
+// its quorum for ten seconds, the remaining replicas found a new, empty group. A program that also
+// needs keys, locks or queues opens a Node beside it. The two kinds never join the same group.
+//
+// The caches work as soon as Open has returned. Without a group, the node keeps each loaded value
+// for CacheOptions::max_staleness. Its invalidations then return kUnavailable, and are delivered
+// when it has a group. So the readiness of a service must not depend on the group.
+// docs/deploying.md describes a deployment, and says where the promises end.
+//
+// Thread-safety: thread-safe. Callbacks, exit() and fork() are handled as for a Node (node.h).
+// Lifetime: the node must outlive every call of its caches. The destructor calls Close().
+#ifndef VIGIL_CACHE_NODE_H_
+#define VIGIL_CACHE_NODE_H_
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "vigil/duration.h"
+#include "vigil/security.h"
+#include "vigil/status.h"
+
+namespace vigil {
+class CacheNodeParts;
+}
+
+#pragma GCC visibility push(default)
+namespace vigil {
+
+struct CacheNodeOptions {
+  // The group's name, which `peers` requires. Nodes of different groups refuse each other.
+  // Range: 1 to 64 characters from A-Z a-z 0-9 . - _
+  std::string group = {};
+
+  // The addresses of all replicas, including this one, as "host:port" or "[IPv6]:port". A host name
+  // stands for all its addresses, so one name is enough. The name must list the replicas
+  // themselves, not a load balancer. If `peers` is empty, the caches are private to this process,
+  // and the node opens no port. Range: up to 64 addresses.
+  std::vector<std::string> peers = {};
+
+  // The secret that all replicas share. See SecurityOptions::secrets. Range: empty, or 16 to 1024
+  // bytes.
+  std::string secret = {};
+  // A further secret. Two nodes accept each other if they have one secret in common. To replace a
+  // secret, first deploy both secrets, and then only the new one.
+  std::string second_secret = {};
+
+  // The memory limit for the entries. Every replica holds all entries, and the least useful ones
+  // are evicted at the limit. A new limit applies once all voting replicas have it. See
+  // Options::max_memory for the size of the process. Range: at least 1 MiB.
+  size_t max_memory = 256 << 20;
+
+  // If set, all connections use TLS. Replicas dial each other by IP address. So turn
+  // TlsOptions::check_host off, unless each certificate names the IP address of its replica.
+  std::optional<TlsOptions> tls = {};
+  // See SecurityOptions::protected_mode.
+  bool protected_mode = true;
+
+  // The IP address and port to listen on. Set this to run several nodes on one machine. By default,
+  // the node listens on the port of `peers`. It listens on all interfaces, unless all `peers` are
+  // loopback addresses.
+  std::string listen = {};
+  // The address at which the other replicas reach this one. Set this if the port is mapped. By
+  // default, the node uses `listen`, or else its address on the route to its peers.
+  std::string advertise = {};
+
+  // The longest time that Close() takes, apart from a running callback. In a healthy group, Close()
+  // returns much sooner. Range: 100 ms to 1 h.
+  Duration close_timeout = absl::Seconds(20);
+
+  // See Options::logger. If empty, warnings go to standard error.
+  std::function<void(LogSeverity, std::string_view)> logger = {};
+
+  // Returns kInvalidArgument, naming an option that is out of range, or kFailedPrecondition if
+  // `protected_mode` forbids these options. Reads no file, and resolves no name.
+  absl::Status Validate() const;
+};
+
+class CacheNode {
+ public:
+  // Opens the node's port, and returns without waiting for the name server or for other replicas.
+  // Returns the errors of Validate(), kUnavailable if the port is in use, kResourceExhausted if the
+  // process lacks threads or descriptors, or an error that names an unusable certificate.
+  static absl::StatusOr<std::unique_ptr<CacheNode>> Open(const CacheNodeOptions& options = {});
+
+  CacheNode(const CacheNode&) = delete;
+  CacheNode& operator=(const CacheNode&) = delete;
+  ~CacheNode();
+
+  // Waits until this node serves the entries of a group that has a quorum. Returns
+  // kDeadlineExceeded with the reason, or kCancelled if the node is closed. This call is meant for
+  // tests and for jobs. A service should take requests without it.
+  absl::Status WaitUntilReady(Duration timeout = absl::Seconds(30));
+
+  // Returns the status, which Metrics() and InfoText() can format (metrics.h). The statistics of the
+  // caches, and the counts of foundings, restarts and merges, last as long as this object. The
+  // node's name and the other counters begin anew in each group.
+  NodeStatus status() const;
+
+  // Delivers the remaining invalidations, and gives up this node's vote, so that the other replicas
+  // keep their quorum and their entries. Call this at SIGTERM, after the last request. Later calls
+  // of the caches return kCancelled. Idempotent.
+  //   kUnavailable         an invalidation was not delivered; the node is closed all the same
+  //   kFailedPrecondition  the caller is a callback of this node, or a forked child
+  absl::Status Close();
+
+ private:
+  friend class CacheNodeParts;
+  CacheNode() = default;
+
+  CacheNodeParts* parts_ = nullptr;  // Owned, but not freed in a forked child or during exit().
+};
+
+}  // namespace vigil
+#pragma GCC visibility pop
+
+#endif  // VIGIL_CACHE_NODE_H_

@@ -1,0 +1,79 @@
+#include "vigil/cache_node.h"
+
+#include <utility>
+
+#include "engine/base/out_of_memory.h"
+#include "vigil/internal/cache_node/cache_node_parts.h"
+#include "vigil/internal/config/option_files.h"
+#include "vigil/internal/hooks.h"
+#include "vigil/untyped_cache.h"
+
+namespace vigil {
+
+absl::StatusOr<std::unique_ptr<CacheNode>> CacheNode::Open(const CacheNodeOptions& options) {
+  if (absl::Status s = options.Validate(); !s.ok()) return s;
+  // Each inner node reads the certificates again, and the working directory may change meanwhile.
+  CacheNodeOptions absolute = options;
+  absolute.tls = WithAbsolutePaths(SecurityOptions{.tls = options.tls}).tls;
+  std::unique_ptr<CacheNode> node(new CacheNode);
+  CacheNodeParts* const parts = node->parts_ = new CacheNodeParts(absolute);
+  // Another thread opens the node, so that the threads that gRPC starts inherit its signal mask.
+  const auto start = [parts](const Limit&) {
+    return CatchOutOfMemory([&] { return parts->supervisor.Start(); });
+  };
+  if (absl::Status s = BlockingTask::Begin("vigil-open", "the start", {}, start)->Await(); !s.ok())
+    return s;
+  // The hook is registered after the node has used its libraries. See exit_hook.h.
+  parts->exit_hook.emplace([parts] { parts->Halt(); }, options.close_timeout);
+  return node;
+}
+
+CacheNode::~CacheNode() {
+  if (parts_ == nullptr || parts_->guard().forked()) return;
+  const auto destroy = [parts = parts_] {
+    // This happens if a callback calls exit(), and a static object owns the node.
+    if (parts->InCallback()) return parts->Halt();
+    parts->Close(/*ends_callbacks=*/true).IgnoreError();  // Close() logs its error.
+    parts->backend.reporter().Close(kReportGrace);
+    delete parts;
+  };
+  parts_->exit_hook ? parts_->exit_hook->Preempt(destroy) : destroy();
+}
+
+absl::Status CacheNode::Close() {
+  if (parts_->guard().refuses()) return parts_->guard().Refusal();
+  if (parts_->InCallback()) {
+    return absl::FailedPreconditionError(
+        "Close was called from a callback of the node, which it would wait for");
+  }
+  return parts_->Close(/*ends_callbacks=*/true);
+}
+
+absl::Status CacheNode::WaitUntilReady(Duration timeout) {
+  if (parts_->guard().refuses()) return parts_->guard().Refusal();
+  return parts_->supervisor.AwaitReady(timeout);
+}
+
+NodeStatus CacheNode::status() const {
+  if (!parts_->guard().refuses()) return parts_->supervisor.status();
+  NodeStatus refused;
+  refused.health = parts_->guard().Refusal();
+  refused.unavailable_reason = std::string(refused.health.message());
+  return refused;
+}
+
+internal::UntypedCache::UntypedCache(CacheNode& node, std::string_view name,
+                                     const CacheOptions& options)
+    : UntypedCache(nullptr, CachesOf(node), name, options) {}
+
+std::shared_ptr<CacheService> CachesOf(CacheNode& node) {
+  return CacheNodeParts::Of(node).backend.caches();
+}
+
+Subscription ListenToKeys(CacheNode& node, HookedNode::KeyListener listener) {
+  CacheNodeParts& parts = CacheNodeParts::Of(node);
+  if (parts.guard().refuses()) return {};
+  return ListenTo(parts.backend.listeners(), std::move(listener));
+}
+
+}  // namespace vigil

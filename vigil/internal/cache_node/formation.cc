@@ -1,0 +1,218 @@
+#include "vigil/internal/cache_node/formation.h"
+
+#include <algorithm>
+#include <cassert>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace vigil {
+namespace {
+
+constexpr absl::Duration kSearchPeriod = absl::Milliseconds(300);
+constexpr absl::Duration kSettledSurveyPeriod = absl::Seconds(2);
+// A quorum confirms each node once a second.
+constexpr absl::Duration kQuorumValidity = absl::Seconds(2);
+// An ordinary start takes less time than the first warning waits.
+constexpr absl::Duration kFirstWarningAfter = absl::Seconds(5);
+constexpr absl::Duration kWarningPeriod = absl::Minutes(1);
+// A longer gap between two ticks means that the process was paused.
+constexpr absl::Duration kTickGapMax = absl::Seconds(1);
+
+}  // namespace
+
+InnerNodeFacts InnerNodeFacts::Of(const replication::ReplicatorStatus& status,
+                                  MonoTime confirmed_at, bool reaches_quorum) {
+  const replication::MemberView& view = status.view;
+  InnerNodeFacts facts{.is_open = true,
+                       .lineage = view.lineage,
+                       .epoch = view.epoch,
+                       .is_master = status.settled_master};
+  if (!view.healthy) return facts;
+  facts.follows_quorum = reaches_quorum && (facts.is_master ? !status.isolated : view.linked);
+  facts.confirmed_at = confirmed_at;
+  for (const auto& [replica, progress] : status.replicas) {
+    if (progress.linked) facts.replicas.insert(replica.address);
+  }
+  return facts;
+}
+
+Formation::Formation(uint64_t id, MonoTime now)
+    : id_(id), ticked_at_(now), warn_at_(now + kFirstWarningAfter) {}
+
+std::vector<Formation::Action> Formation::Tick(const InnerNodeFacts& node,
+                                               absl::FunctionRef<PeerListing()> list,
+                                               MonoTime now) {
+  if (state_ != State::kLocal || !node.is_open) Follow(node, now);
+  ticked_at_ = now;
+  if (is_closing_) return std::exchange(actions_, {});
+
+  const absl::Duration period = HasQuorum() ? kSettledSurveyPeriod : kSearchPeriod;
+  if (inner_.outage >= kOutageMax) {  // Rule 3.
+    ++counters_.restarts;
+    Replace({}, {},
+            {LogSeverity::kWarning,
+             absl::StrCat("this node starts over with empty caches, because it has followed no "
+                          "master with a quorum for ",
+                          absl::FormatDuration(kOutageMax))});
+  } else if (inner_.survey) {
+    if (inner_.survey->HasEnded(now)) Conclude(*std::exchange(inner_.survey, std::nullopt), now);
+  } else if (!inner_.surveyed_at || now - *inner_.surveyed_at >= period) {
+    BeginSurvey(node, list(), now);
+  }
+  WarnIfLocal(now);
+  assert(state_ != State::kMember || inner_.lineage == last_lineage_);
+  assert(state_ != State::kLocal || (!inner_.lineage && !HasQuorum()));
+  return std::exchange(actions_, {});
+}
+
+// --- The inner node
+
+void Formation::Follow(const InnerNodeFacts& node, MonoTime now) {
+  const bool is_confirmed_anew = std::min(node.confirmed_at, now) > inner_.confirmed_at;
+  if (is_confirmed_anew) inner_.confirmed_at = std::min(node.confirmed_at, now);
+  // A pause does not count as an outage, because the node has had no chance to hear its group.
+  inner_.outage += std::min(now - ticked_at_, kTickGapMax);
+  if (node.follows_quorum || is_confirmed_anew) inner_.outage = absl::ZeroDuration();
+  if (std::exchange(inner_.epoch, node.epoch) != node.epoch || !HasQuorum())
+    inner_.known_peers.clear();
+  if (state_ == State::kMember || !node.lineage) return;
+  inner_.lineage = node.lineage;
+  if (node.confirmed_at != MonoTime{}) Arrive(node);
+}
+
+void Formation::Arrive(const InnerNodeFacts& node) {
+  if (owes_clear()) {  // Rule 4.
+    state_ = State::kClearing;
+    if (inner_.clear_request != 0) return;
+    inner_.clear_request = ++last_request_;
+    return actions_.push_back(ClearCaches{inner_.clear_request});
+  }
+  // Data that were confirmed after the acknowledgement contain the clear.
+  if (inner_.cleared_at && node.confirmed_at <= *inner_.cleared_at) return;
+  state_ = State::kMember;
+  last_lineage_ = inner_.lineage;
+  actions_.push_back(AttachCaches{});
+  actions_.push_back(Log{LogSeverity::kNotice,
+                         absl::StrCat("the caches are shared in lineage ", ToString(inner_.lineage),
+                                      inner_.cleared_at ? ", which this node has cleared" : "")});
+}
+
+void Formation::OnCleared(uint64_t request, bool is_acknowledged, MonoTime now) {
+  if (request != inner_.clear_request) return;
+  assert(state_ == State::kClearing);
+  if (is_acknowledged) {
+    inner_.cleared_at = now;
+  } else {
+    inner_.clear_request = 0;
+  }
+}
+
+bool Formation::owes_clear() const {
+  return last_lineage_ && inner_.lineage && inner_.lineage != last_lineage_ && !inner_.cleared_at;
+}
+
+bool Formation::DelaysClose(const InnerNodeFacts& node) const {
+  const bool is_sole_voter = node.confirmed_at == MonoTime::InfiniteFuture();
+  return owes_clear() || (is_sole_voter && !node.replicas.empty());
+}
+
+bool Formation::HasQuorum() const {
+  return inner_.confirmed_at != MonoTime{} && inner_.outage < kQuorumValidity;
+}
+
+// The actions come first, so that a failed allocation leaves the state unchanged.
+void Formation::Replace(ReplaceNode next, Lineage lineage, Log log) {
+  const bool has_group = next.founds || !next.seeds.empty();
+  actions_.push_back(std::move(log));
+  actions_.push_back(std::move(next));
+  state_ = has_group ? State::kJoining : State::kLocal;
+  inner_ = {.lineage = lineage};
+}
+
+// --- Surveys
+
+// Only the master knows which nodes follow it at present. If another group takes over a known
+// address, the master finds that group. When the master then merges, the epoch or the quorum ends,
+// and the replicas ask all addresses again.
+void Formation::BeginSurvey(const InnerNodeFacts& node, PeerListing listing, MonoTime now) {
+  std::erase_if(inner_.known_peers, [&](const auto& peer) {
+    return !listing.others.contains(peer.first) ||
+           (node.is_master && !node.replicas.contains(peer.second));
+  });
+  for (const auto& [listed, advertised] : inner_.known_peers) listing.others.erase(listed);
+  inner_.surveyed_at = now;
+  inner_.survey_request = ++last_request_;
+  for (const std::string& address : listing.others)
+    actions_.push_back(SendProbe{inner_.survey_request, address});
+  inner_.survey.emplace(id_, std::move(listing), now);
+}
+
+void Formation::OnProbed(uint64_t request, const std::string& address,
+                         const sentinel::AskResult& result) {
+  if (inner_.survey && request == inner_.survey_request) inner_.survey->OnProbed(address, result);
+}
+
+void Formation::Conclude(const PeerSurvey& survey, MonoTime now) {
+  const MonoTime began = *inner_.surveyed_at;
+  // The answers are outdated if this process was paused meanwhile.
+  if (now - began >= kFoundingDelay) return inner_.may_found_since.reset();
+
+  const Lineage lowest = survey.LowestLineage();
+  if (state_ != State::kLocal) {
+    if (lowest && lowest < inner_.lineage) {  // Rule 4.
+      ++counters_.merges;
+      return Replace({.seeds = survey.SeedsOf(lowest)}, lowest,
+                     {LogSeverity::kWarning,
+                      absl::StrCat("this node merges: its peers have formed two groups, so it "
+                                   "leaves lineage ",
+                                   ToString(inner_.lineage), " for ", ToString(lowest))});
+    }
+    if (HasQuorum()) inner_.known_peers.merge(survey.NodesOf(inner_.lineage));
+    return;
+  }
+  if (lowest) {  // Rule 1.
+    return Replace({.seeds = survey.SeedsOf(lowest)}, lowest,
+                   {LogSeverity::kNotice, "this node joins lineage " + ToString(lowest)});
+  }
+  inner_.obstacle = survey.ObstacleToFounding();  // Rule 2.
+  if (!inner_.obstacle.empty()) return inner_.may_found_since.reset();
+  if (!inner_.may_found_since) inner_.may_found_since = began;
+  if (began - *inner_.may_found_since < kFoundingDelay) return;
+  ++counters_.foundings;
+  Replace({.founds = true}, {},
+          {LogSeverity::kNotice, "this node founds a group, because none of its peers has one"});
+}
+
+// --- Reports
+
+PeerNote Formation::note() const {
+  return {.id = id_,
+          .has_group = state_ != State::kLocal,
+          .lineage = HasQuorum() && !is_closing_ ? inner_.lineage : Lineage{}};
+}
+
+std::string Formation::WhyLocal() const {
+  switch (state_) {
+    case State::kLocal:
+      return "this node has no group: " +
+             (inner_.obstacle.empty() ? "it is asking its peers" : inner_.obstacle);
+    case State::kJoining:
+      return "this node has not caught up with the group that it joins";
+    case State::kClearing:
+      return "this node comes from another group, and has yet to clear the caches of this one";
+    case State::kMember:
+      break;
+  }
+  return {};
+}
+
+void Formation::WarnIfLocal(MonoTime now) {
+  if (state_ == State::kMember) warn_at_ = now + kFirstWarningAfter;
+  if (now < warn_at_) return;
+  warn_at_ = now + kWarningPeriod;
+  actions_.push_back(
+      Log{LogSeverity::kWarning, "the caches are local for now, because " + WhyLocal()});
+}
+
+}  // namespace vigil

@@ -1,0 +1,154 @@
+// Formation: decides when the inner node of a CacheNode is replaced, and which group the new node
+// joins. README.md lists the five rules, which comments cite by number.
+//
+//   kLocal     The inner node has no group, and only answers probes.
+//   kJoining   The inner node joins or founds a group. No quorum has confirmed its data yet.
+//   kClearing  The inner node is in another lineage than the last one that the caches have used,
+//              and clears all caches there.
+//   kMember    The caches use the inner node. In all other states they are local.
+//
+//   From       Event                                                         To         Rule
+//   kLocal     A survey finds a group with a quorum.                         kJoining   1
+//   kLocal     Surveys have allowed a founding for kFoundingDelay.           kJoining   2
+//   kJoining   The node is confirmed, in its first or its last lineage.      kMember
+//   kJoining   The node is confirmed, in another lineage.                    kClearing  4
+//   kClearing  The group has acknowledged the clear, and this node has it.   kMember    4
+//   not kLocal The node has had no quorum for kOutageMax.                    kLocal     3
+//   kLocal     The node could not be opened, and kOutageMax has passed.      kLocal     3
+//   not kLocal A survey finds a lower lineage with a quorum.                 kJoining   4
+//
+// Each transition to kLocal or kJoining replaces the inner node.
+//
+// Pure. Time: passed by the caller. Thread-safety: thread-compatible.
+#ifndef VIGIL_INTERNAL_CACHE_NODE_FORMATION_H_
+#define VIGIL_INTERNAL_CACHE_NODE_FORMATION_H_
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "engine/base/logger.h"
+#include "replication/status_snapshot.h"
+#include "vigil/internal/cache_node/peer_survey.h"
+
+namespace vigil {
+
+// What Formation needs to know about the inner node.
+struct InnerNodeFacts {
+  // `reaches_quorum` is the verdict of the node's sentinel.
+  static InnerNodeFacts Of(const replication::ReplicatorStatus& status, MonoTime confirmed_at,
+                           bool reaches_quorum);
+
+  bool is_open = false;  // False if the node could not be opened.
+  Lineage lineage = {};
+  Epoch epoch = {};
+  bool is_master = false;
+  // True if the node is a master with a quorum, or has a stream from one, even for a full sync.
+  bool follows_quorum = false;
+  MonoTime confirmed_at = {};           // Replicator::confirmed_at(), or {} if the node has failed.
+  std::set<std::string> replicas = {};  // The addresses of the nodes that follow this node.
+};
+
+class Formation {
+ public:
+  static constexpr absl::Duration kTick = absl::Milliseconds(100);
+  static constexpr absl::Duration kOutageMax = absl::Seconds(10);
+  // A node that has started a moment ago may have been missed by the survey of another node. The
+  // delay is longer than that survey, so that the new node sees the resulting group.
+  static constexpr absl::Duration kFoundingDelay = absl::Milliseconds(1500);
+
+  // Pings `address`, and calls OnProbed().
+  struct SendProbe {
+    uint64_t request;
+    std::string address;
+  };
+  // Detaches the caches, ends the inner node as a crash would, and opens a node with a new name.
+  // The new node founds a group, or joins through `seeds`, or else does neither.
+  struct ReplaceNode {
+    bool founds = false;
+    std::vector<std::string> seeds = {};
+  };
+  // Sends ClearAllCommand() through the inner node, and calls OnCleared().
+  struct ClearCaches {
+    uint64_t request;
+  };
+  // Lets the caches use the inner node.
+  struct AttachCaches {};
+  struct Log {
+    LogSeverity severity;
+    std::string text;
+  };
+  using Action = std::variant<SendProbe, ReplaceNode, ClearCaches, AttachCaches, Log>;
+
+  // Begins in kLocal. `id` must be random.
+  Formation(uint64_t id, MonoTime now);
+
+  // Call this every kTick, and execute the actions in order. `list` is called when a survey begins.
+  std::vector<Action> Tick(const InnerNodeFacts& node, absl::FunctionRef<PeerListing()> list,
+                           MonoTime now);
+  void OnProbed(uint64_t request, const std::string& address, const sentinel::AskResult& result);
+  void OnCleared(uint64_t request, bool is_acknowledged, MonoTime now);
+
+  // Begins rule 5. From now on, the node neither joins a group nor invites others into its own.
+  void Close() { is_closing_ = true; }
+  // Returns true if a closing node should run a little longer before its inner node leaves: either
+  // the node owes_clear(), or it is the only voter and a replica is about to get a vote.
+  bool DelaysClose(const InnerNodeFacts& node) const;
+  // Returns true if the group that this node joins may lack invalidations of its former group.
+  bool owes_clear() const;
+
+  // Returns this node's answer to a probe.
+  PeerNote note() const;
+  // Returns why the caches are local, or an empty string in kMember.
+  std::string WhyLocal() const;
+  // Returns true if the caches use a group that has a quorum.
+  bool ready() const { return state_ == State::kMember && HasQuorum(); }
+  const FormationCounters& counters() const { return counters_; }
+
+ private:
+  enum class State { kLocal, kJoining, kClearing, kMember };
+
+  void Follow(const InnerNodeFacts& node, MonoTime now);
+  void Arrive(const InnerNodeFacts& node);
+  void BeginSurvey(const InnerNodeFacts& node, PeerListing listing, MonoTime now);
+  void Conclude(const PeerSurvey& survey, MonoTime now);
+  void Replace(ReplaceNode next, Lineage lineage, Log log);
+  void WarnIfLocal(MonoTime now);
+  bool HasQuorum() const;
+
+  const uint64_t id_;
+  State state_ = State::kLocal;
+  bool is_closing_ = false;
+  Lineage last_lineage_;  // The lineage of the last kMember, or zero.
+  // The state that ends with the inner node.
+  struct Inner {
+    Lineage lineage;  // In kJoining, this may be the lineage that the node expects.
+    Epoch epoch;
+    MonoTime confirmed_at;
+    absl::Duration outage;
+    uint64_t clear_request = 0;  // The clear that is in flight or has succeeded, or 0.
+    std::optional<MonoTime> cleared_at;
+    // Maps each listed address that has answered for this group in `epoch` to the address that the
+    // node there advertises.
+    std::map<std::string, std::string> known_peers;
+    std::optional<PeerSurvey> survey;
+    uint64_t survey_request = 0;
+    std::optional<MonoTime> surveyed_at;  // The beginning of the last survey.
+    std::optional<MonoTime> may_found_since;
+    std::string obstacle;  // Why the last survey allowed no founding.
+  } inner_;
+  uint64_t last_request_ = 0;
+  MonoTime ticked_at_;
+  MonoTime warn_at_;
+  FormationCounters counters_;
+  std::vector<Action> actions_;
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_CACHE_NODE_FORMATION_H_

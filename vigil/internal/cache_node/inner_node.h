@@ -1,0 +1,53 @@
+// InnerNode: holds the present inner node of a CacheNode, and connects it to the caches.
+//
+// Thread-safety: any thread may call status(). One thread at a time calls the other methods.
+// Lifetime: `backend` outlives it.
+#ifndef VIGIL_INTERNAL_CACHE_NODE_INNER_NODE_H_
+#define VIGIL_INTERNAL_CACHE_NODE_INNER_NODE_H_
+
+#include <memory>
+#include <utility>
+
+#include "engine/concurrency/mutex.h"
+#include "vigil/internal/cache_node/cache_node_backend.h"
+#include "vigil/internal/cache_node/formation.h"
+#include "vigil/internal/node/node_parts.h"
+
+namespace vigil {
+
+class InnerNode {
+ public:
+  InnerNode(CacheNodeBackend& backend, NodeOwner owner)
+      : backend_(backend), owner_(std::move(owner)) {}
+  ~InnerNode() { Discard(); }
+
+  // REQUIRES: there is no node.
+  absl::Status Open(const Options& options);
+  // Lets the caches use the node. REQUIRES: there is a node.
+  void Attach();
+  // Both detach the caches and destroy the node, if there is one. Only Leave() first hands over and
+  // gives up the node's vote, which takes at most half of its close_timeout.
+  void Discard();
+  void Leave();
+
+  // Returns the parts of the node, or null if there is no node.
+  NodeParts* parts() const { return parts_; }
+  InnerNodeFacts facts() const;
+  NodeStatus status() const;
+
+ private:
+  void Detach();
+
+  CacheNodeBackend& backend_;
+  const NodeOwner owner_;
+  NodeParts* parts_ = nullptr;
+  Subscription changes_;  // Passes the changes of the attached node to the backend's listeners.
+  mutable Mutex mu_;
+  std::unique_ptr<Node> node_ ABSL_GUARDED_BY(mu_);
+  // What status() says about the node while there is none.
+  ServerStatus server_ ABSL_GUARDED_BY(mu_);
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_CACHE_NODE_INNER_NODE_H_

@@ -1,0 +1,83 @@
+#include "vigil/internal/cache_node/inner_options.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "replication/dns/address.h"
+#include "vigil/internal/config/layer_options.h"
+#include "vigil/internal/config/validation.h"
+
+namespace vigil {
+namespace {
+
+absl::Status OutOfRange(const char* option, const absl::AlphaNum& value, const char* allowed) {
+  return absl::InvalidArgumentError(absl::StrCat(option, " is '", value, "'; allowed: ", allowed));
+}
+
+absl::Status ValidateTcpAddress(const char* option, const std::string& address) {
+  const bool is_bare_ipv6 = std::ranges::count(address, ':') > 1 && !address.starts_with('[');
+  if (!address.starts_with("unix:") && !is_bare_ipv6 && ValidateAddress(option, address).ok())
+    return absl::OkStatus();
+  return OutOfRange(option, address, "host:port or [IPv6]:port, with a port of 1 to 65535");
+}
+
+absl::Status ValidateAddresses(const CacheNodeOptions& options) {
+  absl::Status valid;
+  if (options.peers.size() > 64)
+    return OutOfRange("peers", absl::StrCat(options.peers.size(), " addresses"), "up to 64");
+  for (const std::string& peer : options.peers) {
+    valid.Update(ValidateTcpAddress("peers[]", peer));
+    if (options.listen.empty() && PortOf(peer) != PortOf(options.peers.front()))
+      valid.Update(OutOfRange("listen", "", "this node's address, if the ports of peers differ"));
+  }
+  if (!options.listen.empty()) {
+    valid.Update(ValidateTcpAddress("listen", options.listen));
+    // A host name would make Open wait for the name server.
+    if (valid.ok() && replication::LiteralEndpoints(options.listen).empty())
+      return OutOfRange("listen", options.listen, "an IP address and a port, not a host name");
+  }
+  if (!options.advertise.empty()) valid.Update(ValidateTcpAddress("advertise", options.advertise));
+  return valid;
+}
+
+}  // namespace
+
+absl::Status CacheNodeOptions::Validate() const {
+  if (absl::Status s = ValidateAddresses(*this); !s.ok()) return s;
+  if (max_memory < 1 << 20) return OutOfRange("max_memory", max_memory, "1 MiB or more");
+  Options inner = InnerOptionsOf(*this, {"node", "localhost:1"}, {});
+  inner.autopilot.reset();  // An application's own node may not have a min_members of 1.
+  if (absl::Status s = inner.Validate(); !s.ok()) return s;
+  if (peers.empty() || replication::IsLocalOnly(inner.listen)) return absl::OkStatus();
+  return ValidateProtectedMode(inner.security, inner.listen);
+}
+
+std::string ListenAddressOf(const CacheNodeOptions& options) {
+  if (!options.listen.empty()) return options.listen;
+  if (std::ranges::all_of(options.peers, replication::IsLocalOnly)) return options.peers.front();
+  return absl::StrCat("[::]:", PortOf(options.peers.front()).value_or(0));
+}
+
+Options InnerOptionsOf(const CacheNodeOptions& options, const MemberAddress& self,
+                       const Formation::ReplaceNode& plan) {
+  Options inner;
+  inner.max_memory = options.max_memory;
+  inner.close_timeout = options.close_timeout;
+  inner.security = {.tls = options.tls, .protected_mode = options.protected_mode};
+  if (!options.secret.empty()) inner.security.secrets.push_back(options.secret);
+  if (!options.second_secret.empty() && options.second_secret != options.secret)
+    inner.security.secrets.push_back(options.second_secret);
+  if (options.peers.empty()) return inner;
+
+  inner.group = options.group;
+  inner.node_id = self.name;
+  inner.listen = ListenAddressOf(options);
+  inner.members = {self};
+  inner.autopilot = CacheNodeAutopilot();
+  inner.join = plan.seeds;
+  // A node skips its own address in `join`. So this node neither founds a group nor finds one.
+  if (!plan.founds && plan.seeds.empty()) inner.join = {self.address};
+  return inner;
+}
+
+}  // namespace vigil

@@ -1,0 +1,68 @@
+#include "vigil/internal/cache_node/peer_names.h"
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+
+#include "replication/dns/address.h"
+#include "vigil/internal/cache_node/inner_options.h"
+#include "vigil/internal/config/layer_options.h"
+
+namespace vigil {
+
+PeerNames::PeerNames(const CacheNodeOptions& options, replication::Resolver& resolver)
+    : peers_(options.peers),
+      advertise_(options.advertise),
+      listen_(replication::LiteralEndpoints(ListenAddressOf(options))),
+      resolver_(resolver),
+      own_address_(advertise_.empty() ? ListenAddressOf(options) : advertise_) {
+  if (advertise_.empty() && ListensOnAllInterfaces())
+    own_address_ = WithPort("127.0.0.1:0", *PortOf(own_address_));
+}
+
+PeerListing PeerNames::List(MonoTime now) {
+  PeerListing listing;
+  std::set<std::string> endpoints;
+  for (const std::string& peer : peers_) {
+    const auto found = resolver_.LatestAnswer(peer, now);
+    if (found.ok()) endpoints.insert(found->begin(), found->end());
+    if (!found.ok()) listing.failures.emplace_back(found.status().message());
+  }
+  std::vector<std::string> advertised;
+  if (!advertise_.empty())
+    advertised = resolver_.LatestAnswer(advertise_, now).value_or(advertised);
+
+  // The best address comes first. A loopback address is the last choice even if it is listed,
+  // because /etc/hosts often maps the machine's own name to one.
+  std::set<std::tuple<bool, bool, std::string>> candidates;
+  for (const std::string& endpoint : endpoints) {
+    const bool is_own = ListensAt(endpoint) || std::ranges::count(advertised, endpoint) > 0;
+    listing.own += is_own;
+    if (!is_own) listing.others.insert(endpoint);
+    if (const std::string address = AddressTowards(endpoint); !address.empty())
+      candidates.emplace(replication::IsLocalOnly(address), !is_own, address);
+  }
+  if (advertise_.empty() && !candidates.empty())
+    own_address_ = std::get<std::string>(*candidates.begin());
+  return listing;
+}
+
+bool PeerNames::ListensOnAllInterfaces() const {
+  return std::ranges::any_of(listen_, [](const std::string& endpoint) {
+    return endpoint.starts_with("[::]:") || endpoint.starts_with("0.0.0.0:");
+  });
+}
+
+std::string PeerNames::AddressTowards(const std::string& endpoint) const {
+  if (!ListensOnAllInterfaces()) return {};
+  if (endpoint.starts_with('[') && !listen_.front().starts_with('[')) return {};
+  if (replication::IsLocalOnly(endpoint)) return WithPort(endpoint, *PortOf(listen_.front()));
+  const std::string source = replication::SourceEndpointTowards(endpoint);
+  return source.empty() ? "" : WithPort(source, *PortOf(listen_.front()));
+}
+
+bool PeerNames::ListensAt(const std::string& endpoint) const {
+  return std::ranges::count(listen_, endpoint) > 0 || AddressTowards(endpoint) == endpoint;
+}
+
+}  // namespace vigil

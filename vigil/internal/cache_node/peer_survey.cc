@@ -1,0 +1,103 @@
+#include "vigil/internal/cache_node/peer_survey.h"
+
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+
+namespace vigil {
+namespace {
+
+constexpr char kPeerNotePrefix[] = "cache-node";
+
+}  // namespace
+
+std::string PeerNote::Encode() const {
+  return absl::StrCat(kPeerNotePrefix, " ", id, has_group ? " 1 " : " 0 ", lineage.value);
+}
+
+std::optional<PeerNote> PeerNote::Decode(const std::string& text) {
+  const std::vector<std::string> words = absl::StrSplit(text, ' ');
+  PeerNote note;
+  if (words.size() < 4 || words[0] != kPeerNotePrefix || !absl::SimpleAtoi(words[1], &note.id) ||
+      !absl::SimpleAtob(words[2], &note.has_group) ||
+      !absl::SimpleAtoi(words[3], &note.lineage.value))
+    return std::nullopt;
+  return note;
+}
+
+// The sender is not the name of any node, so the probe does not affect the receiver's sentinel.
+sentinel::Question PeerSurvey::Probe(const std::string& group) {
+  return {.group = group, .from = "_survey_", .body = sentinel::Ping{}, .caches_only = true};
+}
+
+PeerSurvey::PeerSurvey(uint64_t id, PeerListing listing, MonoTime now)
+    : id_(id),
+      own_(listing.own),
+      deadline_(now + kProbeTimeout),
+      has_unresolved_(!listing.failures.empty()),
+      awaited_(std::move(listing.others)),
+      failures_(std::move(listing.failures)) {}
+
+void PeerSurvey::OnProbed(const std::string& address, const sentinel::AskResult& result) {
+  if (!awaited_.contains(address)) return;
+  const auto* pong = result.answer.ok() ? std::get_if<sentinel::Pong>(&*result.answer) : nullptr;
+  if (const auto note = pong ? PeerNote::Decode(pong->note) : std::nullopt) {
+    // A load balancer may lead a probe back to this node. That does not make the node listed.
+    if (note->id != id_) answers_[address] = {*note, pong->view.address};
+  } else if (!result.no_listener) {
+    failures_.push_back(absl::StrCat(
+        address, ": ", result.answer.ok() ? "not a CacheNode" : result.answer.status().message()));
+  }
+  awaited_.erase(address);
+}
+
+Lineage PeerSurvey::LowestLineage() const {
+  Lineage lowest;
+  for (const auto& [address, answer] : answers_) {
+    const Lineage lineage = answer.note.lineage;
+    if (lineage && (!lowest || lineage < lowest)) lowest = lineage;
+  }
+  return lowest;
+}
+
+std::map<std::string, std::string> PeerSurvey::NodesOf(Lineage lineage) const {
+  std::map<std::string, std::string> nodes;
+  for (const auto& [address, answer] : answers_) {
+    if (answer.note.lineage == lineage) nodes[address] = answer.advertised;
+  }
+  return nodes;
+}
+
+std::vector<std::string> PeerSurvey::SeedsOf(Lineage lineage) const {
+  constexpr size_t kSeedsMax = 16;  // The limit of Options::join.
+  std::vector<std::string> seeds;
+  for (const auto& [listed, advertised] : NodesOf(lineage)) {
+    if (seeds.size() < kSeedsMax) seeds.push_back(listed);
+  }
+  return seeds;
+}
+
+std::string PeerSurvey::ObstacleToFounding() const {
+  if (own_ == 0 && has_unresolved_) return failures_.front();
+  const std::string example = !failures_.empty()  ? " (" + failures_.front() + ")"
+                              : !awaited_.empty() ? " (" + *awaited_.begin() + ": no answer)"
+                                                  : "";
+  if (own_ == 0) {
+    return absl::StrCat("no peer offers a group", example,
+                        ", and the option peers does not list this node. The name must list the "
+                        "replicas themselves, as a headless service does, and not a load balancer");
+  }
+  if (const size_t silent = awaited_.size() + failures_.size(); own_ + answers_.size() <= silent) {
+    return absl::StrCat("too few peers answer to found one: ", silent, " of ",
+                        own_ + answers_.size() + silent, " addresses are silent", example);
+  }
+  for (const auto& [address, answer] : answers_) {
+    if (answer.note.has_group) return address + " is still in a group that has no quorum";
+    if (answer.note.id < id_) return "it waits for " + address + " to found or join one";
+  }
+  return {};
+}
+
+}  // namespace vigil

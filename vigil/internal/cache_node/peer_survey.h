@@ -1,0 +1,83 @@
+// PeerSurvey: one round of probes to the addresses that CacheNodeOptions::peers lists, and what
+// follows from the answers.
+//
+// A probe is a sentinel's ping, so only an authenticated CacheNode of the same group can answer.
+// An address *refuses* if its host says that nothing listens there. Any other address is *silent*.
+//
+// Pure. Time: passed by the caller. Thread-safety: thread-compatible.
+#ifndef VIGIL_INTERNAL_CACHE_NODE_PEER_SURVEY_H_
+#define VIGIL_INTERNAL_CACHE_NODE_PEER_SURVEY_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "engine/concurrency/clock.h"
+#include "replication/protocol/position.h"
+#include "sentinel/protocol/transport.h"
+
+namespace vigil {
+
+// What a CacheNode says about itself in Pong::note.
+struct PeerNote {
+  // The text is "cache-node" and the three fields in decimal. A later version may append words.
+  std::string Encode() const;
+  static std::optional<PeerNote> Decode(const std::string& text);
+  friend bool operator==(const PeerNote&, const PeerNote&) = default;
+
+  uint64_t id = 0;  // Random. It lasts as long as the CacheNode.
+  bool has_group = false;
+  Lineage lineage = {};  // Zero unless the group has a quorum and can be joined through this node.
+};
+
+// The result of resolving CacheNodeOptions::peers.
+struct PeerListing {
+  size_t own = 0;                     // How many of the addresses are this node's own.
+  std::set<std::string> others = {};  // The other addresses.
+  // The error of each name that has not resolved. Such a name counts as one silent address.
+  std::vector<std::string> failures = {};
+};
+
+class PeerSurvey {
+ public:
+  static constexpr absl::Duration kProbeTimeout = absl::Seconds(1);
+
+  static sentinel::Question Probe(const std::string& group);
+
+  // `id` is this node's PeerNote::id.
+  PeerSurvey(uint64_t id, PeerListing listing, MonoTime now);
+
+  void OnProbed(const std::string& address, const sentinel::AskResult& result);
+  bool HasEnded(MonoTime now) const { return awaited_.empty() || now >= deadline_; }
+
+  // Returns the lowest lineage that has a quorum, or zero.
+  Lineage LowestLineage() const;
+  // Maps the listed address of each node of `lineage` to the address that the node advertises.
+  std::map<std::string, std::string> NodesOf(Lineage lineage) const;
+  // Returns a value for Options::join.
+  std::vector<std::string> SeedsOf(Lineage lineage) const;
+  // Returns why this node must not found a group (rule 2), or an empty string if it may.
+  std::string ObstacleToFounding() const;
+
+ private:
+  struct Answer {
+    PeerNote note;
+    std::string advertised;
+  };
+
+  uint64_t id_;
+  size_t own_;
+  MonoTime deadline_;
+  bool has_unresolved_;
+  std::set<std::string> awaited_;
+  std::vector<std::string> failures_;      // One for each silent address that is not awaited.
+  std::map<std::string, Answer> answers_;  // Keyed by the listed address.
+};
+
+}  // namespace vigil
+
+#endif  // VIGIL_INTERNAL_CACHE_NODE_PEER_SURVEY_H_

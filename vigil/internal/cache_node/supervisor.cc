@@ -1,0 +1,172 @@
+#include "vigil/internal/cache_node/supervisor.h"
+
+#include <unistd.h>
+
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/out_of_memory.h"
+#include "vigil/internal/cache_node/inner_options.h"
+
+namespace vigil {
+namespace {
+
+// Returns a name that no other node has had. It begins with the host name, which tells an operator
+// the pod or container.
+std::string NewNodeName() {
+  char host[256] = {};
+  gethostname(host, sizeof(host) - 1);
+  std::string name = std::string(host).substr(0, 48);
+  std::erase_if(name, [](char c) { return !absl::ascii_isalnum(c) && c != '-' && c != '.'; });
+  return absl::StrCat(name, "-", absl::Hex(RandomFromSystem() >> 32, absl::kZeroPad8));
+}
+
+}  // namespace
+
+Supervisor::Supervisor(const CacheNodeOptions& options, CacheNodeBackend& backend)
+    : options_(options),
+      backend_(backend),
+      formation_(RandomFromSystem(), backend.clock().Mono()),
+      inner_(backend, {.reporter = backend.reporter(),
+                       .callbacks = backend.executor(),
+                       .caches = *backend.caches(),
+                       .note =
+                           [this] {
+                             const MutexLock lock(mu_);
+                             return formation_.note().Encode();
+                           },
+                       .amend_status = [this](NodeStatus& status) { Amend(status); }}) {
+  if (!options.peers.empty()) names_.emplace(options, resolver_);
+}
+
+absl::Status Supervisor::Start() {
+  if (absl::Status s = OpenNode({}); !s.ok()) return s;
+  if (!names_) {
+    inner_.Attach();
+    return absl::OkStatus();
+  }
+  absl::StatusOr<Thread> started = Thread::Start("vigil-peers", [this] { Run(); });
+  if (!started.ok()) return started.status();
+  thread_ = *std::move(started);
+  return absl::OkStatus();
+}
+
+absl::Status Supervisor::Stop() {
+  {
+    const MutexLock lock(mu_);
+    formation_.Close();
+    leave_by_ = backend_.clock().Mono() + options_.close_timeout / 4;
+    changed_.NotifyAll();
+  }
+  thread_.Join();
+  inner_.Leave();
+  if (const MutexLock lock(mu_); !formation_.owes_clear()) return absl::OkStatus();
+  const std::string warning =
+      "closing in the middle of a merge of two groups. Old values may be served until they expire; "
+      "to prevent that, clear the caches on another node";
+  backend_.Warn(warning);
+  return absl::UnavailableError(warning);
+}
+
+// --- The thread
+
+void Supervisor::Run() {
+  for (bool runs = true; runs;) {
+    // If memory runs out, an action may be lost. Without its inner node, Formation starts over.
+    const bool has_ticked = CatchBadAlloc([&] { runs = Tick(); });
+    if (!has_ticked) CatchBadAlloc([&] { inner_.Discard(); });
+    const MutexLock lock(mu_);
+    changed_.NotifyAll();
+    if (!has_ticked && leave_by_) return;
+    if (runs) changed_.WaitUntil(mu_, backend_.clock().Mono() + Formation::kTick);
+  }
+}
+
+bool Supervisor::Tick() {
+  backend_.reporter().Retry();
+  backend_.executor().Retry();
+  if (NodeParts* const parts = inner_.parts()) {
+    backend_.set_free_memory(parts->engine->free_memory());
+    parts->ReportReads();
+  }
+  const InnerNodeFacts facts = inner_.facts();
+  const MonoTime now = backend_.clock().Mono();
+  std::vector<Formation::Action> actions;
+  {
+    const MutexLock lock(mu_);
+    if (leave_by_ && (now >= *leave_by_ || !formation_.DelaysClose(facts))) return false;
+    actions = formation_.Tick(
+        facts, [&] { return names_->List(now); }, now);
+  }
+  for (const Formation::Action& action : actions)
+    std::visit([this](const auto& each) { Execute(each); }, action);
+  return true;
+}
+
+void Supervisor::Execute(const Formation::SendProbe& action) {
+  if (inner_.parts() == nullptr) return;
+  inner_.parts()->network->to_sentinels().Ask(
+      action.address, PeerSurvey::Probe(options_.group), PeerSurvey::kProbeTimeout,
+      [this, action](const sentinel::AskResult& result) {
+        const MutexLock lock(mu_);
+        Formation& formation = formation_;
+        CatchBadAlloc([&] { formation.OnProbed(action.request, action.address, result); });
+      });
+}
+
+void Supervisor::Execute(const Formation::ReplaceNode& action) {
+  inner_.Discard();
+  if (const absl::Status opened = OpenNode(action); !opened.ok())
+    backend_.Warn(absl::StrCat("this node cannot restart, and will try again: ", opened.message()));
+}
+
+void Supervisor::Execute(const Formation::ClearCaches& action) {
+  if (inner_.parts() == nullptr) return;
+  const auto done = [this, action](const absl::StatusOr<Outcome>& outcome) {
+    const MutexLock lock(mu_);
+    formation_.OnCleared(action.request, outcome.ok(), backend_.clock().Mono());
+  };
+  CacheBackend& group = *inner_.parts()->cache_backend;
+  if (absl::Status begun = group.Begin(*ClearAllCommand(group), done).status(); !begun.ok())
+    done(begun);
+}
+
+void Supervisor::Execute(const Formation::AttachCaches&) {
+  if (inner_.parts() != nullptr) inner_.Attach();
+}
+
+void Supervisor::Execute(const Formation::Log& action) {
+  LogMessage(backend_.reporter().logger(), action.severity, action.text);
+}
+
+absl::Status Supervisor::OpenNode(const Formation::ReplaceNode& plan) {
+  const MemberAddress self{NewNodeName(), names_ ? names_->own_address() : ""};
+  return inner_.Open(InnerOptionsOf(options_, self, plan));
+}
+
+// --- Reports
+
+absl::Status Supervisor::AwaitReady(absl::Duration timeout) {
+  const MonoTime deadline = backend_.clock().Mono() + timeout;
+  {
+    const MutexLock lock(mu_);
+    do {
+      if (leave_by_) return absl::CancelledError("the node is closed");
+      if (backend_.inner() && (!names_ || formation_.ready())) return absl::OkStatus();
+    } while (changed_.WaitUntil(mu_, deadline));
+  }
+  return absl::DeadlineExceededError("the node is not ready: " + status().unavailable_reason);
+}
+
+void Supervisor::Amend(NodeStatus& status) const {
+  const MutexLock lock(mu_);
+  static_cast<FormationCounters&>(status) = formation_.counters();
+  if (backend_.inner()) return;
+  status.confirmed = false;
+  status.unavailable_reason = leave_by_ ? "the node is closed" : formation_.WhyLocal();
+}
+
+}  // namespace vigil
