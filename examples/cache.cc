@@ -130,7 +130,7 @@ void ServeRequests(int self, const vigil::Cache<int>& prices, Scoreboard& board)
 
 // Runs until it is killed.
 void RunProcess(int self, Scoreboard& board) {
-  vigil::Options options = vigil::Options::ForCache(64 << 20);
+  vigil::Options options{.max_memory = 64 << 20};
   options.group = "shop";
   for (const std::string name : {"a", "b", "c"}) {
     const auto socket = std::filesystem::current_path() / name;

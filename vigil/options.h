@@ -95,11 +95,6 @@ struct Event {
 // sentinel. Its data_dir can later be opened with these three, as the only member, and the group
 // can then grow (`join`).
 struct Options {
-  // Returns the options of a private store that evicts keys at `max_memory`. If you add a data_dir,
-  // the log is not synced. If you add members to share the cache, the group allows unclean
-  // elections after 5 seconds.
-  static Options ForCache(size_t max_memory);
-
   // The group's name. Nodes of different groups refuse each other. Range: 1 to 64 characters from
   // A-Z a-z 0-9 . - _
   std::string group = {};

@@ -1,4 +1,4 @@
-// Tests of Options::ForCache, and of a Cache among the threads of an application.
+// Tests of a Cache among the threads of an application.
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -91,8 +91,8 @@ TEST(FirstCache, CloseCancelsAWaitingCallback) {
   EXPECT_EQ(load.End().value(), "held");
 }
 
-TEST(ForCache, EvictsAtItsLimit) {
-  const auto node = Node::Open(Options::ForCache(1 << 20)).value();
+TEST(PrivateStore, EvictsKeysAtItsLimit) {
+  const auto node = Node::Open({.max_memory = 1 << 20, .eviction = Eviction::kS3Fifo}).value();
   ASSERT_TRUE(test::SetKeys(*node, "k", 3000, std::string(1000, 'v')).ok());
   EXPECT_GT(node->status().evicted_keys, 1500u);
 }

@@ -86,7 +86,6 @@ TEST(NodeRecovery, ACacheContinuesWithOneMemberDownAndAnotherRestarted) {
   group.Restart(restarted);
   EXPECT_TRUE(Eventually([&] { return group[restarted].Exists("k").value_or(false); }));
   EXPECT_TRUE(TakesQuorumWrites(group[restarted])) << group.log(restarted);
-  EXPECT_TRUE(Options::ForCache(1 << 20).sentinel.unclean_election_after);
 }
 
 TEST(NodeRecovery, TheSurvivorBecomesTheGroupAndTheLostAreRefused) {

@@ -198,7 +198,7 @@ TEST(NodeTransaction, WithFsyncAlwaysTheDiskIsWaitedForAfterwards) {
 }
 
 TEST(NodeTransaction, InspectTellsWhatTheEvictionPolicyKnows) {
-  Options options = Options::ForCache(64 << 20);
+  Options options{.max_memory = 64 << 20};
   options.eviction = Eviction::kAllkeysLru;
   const auto node = *Node::Open(options);
   ASSERT_TRUE(node->Set("k", "v").ok());

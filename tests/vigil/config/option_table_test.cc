@@ -44,7 +44,7 @@ TEST(OptionTable, UnitsAreThoseOfRedis) {
 }
 
 TEST(OptionTable, ShowsTheFixedOptionsButNoSecret) {
-  Options options = Options::ForCache(1 << 20);
+  Options options{.fsync = Fsync::kNever};
   options.security.secrets = {"a secret of some length"};
   const OptionTexts texts = FormatOptions(options);
   EXPECT_EQ(texts.at("fsync"), "never");

@@ -25,11 +25,9 @@ Options Valid() {
 
 TEST(Options, DefaultsWithGroupAndMembersAreValid) { EXPECT_TRUE(Valid().Validate().ok()); }
 
-TEST(Options, TheDefaultsAndThoseOfACacheAreAPrivateStore) {
-  for (const Options& o : {Options(), Options::ForCache(1 << 20)}) {
-    EXPECT_TRUE(o.is_private());
-    EXPECT_TRUE(o.Validate().ok()) << o.Validate();
-  }
+TEST(Options, TheDefaultsAreAPrivateStore) {
+  EXPECT_TRUE(Options().is_private());
+  EXPECT_EQ(Options().Validate(), absl::OkStatus());
 }
 
 TEST(Options, UnixSocketsAreAddresses) {

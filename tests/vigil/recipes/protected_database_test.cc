@@ -46,7 +46,7 @@ TEST(ProtectedDatabase, KeepsLocksJobsAndCountersInACache) {
 }
 
 TEST(ProtectedDatabase, WhenItFillsTheStoreAllButPushesWork) {
-  const auto node = Node::Open(Options::ForCache(2 << 20)).value();
+  const auto node = Node::Open({.max_memory = 2 << 20, .eviction = Eviction::kS3Fifo}).value();
   const Queue queue(*node, "q", {.lease = absl::Hours(1), .max_attempts = 1});
   LockGuard lock = Lock(*node, "x").Acquire().value();
   uint64_t pushed = 0;
@@ -63,7 +63,7 @@ TEST(ProtectedDatabase, WhenItFillsTheStoreAllButPushesWork) {
 }
 
 TEST(ProtectedDatabase, ALimiterLeavesRoomForTheCache) {
-  const auto node = Node::Open(Options::ForCache(2 << 20)).value();
+  const auto node = Node::Open({.max_memory = 2 << 20, .eviction = Eviction::kS3Fifo}).value();
   const RateLimiter limiter(*node, "", {.window = absl::Hours(1)});
   int counted = 0;
   for (int i = 0; i < 40'000; ++i) {

@@ -12,17 +12,6 @@
 
 namespace vigil {
 
-Options Options::ForCache(size_t max_memory) {
-  Options options;
-  options.fsync = Fsync::kNever;
-  options.max_memory = max_memory;
-  options.eviction = Eviction::kS3Fifo;
-  // Wait only five seconds for a missing member that may have newer data, and then elect a master
-  // without it. That is long enough for a crashed process to be restarted.
-  options.sentinel.unclean_election_after = absl::Seconds(5);
-  return options;
-}
-
 Eviction Options::eviction_policy() const {
   if (eviction) return *eviction;
   return max_memory > 0 ? Eviction::kCacheEntries : Eviction::kNoEviction;
