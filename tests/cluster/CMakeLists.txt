@@ -35,7 +35,7 @@ set_tests_properties(node_memory_test network_test PROPERTIES RUN_SERIAL TRUE)
 
 # guest/: a node in somebody else's process, on their disk and in their network.
 vigil_test(guest_test integration SOURCES guest/*.cc
-  LINK vigil_live vigil_test_group vigil_fakes SLOW *Slow.*)
+  LINK vigil_live vigil_recipes vigil_test_group vigil_fakes SLOW *Slow.*)
 
 # Nodes in processes of their own, which are killed, paused, cut off and upgraded.
 set(operator_files "/(bad_input|cli|recipes)_test.cc$")

@@ -81,11 +81,11 @@ void Strings(Node& node) {
 }
 
 // A hit without tags. Set stores each entry before it returns, so no hit is that of a pending fill.
-void Caches(Node& node) {
+void Caches(const char* row, auto& node) {
   const Cache<std::string> cache(node, "cache", {.ttl = absl::Hours(1)});
   Repeat(0, kCalls, [&](size_t i) { return cache.Set(kNames[i], kValue).ok(); });
   const auto miss = [] { return absl::InternalError("a miss"); };
-  Use("cache_get", [&](size_t i) { return cache.Get(kNames[i], miss).ok(); });
+  Use(row, [&](size_t i) { return cache.Get(kNames[i], miss).ok(); });
 }
 
 void Hashes(Node& node) {
@@ -209,6 +209,7 @@ int main(int argc, char** argv) {
   vigil::Hashes(*node);
   vigil::OtherCollections(*node);
   vigil::Port(*node, dir);
-  vigil::Caches(*node);
+  vigil::Caches("cache_get", *node);
+  vigil::Caches("cache_node_get", *vigil::CacheNode::Open().value());
   vigil::Replica();
 }

@@ -5,6 +5,7 @@
 #include "engine/record/cache_marks.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "vigil/internal/cache/observation.h"
+#include "vigil/internal/cache_node/peer_survey.h"
 
 namespace vigil::fuzz::cache_fuzz {
 namespace {
@@ -71,6 +72,8 @@ void TryOne(std::string_view bytes) {
   TryBucket(bytes);
   TryQueries(bytes);
   TryObservations(bytes);
+  if (const auto note = PeerNote::Decode(std::string(bytes)))
+    Require(PeerNote::Decode(note->Encode()) == note, "a peer's note comes back as it was");
 }
 
 std::vector<std::string> Seeds() {
@@ -79,8 +82,12 @@ std::vector<std::string> Seeds() {
   std::string bucket;
   for (uint64_t i = 0; i < 4; ++i)
     bucket = engine::WithMark({.value = bucket, .version = i}, {CacheScope::kEntry, i});
-  return {entry.Encode(), bucket, engine::CacheKeyOf("c", CacheScope::kCache),
-          EncodeQueries({{"k", {5, 6}}, {"l"}}), Encoded({{{{1}, {2, {3}}, 4}, 5, 6, entry}, {}})};
+  return {PeerNote{1, true, {2}}.Encode(),
+          entry.Encode(),
+          bucket,
+          engine::CacheKeyOf("c", CacheScope::kCache),
+          EncodeQueries({{"k", {5, 6}}, {"l"}}),
+          Encoded({{{{1}, {2, {3}}, 4}, 5, 6, entry}, {}})};
 }
 
 const bool kAdded = Add({"cache", TryOne, Seeds});

@@ -1,0 +1,254 @@
+// The five rules of a CacheNode, and its addresses, in virtual time.
+#include "vigil/internal/cache_node/formation.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_join.h"
+#include "vigil/internal/cache_node/inner_options.h"
+#include "vigil/internal/cache_node/peer_names.h"
+
+namespace vigil::formation_test {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using Peers = std::map<std::string, sentinel::AskResult>;
+
+constexpr uint64_t kOwnId = 50;
+
+sentinel::AskResult Says(const PeerNote& note) {
+  return {.answer = sentinel::Pong{.view = {.address = "advertised"}, .note = note.Encode()}};
+}
+sentinel::AskResult InLineage(uint64_t lineage) { return Says({99, true, {lineage}}); }
+sentinel::AskResult Silent() { return {.answer = absl::UnauthenticatedError("another secret")}; }
+sentinel::AskResult Refuses() {
+  return {.answer = absl::UnavailableError(""), .no_listener = true};
+}
+
+// A Formation whose peers answer at once.
+struct Replica {
+  // Returns the actions other than probes and log lines, as words.
+  std::string Pass(double seconds) {
+    std::vector<std::string> done;
+    for (const MonoTime end = now + absl::Seconds(seconds); now < end;) {
+      now = now + Formation::kTick;
+      if (is_confirmed) node.confirmed_at = now;
+      for (const Formation::Action& action : formation.Tick(
+               node, [&] { return List(); }, now))
+        Execute(action, done);
+    }
+    return absl::StrJoin(done, " ");
+  }
+  std::string ArriveIn(uint64_t lineage) {
+    node.lineage = {lineage};
+    is_confirmed = true;
+    return Pass(0.1);
+  }
+  void BecomeMemberOf(uint64_t lineage) {
+    peers = {{"a", InLineage(lineage)}};
+    ASSERT_EQ(Pass(1), "join(a)");
+    ASSERT_EQ(ArriveIn(lineage), "attach");
+  }
+  void LoseGroup() {
+    peers = {{"a", Silent()}};
+    is_confirmed = false;
+    ASSERT_EQ(Pass(9.9), "");
+    ASSERT_EQ(Pass(0.1), "start-over");
+  }
+
+  PeerListing List() const {
+    PeerListing all = listing;
+    for (const auto& [address, answer] : peers) all.others.insert(address);
+    return all;
+  }
+  void Execute(const Formation::Action& action, std::vector<std::string>& done) {
+    if (const auto* probe = std::get_if<Formation::SendProbe>(&action)) {
+      ++probes;
+      formation.OnProbed(probe->request, probe->address, peers.at(probe->address));
+    } else if (const auto* next = std::get_if<Formation::ReplaceNode>(&action)) {
+      done.push_back(next->founds          ? "found"
+                     : next->seeds.empty() ? "start-over"
+                                           : "join(" + absl::StrJoin(next->seeds, ",") + ")");
+      node = {.is_open = true};
+      is_confirmed = false;
+    } else if (const auto* request = std::get_if<Formation::ClearCaches>(&action)) {
+      done.push_back("clear");
+      clear = request->request;
+    } else if (const auto* log = std::get_if<Formation::Log>(&action)) {
+      if (log->severity == LogSeverity::kWarning) warnings.push_back(log->text);
+    } else {
+      done.push_back("attach");
+    }
+  }
+
+  Peers peers;
+  PeerListing listing{.own = 1};
+  MonoTime now{1};
+  Formation formation{kOwnId, now};
+  InnerNodeFacts node{.is_open = true};
+  bool is_confirmed = false;
+  int probes = 0;
+  uint64_t clear = 0;
+  std::vector<std::string> warnings;
+};
+
+TEST(Formation, ANodeJoinsTheLowestLineageEvenIfItIsNotListed) {
+  Replica replica{{{"a", InLineage(8)}, {"b", InLineage(7)}, {"c", InLineage(7)}}, {.own = 0}};
+  EXPECT_EQ(replica.Pass(1), "join(b,c)");
+  EXPECT_EQ(replica.ArriveIn(7), "attach");
+  EXPECT_EQ(replica.formation.note(), (PeerNote{kOwnId, true, {7}}));
+}
+
+TEST(Formation, ANodeFoundsAGroupOrWarnsWhyItDoesNot) {
+  const struct {
+    Peers peers;
+    PeerListing listing;
+    std::string obstacle;
+  } cases[] = {
+      {{}, {.own = 1}, ""},
+      {{{"a", Refuses()}, {"b", Refuses()}}, {.own = 1}, ""},
+      {{{"a", Says({51})}, {"b", Silent()}}, {.own = 1}, ""},
+      {{{"a", Says({49})}}, {.own = 1}, "waits for a"},
+      {{{"a", Says({51, true})}}, {.own = 1}, "a group that has no quorum"},
+      {{{"a", Silent()}}, {.own = 1}, "1 of 2 addresses are silent (a: another secret)"},
+      {{{"a", {.answer = sentinel::Pong{}}}}, {.own = 1}, "not a CacheNode"},
+      {{{"a", Says({kOwnId})}}, {.own = 0}, "load balancer"},
+      {{}, {.own = 0, .failures = {"no DNS"}}, "no DNS"},
+      {{}, {.own = 1, .failures = {"no DNS"}}, "1 of 2 addresses are silent"},
+  };
+  for (const auto& [peers, listing, obstacle] : cases) {
+    Replica replica{peers, listing};
+    EXPECT_EQ(replica.Pass(6), obstacle.empty() ? "found" : "") << obstacle;
+    EXPECT_EQ(replica.formation.counters().foundings, obstacle.empty());
+    EXPECT_THAT(replica.warnings, ElementsAre(HasSubstr(obstacle)));
+  }
+}
+
+TEST(Formation, ANewNodeWaitsForAFoundingThatWasDecidedWithoutIt) {
+  Replica replica{{{"a", Says({51})}}};
+  EXPECT_EQ(replica.Pass(1.4), "");
+  replica.peers["a"] = InLineage(7);
+  EXPECT_EQ(replica.Pass(1), "join(a)");
+}
+
+TEST(Formation, ALongFullSyncIsNoReasonToStartOver) {
+  Replica replica{{{"a", InLineage(7)}}};
+  ASSERT_EQ(replica.Pass(1), "join(a)");
+  replica.node.follows_quorum = true;
+  EXPECT_EQ(replica.Pass(600), "");
+}
+
+TEST(Formation, APauseOfTheProcessIsNoReasonToStartOver) {
+  Replica replica;
+  replica.BecomeMemberOf(7);
+  replica.is_confirmed = false;
+  replica.now = replica.now + absl::Hours(1);
+  EXPECT_EQ(replica.Pass(5), "");
+}
+
+TEST(Formation, ANodeThatCannotJoinOrOpenTriesAgain) {
+  Replica replica{{{"a", InLineage(7)}}};
+  EXPECT_EQ(replica.Pass(11), "join(a) start-over join(a)");
+  Replica unopened{.peers = {{"a", Silent()}}, .node = {}};
+  EXPECT_EQ(unopened.Pass(30), "start-over");
+}
+
+TEST(Formation, ANodeThatReturnsToItsLineageClearsNothing) {
+  Replica replica;
+  replica.BecomeMemberOf(7);
+  replica.LoseGroup();
+  replica.BecomeMemberOf(7);
+  EXPECT_EQ(replica.formation.counters().restarts, 1u);
+}
+
+TEST(Formation, ANodeMergesIntoALowerLineageAndServesItOnlyAfterTheClear) {
+  Replica replica;
+  replica.BecomeMemberOf(7);
+  replica.peers["b"] = InLineage(8);
+  EXPECT_EQ(replica.Pass(5), "");
+  replica.peers["b"] = InLineage(6);
+  EXPECT_EQ(replica.Pass(3), "join(b)");
+  EXPECT_EQ(replica.formation.counters().merges, 1u);
+  EXPECT_EQ(replica.ArriveIn(6), "clear");
+  replica.formation.OnCleared(replica.clear, false, replica.now);
+  EXPECT_EQ(replica.Pass(1), "clear");
+  EXPECT_TRUE(replica.formation.DelaysClose(replica.node));
+
+  replica.formation.OnCleared(replica.clear, true, replica.now);
+  replica.is_confirmed = false;
+  EXPECT_EQ(replica.Pass(1), "") << "the node's own data may lack the clear";
+  EXPECT_EQ(replica.ArriveIn(6), "attach");
+}
+
+TEST(Formation, ASettledNodeAsksOnlyAddressesOutsideItsGroup) {
+  Replica replica;
+  replica.BecomeMemberOf(7);
+  replica.node.is_master = true;
+  replica.node.replicas = {"advertised"};
+  replica.Pass(5);
+  replica.probes = 0;
+  replica.peers["a"] = InLineage(6);
+  EXPECT_EQ(replica.Pass(60), "");
+  EXPECT_EQ(replica.probes, 0);
+  replica.node.replicas.clear();
+  EXPECT_EQ(replica.Pass(3), "join(a)");
+}
+
+TEST(Formation, AClosingNodeFoundsNothingAndInvitesNobody) {
+  Replica alone, member;
+  alone.formation.Close();
+  EXPECT_EQ(alone.Pass(5), "");
+  member.BecomeMemberOf(7);
+  member.formation.Close();
+  EXPECT_EQ(member.formation.note(), (PeerNote{kOwnId, true, {}}));
+}
+
+TEST(PeerNote, KeepsItsTextAndAllowsFurtherWords) {
+  EXPECT_EQ((PeerNote{5, true, {7}}).Encode(), "cache-node 5 1 7");
+  EXPECT_EQ(PeerNote::Decode("cache-node 5 1 7 more"), (PeerNote{5, true, {7}}));
+  EXPECT_FALSE(PeerNote::Decode("cache-node 5 1"));
+}
+
+TEST(PeerNames, ANameThatStopsResolvingListsNobody) {
+  absl::StatusOr<std::vector<std::string>> answer =
+      std::vector<std::string>{"192.0.2.1:7001", "192.0.2.2:7001"};
+  replication::Resolver resolver([&](const auto&, auto found) { found(answer); });
+  PeerNames names({.peers = {"shop:7001"}, .listen = "127.0.0.1:1", .advertise = "192.0.2.2:7001"},
+                  resolver);
+  EXPECT_EQ(names.List({}).own, 1u);
+  EXPECT_THAT(names.List({}).others, ElementsAre("192.0.2.1:7001"));
+  answer = absl::UnavailableError("SERVFAIL");
+  const PeerListing later = names.List(MonoTime{} + absl::Seconds(2));
+  EXPECT_EQ(later.own, 0u);
+  EXPECT_THAT(later.others, IsEmpty());
+  EXPECT_THAT(later.failures, ElementsAre(HasSubstr("SERVFAIL")));
+}
+
+TEST(CacheNodeOptions, ErrorsNameTheOption) {
+  const std::string secret(16, 's');
+  const std::pair<CacheNodeOptions, std::string> cases[] = {
+      {{}, "OK"},
+      {{.group = "g", .peers = {"localhost:1"}}, "OK"},
+      {{.group = "g", .peers = {"[2001:db8::1]:1"}, .secret = secret}, "OK"},
+      {{.group = "g", .peers = {"shop:1"}}, "FAILED_PRECONDITION: protected mode"},
+      {{.peers = {"shop:1"}, .secret = secret}, "group is"},
+      {{.group = "g", .peers = {"shop"}}, "peers[] is"},
+      {{.group = "g", .peers = {"2001:db8::1"}}, "peers[] is"},
+      {{.group = "g", .peers = {"a:1", "a:2"}}, "listen is"},
+      {{.group = "g", .peers = {"a:1"}, .listen = "a:1"}, "not a host name"},
+      {{.secret = "short"}, "16 to 1024 bytes"},
+      {{.max_memory = 0}, "max_memory is"},
+  };
+  for (const auto& [options, text] : cases)
+    EXPECT_THAT(options.Validate().ToString(), HasSubstr(text));
+}
+
+}  // namespace
+}  // namespace vigil::formation_test

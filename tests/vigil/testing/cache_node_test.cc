@@ -1,0 +1,109 @@
+// A CacheNode without peers. Where a test replaces the inner node, it acts as the supervisor's thread.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <future>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "tests/support/nodes.h"
+#include "vigil/internal/cache_node/cache_node_parts.h"
+
+namespace vigil::private_cache_node {
+
+using test::Eventually;
+
+template <typename Deferred>
+absl::Status StatusOf(Deferred call) {
+  const auto status = std::make_shared<std::promise<absl::Status>>();
+  const AsyncOperation begun =
+      std::move(call).Then([status](const auto& result) { status->set_value(result.status()); });
+  return begun.accepted() ? status->get_future().get() : begun.status();
+}
+
+class PrivateCacheNode : public ::testing::Test {
+ protected:
+  int Get(int loaded) {
+    return cache_.Get("k", [&] { return loaded; }).value();
+  }
+  void OpenNext() {
+    ASSERT_EQ(inner_.Open({}), absl::OkStatus());
+    inner_.Attach();
+  }
+
+  const std::unique_ptr<CacheNode> node_ =
+      CacheNode::Open({.close_timeout = absl::Milliseconds(100), .logger = [](auto...) {}}).value();
+  InnerNode& inner_ = CacheNodeParts::Of(*node_).supervisor.inner();
+  const Cache<int> cache_{*node_, "c"};
+};
+
+TEST_F(PrivateCacheNode, WorksFromOpenUntilClose) {
+  EXPECT_EQ(node_->WaitUntilReady(absl::ZeroDuration()), absl::OkStatus());
+  EXPECT_EQ(Get(1), 1);
+  EXPECT_EQ(Get(2), 1);
+  EXPECT_TRUE(cache_.Set("k", 3, {.tags = {"t"}}).ok());
+  EXPECT_EQ(Get(4), 3);
+  EXPECT_TRUE(StatusOf(cache_.async().InvalidateTag("t")).ok());
+  EXPECT_TRUE(absl::IsNotFound(StatusOf(cache_.async().GetIfPresent("k"))));
+  EXPECT_EQ(node_->status().caches.at(0).hits, 2u);
+  EXPECT_EQ(node_->Close(), absl::OkStatus());
+  EXPECT_TRUE(absl::IsCancelled(cache_.Clear().status()));
+  EXPECT_TRUE(absl::IsCancelled(cache_.GetIfPresent("k").status()));
+  EXPECT_TRUE(absl::IsCancelled(node_->WaitUntilReady()));
+}
+
+TEST_F(PrivateCacheNode, WithoutAnInnerNodeItCachesLocallyAndKeepsInvalidations) {
+  EXPECT_EQ(Get(1), 1);
+  inner_.Discard();
+  EXPECT_EQ(Get(2), 2);
+  EXPECT_EQ(Get(3), 2);
+  EXPECT_TRUE(absl::IsUnavailable(cache_.Invalidate("k").status()));
+  EXPECT_EQ(Get(4), 4);
+  EXPECT_EQ(node_->status().caches.at(0).undelivered_invalidations, 1u);
+  OpenNext();
+  EXPECT_TRUE(Eventually([&] { return cache_.status().undelivered_invalidations == 0; }));
+  EXPECT_TRUE(Eventually([&] { return cache_.status().pending_fills == 0; }));
+  EXPECT_EQ(Get(5), 5);
+}
+
+TEST_F(PrivateCacheNode, CloseReportsAnInvalidationThatNoGroupHasTaken) {
+  inner_.Discard();
+  EXPECT_FALSE(cache_.Clear().ok());
+  EXPECT_TRUE(absl::IsUnavailable(node_->Close()));
+}
+
+TEST_F(PrivateCacheNode, ALoadOutlivesItsInnerNodeButIsNotStoredInTheNext) {
+  const auto load = [&] {
+    inner_.Discard();
+    OpenNext();
+    return 1;
+  };
+  EXPECT_EQ(cache_.Get("k", load).value(), 1);
+  EXPECT_EQ(Get(2), 2);
+}
+
+TEST_F(PrivateCacheNode, CallersSeeNoErrorAndNoOldValueDuringReplacements) {
+  std::atomic<int> rounds = 0;
+  std::vector<std::jthread> callers;
+  for (const std::string key : {"blocking", "async"}) {
+    callers.emplace_back([&, key](const std::stop_token& stop) {
+      for (int value = 0; !stop.stop_requested(); ++value, ++rounds) {
+        for (int i = 0; i < 20; ++i)
+          ASSERT_EQ(cache_.Get(key, [&] { return value; }).value_or(-1), value);
+        const absl::Status told = key == "async" ? StatusOf(cache_.async().Invalidate(key))
+                                                 : cache_.Invalidate(key).status();
+        ASSERT_TRUE(told.ok() || absl::IsUnavailable(told)) << told;
+        ASSERT_EQ(node_->status().caches.size(), 1u);
+      }
+    });
+  }
+  for (int i = 0; i < 30; ++i) {
+    inner_.Discard();
+    OpenNext();
+    ASSERT_TRUE(Eventually([&, before = rounds.load()] { return rounds > before + 2; }));
+  }
+}
+
+}  // namespace vigil::private_cache_node
