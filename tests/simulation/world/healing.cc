@@ -144,6 +144,14 @@ void Healing::BringBackTheLost() {
       expelled.push_back(lost.get());
     }
   }
+  // At first the lost members reach only the surviving replicas, which cannot expel them.
+  world_.network.Mend();
+  for (const auto& lost : processes_) {
+    if (!IsDown(*lost)) continue;
+    world_.network.Cut(lost->machine(), Master()->machine());
+    world_.network.Cut(Master()->machine(), lost->machine());
+  }
+  RunFor(kSettling);
   world_.network.Mend();
   RunFor(kSettling);
   for (Process* lost : expelled) {
