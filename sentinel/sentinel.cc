@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "sentinel/detection/readiness.h"
 #include "sentinel/protocol/event_names.h"
 #include "sentinel/unavailability.h"
@@ -437,7 +438,10 @@ std::string Sentinel::UnavailableReason() const {
   }
   if (arbitration_.VetoesFailover() && !quorum_loss_.lost())
     return "this node has lost the master, but the witnesses have not agreed to replace it";
-  return quorum_loss_.WaitsFor() + UnavailableReasonOfGroup(topology_, health_);
+  const std::string reason = UnavailableReasonOfGroup(topology_, health_);
+  // CacheNodes wait for nobody, and start over by themselves.
+  if (options_.caches_only) return std::string(absl::StripSuffix(reason, kRecoveryHint));
+  return quorum_loss_.WaitsFor() + reason;
 }
 
 Status Sentinel::status(MonoTime now) const {

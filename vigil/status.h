@@ -615,6 +615,7 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters, FormationCoun
   // How many callers this node's own port has refused for a wrong or missing credential.
   // Refusals on a Redis port are counted separately, as acl_access_denied_auth in INFO.
   uint64_t failed_logins = 0;
+  bool cache_node = false;  // True if this is the status of a CacheNode (cache_node.h).
 };
 
 }  // namespace vigil

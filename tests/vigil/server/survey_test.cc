@@ -64,6 +64,19 @@ TEST(Survey, AGroupWhoseMasterHasAFullDiskTakesNoWrites) {
   EXPECT_THAT(survey.Remarks(), ElementsAre("a: the disk is full"));
 }
 
+TEST(Survey, NobodyIsToldToRecoverCacheNodes) {
+  NodeStatus a = MasterNamed("a", "b");
+  a.cache_node = true;
+  EXPECT_THAT(Remedies(Survey(a)), IsEmpty());
+  a.unavailable_reason = "no quorum";
+  a.members_version = 1;
+  Survey survey(a);
+  survey.topology.nodes.back().sdown_count = 1;
+  EXPECT_EQ(survey.Advice(),
+            "no quorum. CacheNodes that reach each other form a group by themselves.");
+  EXPECT_THAT(Remedies(survey), ElementsAre(HasSubstr("peers lists all replicas")));
+}
+
 TEST(Survey, NobodyIsToldToStartANodeThatIsRefused) {
   NodeStatus a = MasterNamed("a", "b");
   a.unavailable_reason = "no quorum";

@@ -163,6 +163,7 @@ absl::Status Supervisor::AwaitReady(absl::Duration timeout) {
 
 void Supervisor::Amend(NodeStatus& status) const {
   const MutexLock lock(mu_);
+  status.cache_node = true;
   static_cast<FormationCounters&>(status) = formation_.counters();
   if (backend_.inner()) return;
   status.confirmed = false;

@@ -151,9 +151,9 @@ std::string LivePolicy::MemoryWarning() const {
         "), so as master it would refuse writes at the limit"));
   }
   if (lines.empty()) return {};
-  return absl::StrCat(
-      absl::StrJoin(lines, "; "),
-      ". Correct the options, or change the group's value with `vigil-cli config set`");
+  return absl::StrCat(absl::StrJoin(lines, "; "),
+                      ". Give all members the same options. Except on CacheNodes, `vigil-cli "
+                      "config set` changes the group's value, too");
 }
 
 std::string LivePolicy::ModeWarning() const {

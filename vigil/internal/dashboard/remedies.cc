@@ -96,6 +96,22 @@ std::string RemedyOfNode(const Survey& survey, const std::string& name) {
   return {};
 }
 
+// CacheNodes have no directories and manage their members, so only their surroundings need repairs.
+std::vector<std::string> RemediesOfCacheNodes(const Survey& survey) {
+  std::vector<std::string> remedies;
+  for (const std::string& name : DifferingCopies(survey.LastCheck()))
+    remedies.push_back(name + " has a copy that differs. Restart its process.");
+  const auto is_apart = [](const auto& each) {
+    return each.second.ok() && !each.second->unavailable_reason.empty();
+  };
+  if (!survey.Rivals().empty() || std::ranges::any_of(survey.nodes, is_apart)) {
+    remedies.push_back(
+        "Check that the option peers lists all replicas, that they reach each other's port, and "
+        "that they have a secret in common. They then form one group by themselves.");
+  }
+  return remedies;
+}
+
 // Returns true if some node has no master and knows of a member with priority 0.
 bool KnowsPriorityZero(const Survey& survey) {
   return std::ranges::any_of(survey.nodes, [](const auto& each) {
@@ -107,6 +123,7 @@ bool KnowsPriorityZero(const Survey& survey) {
 }  // namespace
 
 std::vector<std::string> Remedies(const Survey& survey) {
+  if (survey.HasCacheNodes()) return RemediesOfCacheNodes(survey);
   std::vector<std::string> remedies;
   for (const TopologyNode& node : survey.topology.nodes) {
     if (std::string text = RemedyOfNode(survey, node.name); !text.empty())

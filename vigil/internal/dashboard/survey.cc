@@ -74,6 +74,11 @@ const NodeStatus* Survey::Find(const std::string& name) const {
   return it != nodes.end() && it->second.ok() ? &*it->second : nullptr;
 }
 
+bool Survey::HasCacheNodes() const {
+  return std::ranges::any_of(
+      nodes, [](const auto& each) { return each.second.ok() && each.second->cache_node; });
+}
+
 std::string Survey::unavailable_reason() const {
   if (const NodeStatus* master = Find(topology.master)) {
     // Check the master's storage first. A master with a full disk refuses most writes, but does not
@@ -128,6 +133,8 @@ std::string Survey::RefusalOf(const std::string& name) const {
 std::string Survey::Advice() const {
   const std::string why = unavailable_reason();
   if (why.empty()) return {};
+  if (HasCacheNodes())
+    return why + ". CacheNodes that reach each other form a group by themselves.";
   if (const NodeStatus* master = Find(topology.master);
       master != nullptr && absl::IsResourceExhausted(master->health)) {
     return absl::StrCat("the master ", topology.master,
@@ -290,7 +297,9 @@ std::vector<std::string> Survey::Remarks() const {
   if (!DifferingCopies(check).empty()) lines.push_back(ToString(check) + "; see `vigil-cli check`");
   for (const std::string& name : Rivals())
     lines.push_back(absl::StrCat("TWO MASTERS: ", name, " takes writes beside ", topology.master,
-                                 ", and one master's writes will be lost"));
+                                 HasCacheNodes()
+                                     ? ", so an invalidation reaches only one of two groups"
+                                     : ", and one master's writes will be lost"));
   if (std::string warning = SentinelWarning(); !warning.empty())
     lines.push_back(std::move(warning));
   for (const auto& [name, status] : nodes) {
@@ -310,7 +319,7 @@ std::vector<std::string> Survey::Remarks() const {
         status->unavailable_reason != status->refusal)
       remark(status->unavailable_reason);
     if (!status->members_change.empty()) remark("change of members: ", status->members_change);
-    if (status->dropped_writes != 0)
+    if (status->dropped_writes != 0 && !status->cache_node)
       remark(status->dropped_writes, " writes were dropped; see `vigil-cli dropped`");
     for (const CacheStatus& cache : status->caches) {
       if (cache.undelivered_invalidations == 0) continue;

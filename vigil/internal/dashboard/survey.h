@@ -23,6 +23,8 @@ struct Survey {
 
   // Returns the node's status, or null if the node has not answered.
   const NodeStatus* Find(const std::string& name) const;
+  // Returns true if the nodes are CacheNodes, which recover without an operator.
+  bool HasCacheNodes() const;
   // Returns the full reason why the group refuses writes. Empty if the group accepts writes.
   std::string unavailable_reason() const;
   // Summarizes unavailable_reason() in two short sentences: which nodes are missing, and what to

@@ -212,11 +212,13 @@ void VisitActivity(auto& s, auto&& row) {
       Gauge("cache_entries", "Stored entries of all caches."));
   row("confirmed", s.confirmed, Info{kCaches, "confirmed"},
       Gauge("confirmed", "1 if a quorum has confirmed this node's data within ten seconds."));
-  row("foundings", s.foundings, Info{kCaches, "cache_node_foundings"},
+  row("cache_node", s.cache_node);
+  const Only cache_node{s.cache_node};
+  row("foundings", s.foundings, cache_node, Info{kCaches, "cache_node_foundings"},
       Counter("cache_node_foundings_total", "Groups that this CacheNode has founded."));
-  row("restarts", s.restarts, Info{kCaches, "cache_node_restarts"},
+  row("restarts", s.restarts, cache_node, Info{kCaches, "cache_node_restarts"},
       Counter("cache_node_restarts_total", "Times that this CacheNode has started over."));
-  row("merges", s.merges, Info{kCaches, "cache_node_merges"},
+  row("merges", s.merges, cache_node, Info{kCaches, "cache_node_merges"},
       Counter("cache_node_merges_total", "Times that this CacheNode has left one of two groups."));
 }
 

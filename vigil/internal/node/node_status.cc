@@ -301,6 +301,7 @@ admin::NodeReport CollectReport(NodeParts& parts) {
   ReportSentinel(monitor, status);
   ReportProfiles(monitor, options, status);
   ReportUnavailability(parts, from, options, status);
+  if (parts.owner) parts.owner->amend_status(status);
   admin::NodeReport to{.group = options.group,
                        .name = options.node_id,
                        .address = AddressOf(options, options.node_id),
@@ -315,7 +316,8 @@ admin::NodeReport CollectReport(NodeParts& parts) {
                        .command_bytes_max = CommandBytesMax(parts.engine->limits()),
                        .leads = from.view.role == replication::Role::kMaster,
                        .protocol = replication::OwnProtocol(),
-                       .refuses_quorum_acks = !from.strict};
+                       .refuses_quorum_acks = !from.strict,
+                       .cache_node = status.cache_node};
   ReportStall(from, to.unavailable_reason);
   for (const PeerStatus& peer : status.peers) {
     if (peer.sdown) to.sdown.push_back(peer.name);

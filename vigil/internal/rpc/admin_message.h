@@ -70,6 +70,7 @@ struct NodeReport {
   // True if the group lets a single member become master without a majority, and so cannot honour a
   // quorum Ack.
   bool refuses_quorum_acks = false;
+  bool cache_node = false;  // See NodeStatus::cache_node.
 };
 
 struct PollReply {
