@@ -99,7 +99,7 @@ struct Topology {
 struct ClientOptions {
   // The addresses of some nodes of the group, in the format of Options::members. One address that
   // answers is enough. With a secret, each address must be spelt as in that node's own `members`.
-  // Range: 1 to 64 addresses.
+  // For a group of CacheNodes, give their `peers`. Range: 1 to 64 addresses.
   std::vector<std::string> addresses = {};
   // The group's name. Nodes of another group are ignored. If empty, the client uses the group of
   // the first node that answers.

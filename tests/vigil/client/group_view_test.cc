@@ -232,5 +232,53 @@ TEST_F(GroupViewTest, AGroupWithoutQuorumAcksNeedsOnlyItsMaster) {
   EXPECT_FALSE(view_.lacks_quorum());
 }
 
+TEST_F(GroupViewTest, TheNameOfAnOrdinaryNodeIsNotListed) {
+  Says("b", "a", 1);
+  view_.ListSeeds([](const std::string&) { return std::vector<std::string>{"x:1"}; });
+  EXPECT_THAT(view_.addresses(), ElementsAre("a:1", "b:1", "c:1"));
+}
+
+// CacheNodes behind the name "shop". Each node's address is its name.
+class CacheNodesViewTest : public testing::Test {
+ protected:
+  // The first of `members` is the master.
+  void Says(const std::string& address, const std::string& name,
+            const std::vector<std::string>& members, uint64_t epoch) {
+    admin::NodeReport report{
+        .name = name, .epoch = epoch, .protocol = replication::kProtocol, .cache_node = true};
+    for (const std::string& member : members) report.members.push_back({member, member});
+    if (!members.empty()) report.master = report.master_address = members.front();
+    EXPECT_TRUE(view_.OnReport(address, report)) << address << " is not polled";
+  }
+  void Lists(const std::vector<std::string>& addresses) {
+    view_.ListSeeds([&](const std::string&) { return addresses; });
+  }
+
+  GroupView view_{{"shop"}, ""};
+};
+
+TEST_F(CacheNodesViewTest, ANewGroupAtNewAddressesIsFollowedDespiteItsLowerEpoch) {
+  Says("shop", "a", {"a"}, 9);
+  Says("a", "a", {"a"}, 9);
+  view_.OnFailure("a", absl::UnavailableError("silent"));
+  Says("shop", "y", {"x", "y", "z"}, 1);
+  EXPECT_EQ(view_.route()->address, "a");
+  Says("x", "x", {"x", "y", "z"}, 1);
+  EXPECT_EQ(view_.route()->address, "x");
+  EXPECT_THAT(view_.addresses(), ElementsAre("shop", "x", "y", "z"));
+}
+
+TEST_F(CacheNodesViewTest, ANodeWithoutAGroupDoesNotHideTheGroup) {
+  Says("shop", "a", {}, 0);
+  Lists({"a", "b"});
+  EXPECT_TRUE(view_.seeks_group());
+  EXPECT_FALSE(view_.asked_all());
+  Says("b", "b", {"b"}, 1);
+  EXPECT_FALSE(view_.seeks_group());
+  EXPECT_EQ(view_.route()->address, "b");
+  Lists({"b"});
+  EXPECT_THAT(view_.addresses(), ElementsAre("b", "shop"));
+}
+
 }  // namespace
 }  // namespace vigil

@@ -86,6 +86,7 @@ void GroupPoller::OnAnswer(const std::string& address, admin::RpcResult result) 
     view_.OnFailure(address, refused ? why : absl::UnavailableError(why.message()),
                     result.tentative);
   }
+  view_.ListSeeds([this](const std::string& seed) { return transport_.List(seed); });
   on_route_(view_.route());
   callbacks_.OnTopology(view_.topology());
   changed_.NotifyAll();
@@ -97,7 +98,7 @@ absl::Status GroupPoller::AwaitAnswer(MonoTime deadline) {
   for (bool in_time = true;; in_time = changed_.WaitUntil(mu_, deadline)) {
     if (stopped_) return ClientClosed();
     const absl::Status any = view_.Choose({.or_any = true}).address.status();
-    if (any.ok() || view_.asked_all() || !in_time) return any;
+    if ((any.ok() && !view_.seeks_group()) || view_.asked_all() || !in_time) return any;
   }
 }
 

@@ -38,7 +38,7 @@ class GroupPoller {
   // Stops polling, and makes AwaitAnswer() and AwaitAddress() return kCancelled. Idempotent.
   void Stop();
 
-  // Waits until a node has answered, or all addresses have failed.
+  // Waits until a node has answered that can name the others, or all addresses have been tried.
   absl::Status AwaitAnswer(MonoTime deadline);
   // Returns the address of `target`. If the target is not reachable but may become so, waits until
   // `deadline`.

@@ -54,6 +54,15 @@ void GroupView::OnFailure(const std::string& address, absl::Status why, bool ten
   ChooseBest();
 }
 
+void GroupView::ListSeeds(absl::FunctionRef<std::vector<std::string>(const std::string&)> list) {
+  if (!best_.cache_node) return;
+  std::set<std::string> listed;
+  for (const std::string& seed : seeds_) {
+    for (std::string& address : list(seed)) listed.insert(std::move(address));
+  }
+  if (std::exchange(listed_, listed) != listed) ChooseBest();
+}
+
 void GroupView::ChooseBest() {
   const auto rank = [this](const Peer& peer) {
     const admin::NodeReport& report = *peer.report;
@@ -69,6 +78,12 @@ void GroupView::ChooseBest() {
   best_ = *best->report;
 
   std::set<std::string> wanted = seeds_;
+  wanted.insert(listed_.begin(), listed_.end());
+  // A seed may be in a new group of CacheNodes, whose majority must be heard before it is believed.
+  for (const auto& [address, peer] : peers_) {
+    if (!peer.reachable.ok() || !peer.report->cache_node || !IsSeed(address)) continue;
+    for (const MemberStatus& member : peer.report->members) wanted.insert(member.address);
+  }
   for (const MemberStatus& node : Nodes()) wanted.insert(node.address);
   // Forget the addresses that are neither seeds nor nodes of the group. Make an exception for the
   // peer that gave the best report, because without it the view would fall back to an older report.
@@ -103,8 +118,9 @@ std::vector<MemberStatus> GroupView::Nodes() const {
   // which learns of the master before it learns the list of members.
   add(best_.master, best_.master_address);
   for (const auto& [address, peer] : peers_) {
-    if (peer.reachable.ok() && seeds_.contains(address))
-      add(peer.report->name, peer.report->address);
+    // A CacheNode without a group may not know its own address yet.
+    if (peer.reachable.ok() && IsSeed(address))
+      add(peer.report->name, peer.report->cache_node ? address : peer.report->address);
   }
   std::ranges::sort(nodes, {}, &MemberStatus::name);
   return nodes;

@@ -7,6 +7,9 @@
 // again with low epochs. A master that a majority of its members currently name therefore takes
 // precedence over a higher epoch.
 //
+// A group of CacheNodes may start over at any of the addresses that its name lists, and some of those
+// nodes may have no group. So for CacheNodes, every address of a seed's host name is a seed, too.
+//
 // A wrong guess is harmless: a write is applied only in the epoch for which it was sent, and only
 // by that epoch's master.
 //
@@ -21,6 +24,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "vigil/client.h"
@@ -52,6 +56,8 @@ class GroupView {
   // unreachable, for example because its host name is not resolved yet. The address then does not
   // count as tried.
   void OnFailure(const std::string& address, absl::Status why, bool tentative = false);
+  // If the nodes are CacheNodes, calls `list` for the current addresses of each seed.
+  void ListSeeds(absl::FunctionRef<std::vector<std::string>(const std::string&)> list);
 
   // Returns the addresses to poll: the seeds and the current members.
   std::vector<std::string> addresses() const;
@@ -61,6 +67,8 @@ class GroupView {
   bool HasFailed(const std::string& address) const;
   // Returns true if every address has been tried.
   bool asked_all() const;
+  // Returns true if only CacheNodes without a master have answered. Such a node cannot name others.
+  bool seeks_group() const { return best_.cache_node && best_.master.empty(); }
   // Returns the size of the largest write that the group accepts, or 0 if it is not known yet.
   uint64_t command_bytes_max() const;
   // Returns true if the group's failover mode does not allow quorum Acks. The master's last report
@@ -81,6 +89,9 @@ class GroupView {
   };
   using Peers = std::map<std::string, Peer>;
 
+  bool IsSeed(const std::string& address) const {
+    return seeds_.contains(address) || listed_.contains(address);
+  }
   void ChooseBest();
   bool HasMajority(const admin::NodeReport& report) const;
   // Returns the peer at whose address the node `name` answers. That need not be the node's
@@ -94,6 +105,7 @@ class GroupView {
   absl::Status CheckAnyReachable() const;
 
   const std::set<std::string> seeds_;
+  std::set<std::string> listed_;  // The result of ListSeeds().
   std::string group_;
   Peers peers_;             // Keyed by address.
   admin::NodeReport best_;  // The most trustworthy report, as selected by ChooseBest().

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -46,6 +47,9 @@ class AdminTransport {
   virtual uint64_t Call(const std::string& address, Request request, absl::Duration timeout,
                         std::function<void(RpcResult)> done) = 0;
   virtual void Cancel(uint64_t call) = 0;
+  // Returns the IP addresses and ports for which the host name in `address` was last found to
+  // stand, and looks the name up again in the background. Empty if `address` has no host name.
+  virtual std::vector<std::string> List(const std::string& /*address*/) { return {}; }
   // Closes the connection to `address` when its calls have ended.
   virtual void Disconnect(const std::string& address) = 0;
   // Cancels all calls, and waits for their `done`. Idempotent.

@@ -50,7 +50,7 @@ class GrpcAdminTransport final : public AdminTransport {
  public:
   GrpcAdminTransport(replication::GrpcLoop& loop, const replication::Credentials& credentials,
                      size_t message_bytes_max)
-      : channel_(loop, credentials, message_bytes_max) {}
+      : resolver_(loop.resolver()), channel_(loop, credentials, message_bytes_max) {}
   ~GrpcAdminTransport() override { Close(); }
 
   uint64_t Call(const std::string& address, Request request, absl::Duration timeout,
@@ -64,6 +64,9 @@ class GrpcAdminTransport final : public AdminTransport {
                          });
   }
   void Cancel(uint64_t call) override { channel_.Cancel(call); }
+  std::vector<std::string> List(const std::string& address) override {
+    return resolver_.List(address, SystemClock().Mono());
+  }
   void Disconnect(const std::string& address) override { channel_.Disconnect(address); }
   void Close() override { channel_.Close(); }
 
@@ -95,6 +98,7 @@ class GrpcAdminTransport final : public AdminTransport {
     return failure;
   }
 
+  replication::Resolver& resolver_;
   Mutex mu_;
   std::set<std::string> failed_endpoints_ ABSL_GUARDED_BY(mu_);
   replication::UnaryChannel channel_;
