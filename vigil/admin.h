@@ -237,7 +237,7 @@ class NodeAdmin : public Admin {
   // nodes learn of the takeover, they follow this node, drop the writes that this node lacks, and
   // get their votes back. However, an old master that the witnesses can still reach stays the
   // master. OK means that this node accepts writes.
-  //   kFailedPrecondition  SentinelOptions::takeover_after is unset, or the group is in strict mode
+  //   kFailedPrecondition  this node or its group has FailoverMode::kStrict
   //   kDeadlineExceeded    this node has no usable data, or did not become master in time
   //   kCancelled           the node is being destroyed; the outcome is unknown
   [[nodiscard]] virtual absl::Status TakeOver(Duration timeout = absl::Seconds(10)) = 0;

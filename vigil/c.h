@@ -98,7 +98,8 @@ void vigil_options_destroy(vigil_options* options);
  *
  * `lines` has a line for each option: its name, a space, and its value. Lines that begin
  * with # are comments. "" is a private store in memory. The names and values are those of
- * vigil/options.h, where OptionTexts explains them. In addition:
+ * vigil/options.h, where OptionTexts explains them. There is no default_timeout. As in version 0.5,
+ * takeover_after selects the available mode if no line names a failover_mode. In addition:
  *
  *   members a=10.0.0.1:7000,b=10.0.0.2:7000     join 10.0.0.1:7000,10.0.0.2:7000
  *   autopilot yes                               secret TEXT (a line for each)
@@ -166,7 +167,7 @@ int vigil_connect(vigil_node* node, int* socket, vigil_error** error);
 /* Like vigil_connect, but waits up to `timeout_ms` for a host. */
 int vigil_connect_within(vigil_node* node, uint32_t timeout_ms, int* socket, vigil_error** error);
 
-/* --- The host. */
+/* --- The host. Like shared nodes, these functions are a preview (docs/compatibility.md). */
 
 /* Closes the host of a data_dir or socket_dir, if there is one, and waits until its data are
  * synced. A process that is still attached will start a new host. */

@@ -48,7 +48,7 @@ struct CacheOptions {
 
   // How long a call waits for the load of another caller, and a write for its Ack. A loader is
   // never interrupted. Range: positive.
-  Duration timeout = absl::Seconds(5);
+  Duration timeout = kDefaultTimeout;
 
   // A load that has run for this long counts as hung, and the next caller begins another one.
   // Range: positive.
@@ -61,7 +61,7 @@ struct CacheOptions {
 
   // The Ack that Set and the invalidations wait for. The default combines the store's default_ack
   // with kQuorum, so that no failover brings an old value back. In a group that does not offer
-  // quorum Acks (SentinelOptions::takeover_after), the default is default_ack alone.
+  // quorum Acks (FailoverMode::kAvailable), the default is default_ack alone.
   //
   // The default also waits until every node that is in sync has applied the write. A node that takes
   // more than 250 ms is no longer in sync. Any other Ack waits only for what it names.

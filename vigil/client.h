@@ -18,10 +18,9 @@
 //   - Update fetches the string values of its keys, up to 16 MiB. Each write in the body, and each
 //     call of a handle, is a round trip that carries the writes so far, up to 1 MiB
 //     (Reason::kTooLarge). Such a call fails after a conflict with another writer. Return that
-//     error from the body, and the body runs again. Transaction::Watch and operations on whole
-//     databases are refused (kFailedPrecondition). Update needs ClientAccess::kReadWrite, even with
-//     read_only.
-//   - Watch and Subscribe wait for a master for at least ClientOptions::timeout. A client may have
+//     error from the body, and the body runs again. Operations on whole databases are refused
+//     (kFailedPrecondition). Update needs ClientAccess::kReadWrite, even with read_only.
+//   - Watch and Subscribe wait for a master for at least the default_timeout. A client may have
 //     256 subscriptions at once, with prefixes and channels of up to 1 KiB (kResourceExhausted).
 //     The snapshot of WatchOptions::initial may have up to 16 MiB, and a log record up to 48 MiB
 //     (ChangeBatch::status).
@@ -110,9 +109,9 @@ struct ClientOptions {
   // Set this if the group uses TLS. Omit the certificate and the key if the group does not require
   // client_certificates. The files are read once.
   std::optional<TlsOptions> tls = {};
-  // How long a call that has no time-out of its own may take, and how long an administrative change
-  // waits for a master. Range: positive.
-  Duration timeout = absl::Seconds(5);
+  // The time-out of the calls that do not specify one (kDefaultTimeout), and of plain reads. An
+  // administrative change also waits this long for a master. Range: positive.
+  Duration default_timeout = absl::Seconds(5);
   // The Ack for writes that do not specify one.
   Ack default_ack = Ack::kMemory;
   // Called with the latest topology after each change. A slow callback may miss intermediate
@@ -139,7 +138,7 @@ class Client : public Store {
   //   kUnimplemented       what answers there is no Vigil node
   //   kResourceExhausted   the process lacks descriptors, threads or memory
   static absl::StatusOr<std::unique_ptr<Client>> Connect(const ClientOptions& options,
-                                                         Duration wait = absl::Seconds(5));
+                                                         Duration wait = kDefaultTimeout);
 
   // --- The group. In these methods `node` is the name of a node, or empty for the master. They
   // return kNotFound if the topology has no such node.
@@ -163,7 +162,7 @@ class Client : public Store {
   virtual Admin& admin(const std::string& node = {}) = 0;
 
  protected:
-  explicit Client(Ack default_ack) : Store(default_ack) {}
+  Client(Ack default_ack, Duration default_timeout) : Store(default_ack, default_timeout) {}
 };
 
 }  // namespace vigil

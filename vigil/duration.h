@@ -34,6 +34,14 @@ class Duration : public absl::Duration {
   friend int64_t operator/(absl::Duration a, Duration b) { return a / absl::Duration(b); }
 };
 
+// As the `timeout` of a call, this constant stands for the default_timeout of the Node or Client
+// that is called, as Ack::kDefault stands for its default_ack. In the body of a transaction it
+// stands for the transaction's time-out. Do not compute with it.
+//
+// Where no default_timeout applies, as on a CacheNode or in a call that has another default, it is
+// five seconds. The odd nanoseconds tell it from a time-out that a caller has chosen.
+inline constexpr Duration kDefaultTimeout = absl::Nanoseconds(5'000'000'037);
+
 }  // namespace vigil
 #pragma GCC visibility pop
 

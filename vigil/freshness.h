@@ -14,7 +14,7 @@ namespace vigil {
 // What a read, or several reads together, have seen: the log up to `index`.
 struct ReadPoint : LogPosition {
   ReadPoint() = default;
-  explicit ReadPoint(const LogPosition& at, absl::Duration of_age = absl::InfiniteDuration())
+  explicit ReadPoint(const LogPosition& at, Duration of_age = absl::InfiniteDuration())
       : LogPosition(at), age(of_age) {}
 
   // The read saw every write that was acknowledged at least this long ago. While the master is

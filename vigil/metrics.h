@@ -4,7 +4,6 @@
 
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "vigil/status.h"
 
@@ -41,13 +40,6 @@ std::string Metrics(const NodeStatus& status);
 // Caches, Slowlog, Hotkeys, Bigkeys.
 // Empty if there is no such section.
 std::string InfoText(const NodeStatus& status, std::string_view section = {});
-
-// One line of a section of InfoText. InfoFields returns all lines of a section.
-struct InfoField {
-  std::string name;
-  std::string value;
-};
-std::vector<InfoField> InfoFields(const NodeStatus& status, std::string_view section);
 
 // Returns the whole status as one line of JSON, with the field names of status.h. Durations are in
 // seconds, and times are in seconds since 1970. Infinite values, absent values and OK statuses are

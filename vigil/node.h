@@ -94,44 +94,15 @@ class Node : public Store {
   static absl::StatusOr<std::unique_ptr<Node>> Open(const Options& options,
                                                     const TaskOptions& task = {});
 
-  // --- Writes
-
-  // A non-blocking form of Update, for event loops. Applies the transaction on this node
-  // immediately, or not at all. The transaction is never forwarded, and waits neither for
-  // back-pressure nor for its Ack (TransactResult::pending). With one key it costs little more than
-  // Get or Set. After the following errors nothing was applied, even if the body has run. ReasonOf
-  // gives details.
-  //   kFailedPrecondition  this node is not the master, and not read_only; or
-  //                        the body has called a node
-  //   kUnavailable         as for any write; or the body ran for too long
-  //                        (busy_after); or, if read_only, this node lacks its data
-  //   kInvalidArgument     a key was not declared, a database does not exist,
-  //                        the transaction is too large, or its Acks or
-  //                        time-outs do not go together
-  //   others               the body's error, and the errors common to all writes
-  // The outcome is unknown only after a kDeadlineExceeded that did not come from the body. That
-  // error means that this node lost and regained the master role during the call.
-  absl::StatusOr<TransactResult> Transact(Items<KeyName> keys, Transaction::Body body,
-                                          const TransactOptions& options = {});
-
-  // Returns how many other members are known to hold `write`, like the reply of Redis' WAIT. Read
-  // replicas do not count. Returns 0 unless this node is the master and has the write. Does not
-  // block: to wait for replicas, call Wait with Ack::Replicas.
-  int CountReplicas(const LogPosition& write) const;
-
   // --- Reads. They have the same guarantees and errors as the reads of Store.
 
   using Store::Get;
   absl::StatusOr<FreshValue> Get(std::string_view key, const Freshness& freshness,
                                  const ReadOptions& options = {},
-                                 Duration timeout = absl::Seconds(5)) const override;
+                                 Duration timeout = kDefaultTimeout) const override;
   // Like Get, but does not copy long values. Worth it above a few KiB.
   absl::StatusOr<PinnedValue> GetPinned(std::string_view key,
                                         const ReadOptions& options = {}) const;
-  // Marks the key as recently used for the eviction policy, and returns whether the key exists. As
-  // in Redis, Exists, Inspect and TimeToLive do not mark a key. A replica reports the use to the
-  // master a moment later.
-  absl::StatusOr<bool> Touch(std::string_view key, const ReadOptions& options = {}) const;
 
   absl::Status Scan(const ScanOptions& options, const PageVisitor& visit) const override;
   // Returns one page of a scan, and a cursor for the next call. A cursor is valid only on this
@@ -163,7 +134,7 @@ class Node : public Store {
   //   kCancelled          the node is being destroyed
   [[nodiscard]] absl::StatusOr<ReadPoint> Read(const Freshness& freshness,
                                                const std::function<void()>& read,
-                                               Duration timeout = absl::Seconds(5)) const;
+                                               Duration timeout = kDefaultTimeout) const;
 
   // Hands all writes so far to the operating system, so that they survive if this process is
   // killed. The node also does that by itself, within about a millisecond. Like RocksDB's FlushWAL,
@@ -221,7 +192,7 @@ class Node : public Store {
 
  private:
   friend class HookedNode;  // The base of every actual node (internal/hooks.h).
-  explicit Node(Ack default_ack) : Store(default_ack) {}
+  Node(Ack default_ack, Duration default_timeout) : Store(default_ack, default_timeout) {}
 };
 
 }  // namespace vigil

@@ -36,6 +36,16 @@ struct MemberAddress {
   std::string address;
 };
 
+// Whether a group that has lost its majority prefers its acknowledged writes or having a master.
+enum class FailoverMode {
+  // No node takes over alone, so a failover keeps every write that has reached Ack::kQuorum.
+  kStrict = 0,
+  // The group has a master as long as one node is alive, as with Redis Sentinel: witnesses
+  // (witness.h) let that node take over alone. A takeover can lose any write, so the group refuses
+  // Ack::kQuorum, kQuorumDurable and locks. Requires Options::autopilot.
+  kAvailable = 1,
+};
+
 // Options for failure detection and failover. The names follow Redis Sentinel.
 struct SentinelOptions {
   // How many sentinels must see the master down before a failover may start. A failover always
@@ -70,14 +80,13 @@ struct SentinelOptions {
   // keeps its directories. Use the same value on all members. Range: 0 to 24 h.
   std::optional<Duration> unclean_election_after = {};
 
-  // Setting this requests the available mode, in which the group has a master as long as one node
-  // is alive, as with Redis Sentinel. After this long without a quorum, witnesses let one node take
-  // over alone, and unclean elections are allowed. A takeover can lose any write, so such a group
-  // refuses Ack::kQuorum, kQuorumDurable and locks.
-  //
-  // The mode applies to the whole group. The first master sets it, and it changes when all members
-  // request the other mode (NodeStatus::failover_mode). Requires Options::autopilot. Range: 0 to 24
-  // h. Default: the strict mode.
+  // The mode that this node requests for the whole group. The first master sets the mode, and it
+  // changes when all members request the other one (NodeStatus::failover_mode).
+  FailoverMode failover_mode = FailoverMode::kStrict;
+
+  // How long a group in the available mode stays without a quorum before one node may take over,
+  // and before unclean elections are allowed. Refused with FailoverMode::kStrict.
+  // Range: 0 to 24 h. Default: 5 s.
   std::optional<Duration> takeover_after = {};
 };
 
@@ -248,6 +257,11 @@ struct Options {
   // Cache has loaded, or to a Redis port, which uses RedisServerOptions::ack. A write fails if the
   // master cannot provide this Ack, just as if the write had specified it.
   Ack default_ack = Ack::kMemory;
+
+  // The time-out of the writes, transactions, fresh reads, caches and recipes on this node that do
+  // not specify one (kDefaultTimeout). A Redis port uses RedisServerOptions::write_timeout instead.
+  // Range: positive.
+  Duration default_timeout = absl::Seconds(5);
 
   Fsync fsync = Fsync::kEverySecond;
 

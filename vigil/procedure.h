@@ -43,7 +43,7 @@ struct CallOptions {
   // TransactOptions describes these fields.
   bool all_keys = false;
   Ack ack = Ack::kDefault;
-  Duration timeout = absl::Seconds(5);
+  Duration timeout = kDefaultTimeout;
   Duration busy_after = absl::Seconds(5);
 };
 

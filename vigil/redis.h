@@ -4,7 +4,7 @@
 //   auto redis = vigil::RedisServer::Start(*node, {.port = 6379});
 //   if (!redis.ok()) return redis.status();
 //
-// It is a library of its own: link vigil::redis.
+// It is a library of its own: link vigil::redis. This header is a preview (docs/compatibility.md).
 //
 // Thread-safety: thread-safe. Clients are served by the server's own threads.
 // Lifetime: if the node is closed or destroyed first, the connections end, and on new ones every
@@ -144,7 +144,7 @@ struct RedisServerOptions {
   // unread continuously for `time`. If `bytes` is 0, there is no soft limit.
   struct SoftLimit {
     size_t bytes = 0;
-    absl::Duration time = absl::ZeroDuration();
+    Duration time = absl::ZeroDuration();
   };
   SoftLimit output_soft_limit = {};
   SoftLimit subscriber_output_soft_limit = {8 << 20, absl::Minutes(1)};

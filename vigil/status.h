@@ -2,9 +2,8 @@
 // the call. The lower layers keep their counters in these structs, so this header must not depend
 // on those layers.
 //
-// Not frozen: unlike the rest of the API, any release may add, rename or remove members of these
-// structs. A program that uses them must be compiled again for each release. The names in InfoText
-// and Metrics (metrics.h) are the stable way to monitor a node.
+// These structs are as stable as the calls that return them (docs/compatibility.md). A later
+// version may add members and enumerators, and may reword the texts that are meant for people.
 #ifndef VIGIL_STATUS_H_
 #define VIGIL_STATUS_H_
 
@@ -563,7 +562,7 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters, FormationCoun
   // On the master, the nodes that keep `protocol` below `newest_protocol`.
   std::vector<UpgradeHold> upgrade_holds = {};
   // The group's mode: "strict" or "available". The available mode refuses quorum writes
-  // (SentinelOptions::takeover_after). The warning is set if this node's options request the other
+  // (FailoverMode::kAvailable). The warning is set if this node's options request the other
   // mode.
   std::string failover_mode = {};
   std::string failover_mode_warning = {};

@@ -72,7 +72,7 @@ class Store : public WriteCommands {
   // another node. May also return the errors of Node::Read.
   virtual absl::StatusOr<FreshValue> Get(std::string_view key, const Freshness& freshness,
                                          const ReadOptions& options = {},
-                                         Duration timeout = absl::Seconds(5)) const = 0;
+                                         Duration timeout = kDefaultTimeout) const = 0;
   // One answer for each key, in the order of `keys`, all from the same moment:
   // a batch is seen whole or not at all. Keys may repeat, and there may be none. Faster than one
   // Get for each key, because the cache misses overlap and the values are stored together.
@@ -132,10 +132,15 @@ class Store : public WriteCommands {
   // the body has popped may be gone.
   //   kAborted             every attempt until the time-out conflicted with another
   //                        writer; nothing was applied
-  //   kFailedPrecondition  also returned if the body used a whole database, which is
-  //                        allowed only on the master
-  //   others               the body's error, with nothing applied; the errors of
-  //                        Node::Transact; and the errors common to all writes
+  //   kFailedPrecondition  also: the body has called a node or a client; or it used a
+  //                        whole database, which is allowed only on the master
+  //   kUnavailable         also: the body ran for too long (busy_after); or, if
+  //                        read_only, this node lacks its data
+  //   kInvalidArgument     also: a key was not declared, a database does not exist,
+  //                        the transaction is too large, or its Acks or time-outs
+  //                        do not go together
+  //   others               the body's error, with nothing applied; and the errors
+  //                        common to all writes
   virtual absl::StatusOr<Receipt> Update(Items<KeyName> keys, Transaction::Body body,
                                          const TransactOptions& options = {}) = 0;
   // The overload for a body that returns an absl::StatusOr<T>. The result's `value` comes from the
@@ -187,7 +192,7 @@ class Store : public WriteCommands {
   friend class Client;
   friend class Node;
 
-  explicit Store(Ack default_ack) : WriteCommands(default_ack) {}
+  Store(Ack default_ack, Duration default_timeout) : WriteCommands(default_ack, default_timeout) {}
 };
 
 // MasterOf returns the name and address of the master from a "not the master" error. It returns

@@ -1,5 +1,5 @@
 // Transaction: reads and writes that happen at one moment, as one record of the log. Store::Update
-// and Node::Transact pass it to a function, the *body*.
+// passes it to a function, the *body*.
 //
 //   node->Update({"stock", "cart:42"}, [](vigil::Transaction& t) {
 //     const auto left = t.Increment("stock", -1);
@@ -44,7 +44,6 @@
 #define VIGIL_TRANSACTION_H_
 
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -57,10 +56,6 @@
 #include "vigil/values.h"
 #include "vigil/write_commands.h"
 
-namespace vigil {
-class TransactionImpl;
-}
-
 #pragma GCC visibility push(default)
 namespace vigil {
 
@@ -72,39 +67,13 @@ struct TransactOptions {
   // It runs on any node, on that node's data, and `ack` must be kMemory.
   bool read_only = false;
   Ack ack = Ack::kDefault;
-  // How long Update may take, including all attempts and the wait for the Ack. Transact never
-  // waits.
-  Duration timeout = absl::Seconds(5);
+  // How long Update may take, including all attempts and the wait for the Ack.
+  Duration timeout = kDefaultTimeout;
   // How long one run of the body may take (Redis' busy-reply-threshold). If the body runs for
   // longer than busy_after plus sentinel.down_after, this node counts as down until the body
   // returns. A master is then replaced, and the transaction fails with kUnavailable. Has no effect
   // on a node that is alone in its group.
   Duration busy_after = absl::Seconds(5);
-};
-
-struct TransactResult {
-  Receipt receipt;       // The end of the log if nothing changed. Empty if read_only was set.
-  bool changed = false;  // True if the transaction wrote or published something.
-  // True if the transaction has not reached its Ack yet or, with Fsync::kAlways, is not synced yet.
-  // Call Wait(receipt, ack), blocking or asynchronously, before you report success. Waiting for the
-  // last of several receipts of one epoch covers them all.
-  bool pending = false;
-  Ack ack = Ack::kMemory;  // The strongest Ack that the options or any write requested.
-};
-
-// What Transaction::Watch saw of a key. Copyable. Lifetime: may outlive the node.
-class WatchedKey {
- public:
-  // Returns the key, which must be declared in the transaction that calls Changed(). The result is
-  // valid until this object is moved or destroyed.
-  KeyName key() const { return {name_, {database_}}; }
-
- private:
-  friend class TransactionImpl;
-
-  std::string name_;
-  int database_ = 0;
-  std::shared_ptr<const void> seen_;
 };
 
 class Transaction : public WriteCommands {
@@ -136,14 +105,6 @@ class Transaction : public WriteCommands {
   virtual ScanPage Scan(const ScanOptions& options = {}) = 0;
   virtual std::optional<std::string> RandomKey(const ReadOptions& options = {}) = 0;
   virtual uint64_t KeyCount(const ReadOptions& options = {}) = 0;
-
-  // These implement Redis' WATCH. In a later transaction on the same node, Changed() returns
-  // whether the key was written, deleted, flushed or evicted, or has expired, since Watch(). A key
-  // that was created and deleted again counts as changed. A swap of its database and a full sync
-  // also count as changes. Both methods ignore the writes of the calling transaction, and both
-  // require the key to be declared.
-  virtual WatchedKey Watch(std::string_view key, const ReadOptions& options = {}) = 0;
-  virtual bool Changed(const WatchedKey& watched) = 0;
 
  protected:
   Transaction() = default;

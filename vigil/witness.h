@@ -8,16 +8,15 @@
 // - A group of two members can fail over. The survivor has every quorum write, and accepts writes
 //   with weaker Acks. Quorum writes, linearizable reads, locks and messages need both members.
 // - A master that the members can reach but the witnesses cannot hands its role over.
-// - With SentinelOptions::unclean_election_after or takeover_after, an unresponsive master is
-//   replaced only if the witnesses cannot reach it either.
-// - With SentinelOptions::takeover_after, one node is enough: the witnesses let it take
+// - With SentinelOptions::unclean_election_after or in the available mode, an unresponsive master
+//   is replaced only if the witnesses cannot reach it either.
+// - With FailoverMode::kAvailable, one node is enough: the witnesses let it take
 //   over without a majority. That can lose any write (docs/guarantees.md).
 //
 // Thread-safety: thread-safe. Lifetime: it works until it is destroyed, on a thread of its own.
 #ifndef VIGIL_WITNESS_H_
 #define VIGIL_WITNESS_H_
 
-#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -27,6 +26,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "vigil/duration.h"
 #include "vigil/security.h"
 #include "vigil/status.h"
 
@@ -43,7 +43,7 @@ struct WitnessOptions {
   // majority of them on each. Range: 1 to 16.
   int quorum = 1;
   // As SentinelOptions::down_after. Range: 50 ms to 1 h.
-  absl::Duration down_after = absl::Seconds(1);
+  Duration down_after = absl::Seconds(1);
   // The secret with which the witness authenticates: one of the members' SecurityOptions::secrets
   // or, with fewer rights, the WitnessSecret() of one. A client's secret is not enough.
   std::string secret = {};
@@ -74,14 +74,9 @@ class Witness {
   // the group or the name differs.
   [[nodiscard]] virtual absl::Status SetOptions(const WitnessOptions& options) = 0;
 
-  // Probes the nodes now, ahead of the next regular ping. Does not wait.
-  virtual void Refresh() = 0;
-
-  // Requests a failover regardless of what other witnesses see, as SENTINEL FAILOVER does. A master
-  // that still answers its replicas hands over. The call does not wait, and the request is
-  // abandoned after 15 seconds. If `epoch` is taken from a WitnessReport, the call does nothing
-  // when the master of that epoch has already been replaced.
-  virtual void ForceFailover(uint64_t epoch = 0) = 0;
+ private:
+  friend class HookedWitness;  // The base of every actual witness (internal/hooks.h).
+  Witness() = default;
 };
 
 // Returns a digest of one of the members' secrets, which the members accept from a witness. The

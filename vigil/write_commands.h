@@ -161,7 +161,7 @@ class WriteCommands : public Collections<WriteCommands> {
   //   kUnimplemented  the master has no such procedure
   //   kUnknown        the procedure threw an exception
   //   others          the procedure's own error, with its code, message and Reason; and
-  //                   the errors of Node::Transact
+  //                   the errors of Store::Update
   // The call may also return the errors common to all writes.
   absl::StatusOr<CallResult> Call(std::string_view name, Items<KeyName> keys,
                                   std::string_view argument, const CallOptions& options = {});
@@ -182,10 +182,11 @@ class WriteCommands : public Collections<WriteCommands> {
   //                 receipt's, or a new master cannot tell yet; try again
   //   others        as for all writes; but this write was applied already
   [[nodiscard]] absl::StatusOr<Receipt> Wait(const LogPosition& write, Ack ack,
-                                             Duration timeout = absl::Seconds(5));
+                                             Duration timeout = kDefaultTimeout);
 
  protected:
-  explicit WriteCommands(Ack default_ack = Ack::kMemory) : default_ack_(default_ack) {}
+  explicit WriteCommands(Ack default_ack = Ack::kMemory, Duration default_timeout = kDefaultTimeout)
+      : default_ack_(default_ack), default_timeout_(default_timeout) {}
 
  private:
   friend struct internal::Access;
@@ -196,6 +197,7 @@ class WriteCommands : public Collections<WriteCommands> {
                                       internal::Outcome& outcome) = 0;
 
   const Ack default_ack_;
+  const Duration default_timeout_;
 };
 
 }  // namespace vigil

@@ -91,6 +91,11 @@ inline Ack Resolve(Ack ack, Ack default_ack, Ack minimum = Ack::kMemory) {
   return ack.level() == Ack::kDefault ? AckForBoth(default_ack, minimum) : ack;
 }
 
+// Returns `timeout`, or `default_timeout` in place of kDefaultTimeout.
+inline absl::Duration Resolve(absl::Duration timeout, absl::Duration default_timeout) {
+  return timeout == kDefaultTimeout ? default_timeout : timeout;
+}
+
 // The weakest default Ack for recipes (locks, queues and so on). With a weaker Ack, a failover
 // could lose a job or grant a lock twice.
 inline constexpr Ack kRecipeAck = Ack::kQuorum;

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "vigil/internal/hooks.h"
+
 namespace vigil::test {
 
 LiveGroup::LiveGroup(int members, const Change& change)
@@ -51,7 +53,7 @@ int AwaitGroup(std::vector<std::unique_ptr<LiveNode>>& nodes) {
     auto end = node.Read(Freshness::Local(), [] {});
     if (!end.ok()) return false;
     end->index = node.status().last_index;  // also what reads do not see yet
-    return node.CountReplicas(*end) + 1 == std::ssize(nodes);
+    return Hooks(node).CountReplicas(*end) + 1 == std::ssize(nodes);
   });
   return complete ? master : -1;
 }

@@ -3,6 +3,7 @@
 
 #include "engine/base/tuple.h"
 #include "tests/fuzz/fuzz_target.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/redis/commands/groups.h"
 #include "vigil/redis/dispatch/forwarding.h"
 #include "vigil/redis/dispatch/service.h"
@@ -25,7 +26,7 @@ void TryOne(std::string_view bytes) {
   };
   // The sender chooses the scope, too.
   for (const bool all_keys : {false, true})
-    service.node()->Transact({"k"}, run, {.all_keys = all_keys}).IgnoreError();
+    Hooks(*service.node()).Transact({"k"}, run, {.all_keys = all_keys}).IgnoreError();
 }
 
 std::vector<std::string> Seeds() {

@@ -86,6 +86,7 @@ Allowed ParseOption(const std::string& name, const std::string& text, Options& o
     options.security.clients.push_back({text, access});
     return std::nullopt;
   }
+  if (name == "default_timeout") return "a timeout in the options of each call";
   if (name == "members") return ParseMembers(text, options);
   if (name == "autopilot") return ParseAutopilot(text, options);
   if (name == "log_descriptor") return ParseLogDescriptor(text, options);
@@ -134,6 +135,17 @@ absl::Status ParseLines(const std::string& text, auto parse) {
   return absl::OkStatus();
 }
 
+// Version 0.5 had no failover_mode, and takeover_after selected the available mode. A text that
+// names no mode still has that meaning.
+void InferFailoverMode(const std::string& text, SentinelOptions& options) {
+  bool names_mode = false;
+  ParseLines(text, [&](const std::string& name, const std::string&) {
+    names_mode |= name == "failover_mode";
+    return Allowed();
+  }).IgnoreError();
+  if (options.takeover_after && !names_mode) options.failover_mode = FailoverMode::kAvailable;
+}
+
 // Options as text, normalized so that equivalent options of two processes compare equal.
 struct ComparableOptions {
   explicit ComparableOptions(const std::string& lines) {
@@ -144,6 +156,7 @@ struct ComparableOptions {
         absl::StrAppend(&hidden[name], value, "\n");
       return Allowed();
     }).IgnoreError();
+    InferFailoverMode(lines, options.sentinel);
     std::ranges::sort(options.members, {}, &MemberAddress::name);
     std::ranges::sort(options.join);
     options.data_dir = options.data_dir.empty() ? "none" : "this directory";
@@ -163,6 +176,7 @@ absl::StatusOr<Options> ParseOptionLines(const std::string& text) {
         return ParseOption(name, value, options);
       });
   if (!parsed.ok()) return parsed;
+  InferFailoverMode(text, options.sentinel);
   return options;
 }
 
@@ -183,6 +197,7 @@ absl::StatusOr<NodeConfig> NodeConfig::Of(const std::string& text) {
     if (name != "log_descriptor") absl::StrAppend(&config.lines, name, " ", value, "\n");
     return ParseOption(name, value, config.options);
   });
+  InferFailoverMode(text, config.options.sentinel);
   valid.Update(config.options.Validate());
   if (!valid.ok()) return valid;
   if (has_revision)

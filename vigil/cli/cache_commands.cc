@@ -46,7 +46,7 @@ Row RowOf(const std::string& name, const CacheStatus& sum) {
 Cache<std::string> CacheOf(Client& client, const Arguments& arguments) {
   return Cache<std::string>(
       client, arguments.cache,
-      {.timeout = arguments.client.timeout, .ack = arguments.ack.value_or(Ack::kDefault)});
+      {.timeout = arguments.client.default_timeout, .ack = arguments.ack.value_or(Ack::kDefault)});
 }
 
 // Reports the result of an invalidation. A Client normally retries a failed invalidation later, but

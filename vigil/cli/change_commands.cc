@@ -149,7 +149,7 @@ Answer Failover(Client& client, const Arguments& arguments) {
   }
   // Wait for the old master's event about the handover, and print it. Only the old master knows
   // whether it has handed over, or has failed meanwhile.
-  for (const absl::Time end = SteadyNow() + arguments.client.timeout;
+  for (const absl::Time end = SteadyNow() + arguments.client.default_timeout;
        arguments.node != from && SteadyNow() < end; absl::SleepFor(absl::Milliseconds(5))) {
     const absl::StatusOr<Event> last = LastPromotionBy(client, from);
     if (!last.ok()) break;

@@ -127,7 +127,7 @@ absl::Status CheckNoHeartbeat(std::string_view key, int database) {
 Answer GetKey(Client& client, const Arguments& arguments) {
   const absl::StatusOr<FreshValue> value =
       client.Get(arguments.key, Freshness{.level = arguments.freshness}, {arguments.database},
-                 arguments.client.timeout);
+                 arguments.client.default_timeout);
   if (absl::IsNotFound(value.status())) {
     std::cerr << "no such key\n";
     return false;
@@ -160,7 +160,7 @@ Answer SetKey(Client& client, const Arguments& arguments) {
                  {.ttl = arguments.ttl,
                   .when = arguments.if_absent ? When::kIfAbsent : When::kAlways,
                   .ack = AckOf(client, arguments),
-                  .timeout = arguments.client.timeout,
+                  .timeout = arguments.client.default_timeout,
                   .database = arguments.database});
   if (!set.ok()) return set.status();
   std::cout << (set->applied ? "OK\n" : "not set: the key exists\n");
@@ -180,7 +180,7 @@ Answer DeleteKeys(Client& client, const Arguments& arguments) {
   const absl::StatusOr<DeleteManyResult> deleted = client.DeleteMany(
       std::vector<std::string_view>(arguments.words.begin(), arguments.words.end()),
       {.ack = AckOf(client, arguments),
-       .timeout = arguments.client.timeout,
+       .timeout = arguments.client.default_timeout,
        .database = arguments.database});
   if (!deleted.ok()) return deleted.status();
   std::cout << deleted->deleted << "\n";

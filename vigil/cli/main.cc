@@ -74,8 +74,8 @@ absl::StatusOr<std::unique_ptr<Client>> Connect(const Arguments& arguments) {
   }
   if (!arguments.tls.ca_file.empty()) options.tls = arguments.tls;
   // With --serve, do not wait for an answer, because a metrics exporter may start before its node.
-  auto client =
-      Client::Connect(options, arguments.serve ? Duration(absl::ZeroDuration()) : options.timeout);
+  auto client = Client::Connect(
+      options, arguments.serve ? Duration(absl::ZeroDuration()) : options.default_timeout);
   if (!absl::IsUnavailable(client.status())) return client;
   return absl::UnavailableError(
       absl::StrCat(client.status().message(), "; check --address, or give that of another node"));
@@ -157,7 +157,7 @@ class CommandLine {
     }
     if (!run_)
       return Fail(absl::InvalidArgumentError("give a command, such as status; see --help"));
-    if (a_.timeout) a_.client.timeout = *a_.timeout;
+    if (a_.timeout) a_.client.default_timeout = *a_.timeout;
     const Answer answer = run_();
     if (!std::cout.flush()) return Fail(absl::InternalError("cannot write to standard output"));
     return !answer.ok() ? Fail(answer.status()) : *answer ? kYes : kNo;

@@ -24,6 +24,9 @@ struct Access {
   static Ack Resolve(const WriteCommands& target, Ack ack, Ack minimum = Ack::kMemory) {
     return internal::Resolve(ack, target.default_ack_, minimum);
   }
+  static absl::Duration Resolve(const WriteCommands& target, absl::Duration timeout) {
+    return internal::Resolve(timeout, target.default_timeout_);
+  }
   // Replaces Ack::kDefault in `command`, and executes the command. `outcome` is valid only if the
   // result is OK.
   static absl::Status ExecuteInPlace(WriteCommands& target, Command& command, Outcome& outcome) {

@@ -12,6 +12,7 @@
 
 #include "absl/status/statusor.h"
 #include "vigil/node.h"
+#include "vigil/witness.h"
 
 namespace vigil {
 class CacheService;
@@ -24,16 +25,17 @@ namespace vigil {
 class CacheNode;
 class Client;
 struct ClientOptions;
-class Witness;
-struct WitnessOptions;
 
-// Like TransactResult, but also says whether the transaction has popped elements from a collection.
+// The result of HookedNode::Transact.
 struct CommitResult {
-  Receipt receipt;
-  bool changed = false;
+  Receipt receipt;       // The end of the log if nothing changed. Empty if read_only was set.
+  bool changed = false;  // True if the transaction wrote or published something.
+  // True if the transaction has not reached its Ack yet or, with Fsync::kAlways, is not synced yet.
+  // Wait for `receipt` and `ack` before reporting success. Waiting for the last of several receipts
+  // of one epoch covers them all.
   bool pending = false;
-  Ack ack = Ack::kMemory;
-  bool popped = false;
+  Ack ack = Ack::kMemory;  // The strongest Ack that the options or any write requested.
+  bool popped = false;     // True if the transaction has popped elements from a collection.
 };
 
 // The values of these three Options fields that are in force in the group.
@@ -46,13 +48,23 @@ struct LimitsInForce {
 // The internal interface of a node. Every node that Node::Open returns is a HookedNode.
 class HookedNode : public Node {
  public:
-  // Like Transact. If `manual_flush` is true, the caller promises to call PersistLog soon, perhaps
-  // once for many transactions, so the node need not wake its own thread (like RocksDB's
-  // manual_wal_flush). If nobody calls PersistLog, a write with Ack::kMemory reaches the operating
-  // system after about 200 ms.
-  virtual absl::StatusOr<CommitResult> TransactInLoop(Items<KeyName> keys, Transaction::Body body,
-                                                      const TransactOptions& options,
-                                                      bool manual_flush) = 0;
+  // A non-blocking form of Update, for event loops. Applies the transaction on this node
+  // immediately, or not at all. The transaction is never forwarded, and waits neither for
+  // back-pressure nor for its Ack (CommitResult::pending). Returns the errors of Update. The outcome
+  // is unknown only after a kDeadlineExceeded that did not come from the body. That error means that
+  // this node lost and regained the master role during the call.
+  //
+  // If `manual_flush` is true, the caller promises to call PersistLog soon, perhaps once for many
+  // transactions, so the node need not wake its own thread (like RocksDB's manual_wal_flush). If
+  // nobody calls PersistLog, a write with Ack::kMemory reaches the operating system after about
+  // 200 ms.
+  virtual absl::StatusOr<CommitResult> Transact(Items<KeyName> keys, Transaction::Body body,
+                                                const TransactOptions& options = {},
+                                                bool manual_flush = false) = 0;
+
+  // Returns how many other members are known to hold `write`, like the reply of Redis' WAIT. Read
+  // replicas do not count. Returns 0 unless this node is the master and has the write.
+  virtual int CountReplicas(const LogPosition& write) const = 0;
 
   // Like Async::Wait, but bypasses the callback thread. `done` runs on any thread, possibly under
   // locks, so it must only signal and must not call a node. If WaitInline returns an error, `done`
@@ -122,14 +134,30 @@ class HookedNode : public Node {
   virtual Eviction eviction() const = 0;
 
  protected:
-  explicit HookedNode(Ack default_ack) : Node(default_ack) {}
+  HookedNode(Ack default_ack, Duration default_timeout) : Node(default_ack, default_timeout) {}
 };
 
 inline HookedNode& Hooks(Node& node) { return static_cast<HookedNode&>(node); }
+inline const HookedNode& Hooks(const Node& node) { return static_cast<const HookedNode&>(node); }
 
 // Like HookedNode::ListenToKeys. When the node gains or loses its group, any key may have changed.
 [[nodiscard]] Subscription ListenToKeys(CacheNode& node, HookedNode::KeyListener listener);
 std::shared_ptr<CacheService> CachesOf(CacheNode& node);
+
+// The internal interface of a witness. Every witness that Witness::Start returns is a HookedWitness.
+class HookedWitness : public Witness {
+ public:
+  // Probes the nodes now, ahead of the next regular ping. Does not wait.
+  virtual void Refresh() = 0;
+
+  // Requests a failover regardless of what other witnesses see, as SENTINEL FAILOVER does. A master
+  // that still answers its replicas hands over. The call does not wait, and the request is
+  // abandoned after 15 seconds. If `epoch` is taken from a WitnessReport, the call does nothing
+  // when the master of that epoch has already been replaced.
+  virtual void ForceFailover(uint64_t epoch) = 0;
+};
+
+inline HookedWitness& Hooks(Witness& witness) { return static_cast<HookedWitness&>(witness); }
 
 // Returns `options` with its limits replaced by `limits`.
 inline Options WithLimits(Options options, const LimitsInForce& limits) {
@@ -192,6 +220,56 @@ bool OverMemoryLimit(Transaction& transaction);
 // Sets whether later reads mark their keys as used for the eviction policy. By default they do.
 // REQUIRES: `transaction` belongs to a node, not to a client.
 void SetReadsTouch(Transaction& transaction, bool touch);
+
+// What WatchKey saw of a key. Lifetime: may outlive the node.
+struct WatchedKey {
+  KeyName key() const { return {name, {database}}; }
+
+  std::string name;
+  int database = 0;
+  std::shared_ptr<const void> seen;  // An engine::KeyWatch, or null if there is no such database.
+};
+
+// These implement Redis' WATCH. In a later transaction on the same node, HasChanged returns whether
+// the key was written, deleted, flushed or evicted, or has expired, since WatchKey. A key that was
+// created and deleted again counts as changed. A swap of its database and a full sync also count as
+// changes. Both functions ignore the writes of the calling transaction.
+// REQUIRES: `transaction` belongs to a node, not to a client, and has declared the key.
+WatchedKey WatchKey(Transaction& transaction, const KeyName& key);
+bool HasChanged(Transaction& transaction, const WatchedKey& watched);
+
+// These work like IncrementFloat, but the numbers are text, so they may have more digits than a
+// double (INCRBYFLOAT, HINCRBYFLOAT).
+absl::StatusOr<WriteResult<std::string>> IncrementDecimal(const KeyHandle<WriteCommands>& key,
+                                                          std::string_view delta);
+absl::StatusOr<WriteResult<std::string>> IncrementDecimal(const HashHandle<WriteCommands>& hash,
+                                                          std::string_view field,
+                                                          std::string_view delta);
+
+struct CommonSubsequence {
+  // A run of bytes that is contiguous in both strings.
+  struct Run {
+    int64_t offset = 0;
+    int64_t other_offset = 0;
+    int64_t size = 0;
+  };
+
+  std::vector<Run> runs;  // Ordered by offset.
+  std::string bytes;      // The concatenation of all runs.
+};
+
+// Returns the longest common subsequence of two strings (LCS). A missing key counts as an empty
+// string. Time and memory grow with the product of the two sizes. A product above about 2^27 fails
+// with Reason::kTooLarge.
+absl::StatusOr<CommonSubsequence> LongestCommonSubsequence(const KeyHandle<WriteCommands>& key,
+                                                           std::string_view other_key);
+
+// One line of a section of InfoText. InfoFields returns all lines of a section.
+struct InfoField {
+  std::string name;
+  std::string value;
+};
+std::vector<InfoField> InfoFields(const NodeStatus& status, std::string_view section);
 
 // If `status` comes from a procedure that popped elements and then missed its Ack, returns the
 // procedure's result. Otherwise returns nullopt. A replica's Redis port forwards LPOP to the master

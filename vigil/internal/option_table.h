@@ -153,6 +153,8 @@ void ForEachOption(Options& o, OptionChanges& c, auto visit, int members = 1) {
   visit(OptionRow("sentinel.fast_fail", s.fast_fail));
   visit(OptionRow("sentinel.unclean_election_after", s.unclean_election_after)
       .In(ZeroDuration(), Hours(24)));
+  visit(OptionRow("sentinel.failover_mode", s.failover_mode)
+      .In(FailoverMode::kStrict, FailoverMode::kAvailable));
   visit(OptionRow("sentinel.takeover_after", s.takeover_after)
       .In(ZeroDuration(), Hours(24)));
   visit(OptionRow("isolation_timeout", o.isolation_timeout)
@@ -166,6 +168,8 @@ void ForEachOption(Options& o, OptionChanges& c, auto visit, int members = 1) {
                  (!o.is_private() || (ack != Ack::kReplicas && (!on_disk || !o.data_dir.empty()))),
              "not kDefault or a combined Ack; in a private store kMemory or kQuorum; with a data_dir also "
              "kDisk or kQuorumDurable"));
+  visit(OptionRow("default_timeout", o.default_timeout)
+      .Where(o.default_timeout > ZeroDuration(), "more than 0"));
   visit(OptionRow("on_storage_failure", o.on_storage_failure));
   visit(OptionRow("databases", o.databases).In(1, kProtectedDatabase)
       .InRedis("databases", as::Number(1, kProtectedDatabase), "16"));

@@ -32,6 +32,7 @@ inline auto NamesOf(Eviction) {
 inline auto NamesOf(Ack::Level) {
   return std::array{"memory", "disk", "replicas", "quorum", "quorum-durable"};
 }
+inline auto NamesOf(FailoverMode) { return std::array{"strict", "available"}; }
 inline auto NamesOf(Fsync) { return std::array{"never", "every-second", "always"}; }
 inline auto NamesOf(OnStorageFailure) { return std::array{"refuse-writes", "continue-in-memory"}; }
 

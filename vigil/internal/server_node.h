@@ -52,7 +52,7 @@ class SharedPort {
 // `join` addresses only to ask whether it may discard a damaged directory.
 //
 // A node opened in this way behaves like a Redis server, which does not fail over without
-// sentinels. With SentinelOptions::takeover_after, the nodes that join it remain read replicas
+// sentinels. With FailoverMode::kAvailable, the nodes that join it remain read replicas
 // until a Witness watches the group.
 absl::StatusOr<std::unique_ptr<Node>> OpenOnSharedPort(std::shared_ptr<SharedPort> port,
                                                        const Options& options,

@@ -48,7 +48,7 @@ struct LockOptions {
   // Must be kQuorum or kQuorumDurable. With kQuorumDurable, tokens keep increasing even across a
   // power cut of all machines. The default combines kQuorum with the store's default_ack.
   Ack ack = Ack::kDefault;
-  Duration timeout = absl::Seconds(5);  // The time-out of each write. Range: positive.
+  Duration timeout = kDefaultTimeout;  // The time-out of each write. Range: positive.
 };
 
 // Represents an acquired lock, and releases the lock when destroyed.

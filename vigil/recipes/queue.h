@@ -53,7 +53,7 @@ struct QueueOptions {
   // What each write waits for. The default combines kQuorum with the store's default_ack. With less
   // than kQuorum, a failover can lose jobs.
   Ack ack = Ack::kDefault;
-  Duration timeout = absl::Seconds(5);  // The time-out of each write.
+  Duration timeout = kDefaultTimeout;  // The time-out of each write.
   // When a handler of Work() has run for this long, it is asked to stop, and its lease is no longer
   // extended. So even if the handler never returns, the attempt fails within one more `lease`.
   // Range: positive.

@@ -35,7 +35,7 @@ struct RateLimiterOptions {
   // faster, but a failover may then forget the last calls. During a partition, the old and the new
   // master may also each allow the full limit.
   Ack ack = Ack::kDefault;
-  Duration timeout = absl::Seconds(5);
+  Duration timeout = kDefaultTimeout;
 };
 
 class AsyncRateLimiter;

@@ -43,7 +43,7 @@ struct TableOptions {
   // renewal, and the key's next Get tries again.
   bool sliding = false;
   Ack ack = Ack::kDefault;
-  Duration timeout = absl::Seconds(5);
+  Duration timeout = kDefaultTimeout;
   int database = 0;
 };
 
@@ -73,7 +73,7 @@ class Table {
   // each value that it uses. The view supports Get, Set, Modify and Delete.
   Table In(Transaction& transaction) const {
     Table table(transaction, prefix_, options_);
-    table.options_.timeout = TableOptions().timeout;  // The transaction's own time-out applies.
+    table.options_.timeout = kDefaultTimeout;  // The transaction's own time-out applies.
     return table;
   }
   Key key(std::string_view id) const { return {NameOf(id), options_.database}; }

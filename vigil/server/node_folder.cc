@@ -201,7 +201,7 @@ bool NodeFolder::IsBlank(const NodeFolder& other, const Config& config) const {
     return absl::OkStatus();
   };
   const auto counted =
-      (*node)->Transact({}, count, {.all_keys = true, .read_only = true, .ack = Ack::kMemory});
+      (*node)->Update({}, count, {.all_keys = true, .read_only = true, .ack = Ack::kMemory});
   return counted.ok() && others == 0;
 }
 

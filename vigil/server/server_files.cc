@@ -84,7 +84,10 @@ void ServerFiles::AddGroupOptions(const Placement& placement, Options& options) 
   options.min_replicas_to_write = std::min(options.min_replicas_to_write, kOtherVotersMax);
   if (!placement.route().seeds.empty()) options.join = ServersOfGroup(placement);
   options.autopilot = AutopilotOptions{};
-  if (available) options.sentinel.takeover_after = kGracePeriod;
+  if (available) {
+    options.sentinel.failover_mode = FailoverMode::kAvailable;
+    options.sentinel.takeover_after = kGracePeriod;
+  }
   // Use the configured or remembered timeouts until a sentinel sends its own. A server that starts
   // alone cannot wait for a sentinel.
   if (monitor_ || placement_state.down_after != absl::ZeroDuration()) {

@@ -96,7 +96,7 @@ absl::Status Reconfigure(Service& service, Membership& membership, const Process
                          const Config& config) {
   Node& node = *service.node();
   if (config.Text("write-ack").starts_with("quorum") &&
-      node.admin().GetOptions().sentinel.takeover_after) {
+      node.admin().GetOptions().sentinel.failover_mode == FailoverMode::kAvailable) {
     return absl::FailedPreconditionError(
         "this server may fail over without a majority, and lose quorum writes. Put write-ack into "
         "the files of all servers, and restart them");

@@ -107,7 +107,7 @@ absl::Status WriteSnapshot(Node& node, const std::string& path, absl::FunctionRe
     return child < 0 ? SystemError("fork") : absl::OkStatus();
   };
   absl::Status status =
-      node.Transact({}, take, {.all_keys = true, .read_only = true, .ack = Ack::kMemory}).status();
+      node.Update({}, take, {.all_keys = true, .read_only = true, .ack = Ack::kMemory}).status();
   close(ends[1]);
   if (child < 0) return status;
   if (status.ok()) on_taken();

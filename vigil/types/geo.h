@@ -69,7 +69,7 @@ struct GeoMatch {
 struct GeoAddOptions {
   When when = When::kAlways;  // Evaluated for each member.
   Ack ack = Ack::kDefault;
-  Duration timeout = absl::Seconds(5);
+  Duration timeout = kDefaultTimeout;
 };
 
 struct GeoAddResult {
@@ -82,7 +82,7 @@ struct GeoStoreOptions {
   // geospatial index.
   bool distances = false;
   Ack ack = Ack::kDefault;
-  Duration timeout = absl::Seconds(5);
+  Duration timeout = kDefaultTimeout;
 };
 
 template <typename Target = WriteCommands>

@@ -41,7 +41,7 @@ namespace vigil {
 // handle's database.
 struct AckOptions {
   Ack ack = Ack::kDefault;
-  Duration timeout = absl::Seconds(5);
+  Duration timeout = kDefaultTimeout;
 };
 
 // The options of a call that removes and returns elements, such as List().PopFront.
@@ -58,7 +58,7 @@ struct PopOptions {
   // `timeout` limits the pop itself.
   Duration wait = absl::ZeroDuration();
   Ack ack = Ack::kDefault;
-  Duration timeout = absl::Seconds(5);
+  Duration timeout = kDefaultTimeout;
 };
 
 struct MemberScanOptions {

@@ -30,13 +30,13 @@ struct SetFieldOptions {
   bool keep_ttl = false;  // If true, each field keeps its current expiry. Use in place of `ttl`.
   bool only_if_absent = false;  // If true, existing fields are left unchanged (HSETNX).
   Ack ack = Ack::kDefault;
-  Duration timeout = absl::Seconds(5);
+  Duration timeout = kDefaultTimeout;
 };
 
 struct ExpireFieldOptions {
   ExpireIf when = ExpireIf::kAlways;  // Evaluated for each field.
   Ack ack = Ack::kDefault;
-  Duration timeout = absl::Seconds(5);
+  Duration timeout = kDefaultTimeout;
 };
 
 // The result of changing the expiry of one field.
@@ -75,9 +75,6 @@ class HashHandle : public Handle {
                                      const AckOptions& options = {}) const;
   WriteOf<Target, double> IncrementFloat(std::string_view field, double delta,
                                          const AckOptions& options = {}) const;
-  // Like IncrementFloat, but the numbers are text, so they may have more digits than a double.
-  WriteOf<Target, std::string> IncrementDecimal(std::string_view field, std::string_view delta,
-                                                const AckOptions& options = {}) const;
 
   // These return the value of a field or its size (HGET, HMGET, HSTRLEN). For a missing field, Get
   // and ValueSize return kNotFound, and GetMany returns nullopt.

@@ -21,7 +21,7 @@ namespace vigil {
 struct CopyOptions {
   bool replace = false;  // overwrite the destination if it exists
   Ack ack = Ack::kDefault;
-  Duration timeout = absl::Seconds(5);
+  Duration timeout = kDefaultTimeout;
   // The database of the destination. Defaults to the handle's database.
   std::optional<int> database = {};
 };
@@ -41,18 +41,6 @@ struct SortOptions {
   uint64_t count = UINT64_MAX;
   bool reverse = false;
   bool as_text = false;  // compare bytes, not numbers
-};
-
-struct CommonSubsequence {
-  // A run of bytes that is contiguous in both strings.
-  struct Run {
-    int64_t offset = 0;
-    int64_t other_offset = 0;
-    int64_t size = 0;
-  };
-
-  std::vector<Run> runs;  // Ordered by offset.
-  std::string bytes;      // The concatenation of all runs.
 };
 
 template <typename Target = WriteCommands>
@@ -91,13 +79,6 @@ class KeyHandle : public Handle {
   // These return the value, and set its expiry like WriteCommands::Expire and ExpireAt (GETEX).
   WriteOf<Target, std::string> GetAndExpire(Duration ttl, const AckOptions& options = {}) const;
   WriteOf<Target, std::string> GetAndExpireAt(absl::Time at, const AckOptions& options = {}) const;
-  // As WriteCommands::IncrementFloat, with more digits than a double has (INCRBYFLOAT).
-  WriteOf<Target, std::string> IncrementDecimal(std::string_view delta,
-                                                const AckOptions& options = {}) const;
-  // Returns the longest common subsequence of two strings (LCS). A missing key counts as an empty
-  // string. Time and memory grow with the product of the two sizes. A product above about 2^27
-  // fails with Reason::kTooLarge.
-  ReadOf<Target, CommonSubsequence> LongestCommonSubsequence(std::string_view other_key) const;
 };
 
 }  // namespace vigil

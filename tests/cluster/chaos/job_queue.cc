@@ -117,7 +117,7 @@ void JobQueue::CheckAnyQueue() {
     agree = JobsAgree(t, keys);
     return absl::OkStatus();
   };
-  if (node_.Transact(keys.all(), body, {.read_only = true}).ok() && !agree)
+  if (node_.Update(keys.all(), body, {.read_only = true}).ok() && !agree)
     process::SendReport(StaleRead{"the collections beside " + *key + " disagree"});
 }
 

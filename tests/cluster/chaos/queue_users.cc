@@ -40,7 +40,7 @@ void PushJobs(const std::stop_token& stop, Node* node) {
   for (; !stop.stop_requested(); absl::SleepFor(absl::Milliseconds(50))) {
     node->Update({kOpenJobs, queue.key()}, push, {.timeout = kQueueTimeout}).IgnoreError();
     if (absl::IsDataLoss(
-            node->Transact({kOpenJobs, queue.key()}, compare, {.read_only = true}).status()))
+            node->Update({kOpenJobs, queue.key()}, compare, {.read_only = true}).status()))
       process::SendReport(StaleRead{"the queue has lost a job, or has one too many"});
   }
 }

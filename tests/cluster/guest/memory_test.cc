@@ -75,7 +75,7 @@ class Store {
       const size_t bytes = min + random_.Uniform(max - min + 1);
       const auto set = node().Set(Key(keys_++), std::string_view(value_).substr(0, bytes), how);
       ASSERT_TRUE(set.ok()) << set.status();
-      node().Touch(Key(first + random_.Uniform(keys_ - first))).value();
+      node().GetPinned(Key(first + random_.Uniform(keys_ - first))).IgnoreError();
       written += bytes + 40;
     }
   }

@@ -71,7 +71,6 @@ void ExpectEveryCallIsRefused(Node& node, const std::string& folder) {
            async.Set("k", "child").Then(nullptr).status(),
            async.Read(Freshness::Linearizable(), nullptr, t).Then(nullptr).status(),
            node.Exists("k").status(),
-           node.Touch("k").status(),
            node.GetMany({"k"}).status(),
            node.KeyCount().status(),
            node.ForEach([](std::string_view, const Value&) { ADD_FAILURE(); }),

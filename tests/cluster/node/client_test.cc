@@ -25,7 +25,8 @@ std::string AddressOfNode(LiveGroup& group, size_t i) {
 }
 
 std::unique_ptr<Client> ClientAt(const std::string& address) {
-  return Client::Connect({.addresses = {address}, .timeout = kClientPatience}, kClientPatience)
+  return Client::Connect({.addresses = {address}, .default_timeout = kClientPatience},
+                         kClientPatience)
       .value();
 }
 

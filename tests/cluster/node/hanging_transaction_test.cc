@@ -11,6 +11,7 @@
 #include "absl/time/clock.h"
 #include "tests/cluster/live_group.h"
 #include "tests/support/group.h"
+#include "vigil/internal/hooks.h"
 
 namespace vigil::test {
 namespace {
@@ -63,8 +64,9 @@ void ExpectReplacedWhileItHangs(bool all_keys) {
                          .busy_after = absl::ZeroDuration()});
   // It needs no lock, and keeps the old master's log ahead of the others'.
   std::jthread publisher([&](const std::stop_token& stop) {
-    while (!stop.stop_requested() &&
-           old.Transact({}, [](Transaction& t) { return t.Publish("c", "m").status(); }).ok()) {
+    while (
+        !stop.stop_requested() &&
+        Hooks(old).Transact({}, [](Transaction& t) { return t.Publish("c", "m").status(); }).ok()) {
       absl::SleepFor(absl::Microseconds(200));
     }
   });

@@ -110,7 +110,7 @@ TEST(NodeMembers, BeforeItsFirstSyncANodeDoesNotSayThatThereIsNoKey) {
   EXPECT_EQ(node->Get("k").status().code(), absl::StatusCode::kUnavailable);
   EXPECT_EQ(node->Inspect("k").status().code(), absl::StatusCode::kUnavailable);
   const auto read =
-      node->Transact({"k"}, [](Transaction&) { return absl::OkStatus(); }, {.read_only = true});
+      node->Update({"k"}, [](Transaction&) { return absl::OkStatus(); }, {.read_only = true});
   EXPECT_EQ(ReasonOf(read.status()), Reason::kLoading);
 }
 

@@ -580,7 +580,7 @@ void NodeModel::Transact() {
     return verdict;
   };
   const auto transact_and_wait = [&]() -> absl::StatusOr<Receipt> {
-    const auto applied = at.Transact(keys, body, options);
+    const auto applied = Hooks(at).Transact(keys, body, options);
     if (!applied.ok()) return applied.status();
     if (!applied->pending) return applied->receipt;
     return at.Wait(applied->receipt, applied->ack, how.timeout);
@@ -637,7 +637,6 @@ void NodeModel::ReadOne() {
   const auto left = node().TimeToLive(key, in);
   Check("TimeToLive", left.ok() == exists);
   Check("Exists", node().Exists(key, in).value() == exists);
-  Check("Touch", node().Touch(key, in).value() == exists);
   const uint64_t offset = random_.Uniform(80);
   const uint64_t length = random_.Uniform(4) == 0 ? UINT64_MAX : random_.Uniform(80);
   const auto range = node().GetRange(key, offset, length, in);

@@ -30,8 +30,6 @@ TEST_F(NodeRead, InspectAndTouch) {
   EXPECT_GE(info->memory_bytes, 1001u);
   EXPECT_LT(info->memory_bytes, 1300u);
   EXPECT_EQ(StatusName(node().Inspect("none")), "NOT_FOUND");
-  EXPECT_TRUE(node().Touch("k").value());
-  EXPECT_FALSE(node().Touch("none").value());
 }
 
 TEST_F(NodeRead, ARangeEndsWithTheValue) {

@@ -27,7 +27,6 @@ TEST(NodeRestart, ANodeWithoutTheDataNeverReportsAKeyAsAbsent) {
            node.Exists("k").status(),
            node.Inspect("k").status(),
            node.TimeToLive("k").status(),
-           node.Touch("k").status(),
            node.Scan().status(),
            node.RandomKey().status(),
            node.KeyCount().status(),

@@ -144,7 +144,6 @@ TEST_F(NodeSet, ReadsOfNoSuchDatabaseFindNothing) {
     EXPECT_EQ(StatusName(node().GetPinned("k", {database})), "NOT_FOUND");
     EXPECT_FALSE(node().GetMany({"k"}, {database}).value()[0].has_value());
     EXPECT_FALSE(node().Exists("k", {database}).value());
-    EXPECT_FALSE(node().Touch("k", {database}).value());
     EXPECT_EQ(StatusName(node().RandomKey({database})), "NOT_FOUND");
     EXPECT_EQ(node().KeyCount({database}).value(), 0u);
     const ScanPage page = *node().Scan({.database = database});

@@ -55,8 +55,9 @@ class Stores : public ::testing::Test {
 
   LiveGroup group_;
   const std::unique_ptr<Client> client_ =
-      Client::Connect({.addresses = {group_.options(0).members[0].address}, .timeout = kPatience},
-                      kPatience)
+      Client::Connect(
+          {.addresses = {group_.options(0).members[0].address}, .default_timeout = kPatience},
+          kPatience)
           .value();
 };
 

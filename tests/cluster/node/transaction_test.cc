@@ -15,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "tests/support/group.h"
 #include "tests/support/temp_dir.h"
+#include "vigil/internal/hooks.h"
 
 namespace vigil::test {
 namespace {
@@ -34,7 +35,7 @@ absl::Status AddOne(Transaction& t) {
 TEST(NodeTransaction, MovesAKeyBetweenDatabasesInOneRecord) {
   const auto node = *Node::Open({});
   const auto set = node->Set("", "v", {.ttl = absl::Hours(1)});
-  const auto moved = node->Transact({"", {"", {.database = 3}}}, [](Transaction& t) {
+  const auto moved = Hooks(*node).Transact({"", {"", {.database = 3}}}, [](Transaction& t) {
     const ValueView value = t.Get("").value();
     EXPECT_TRUE(t.Delete("")->existed);
     EXPECT_FALSE(t.Increment("", 1, {.database = 16}).ok());
@@ -47,9 +48,9 @@ TEST(NodeTransaction, MovesAKeyBetweenDatabasesInOneRecord) {
   EXPECT_FALSE(node->Exists("").value());
   EXPECT_EQ(node->Get("", {3})->version, moved->receipt.index);
   EXPECT_GT(*node->TimeToLive("", {3}), absl::Minutes(50));
-  EXPECT_FALSE(node->Transact({"k"}, DoNothing)->changed);
-  EXPECT_TRUE(
-      absl::IsInvalidArgument(node->Transact({{"k", {.database = 16}}}, DoNothing).status()));
+  EXPECT_FALSE(Hooks(*node).Transact({"k"}, DoNothing)->changed);
+  EXPECT_TRUE(absl::IsInvalidArgument(
+      Hooks(*node).Transact({{"k", {.database = 16}}}, DoNothing).status()));
 }
 
 TEST(NodeTransaction, TheErrorOfABodyIsReturnedAsItIs) {
@@ -59,7 +60,7 @@ TEST(NodeTransaction, TheErrorOfABodyIsReturnedAsItIs) {
     EXPECT_TRUE(AddOne(t).ok());
     return mine;
   };
-  EXPECT_EQ(node->Transact({"n"}, body).status(), mine);
+  EXPECT_EQ(Hooks(*node).Transact({"n"}, body).status(), mine);
   EXPECT_EQ(node->Update({"n"}, body, {.ack = Ack::kQuorum}).status(), mine);
   EXPECT_FALSE(node->Exists("n").value());
 }
@@ -69,11 +70,10 @@ TEST(NodeTransaction, ABodyThatCallsItsNodeFailsWhateverItReturns) {
   const auto drop = [](const auto&) {};
   const std::function<void()> calls[] = {
       [&] { drop(node->Exists("n")); },
-      [&] { drop(node->Touch("n")); },
       [&] { drop(node->GetMany({"n"})); },
       [&] { drop(node->KeyCount()); },
       [&] { static_cast<void>(node->ForEach([](auto, const auto&) {})); },
-      [&] { drop(node->CountReplicas({})); },
+      [&] { drop(Hooks(*node).CountReplicas({})); },
       [&] { node->SetHealth(absl::OkStatus()); },
       [&] { drop(node->OnRole(drop)); },
       [&] { EXPECT_FALSE(node->status().health.ok()); },
@@ -96,8 +96,8 @@ TEST(NodeTransaction, ABodyThatCallsItsNodeFailsWhateverItReturns) {
       return AddOne(t);
     };
     for (const absl::Status& failed :
-         {node->Update({"n"}, body).status(), node->Transact({"n"}, body).status(),
-          node->Transact({"n"}, body, {.read_only = true}).status()}) {
+         {node->Update({"n"}, body).status(), Hooks(*node).Transact({"n"}, body).status(),
+          Hooks(*node).Transact({"n"}, body, {.read_only = true}).status()}) {
       EXPECT_TRUE(absl::IsFailedPrecondition(failed)) << failed;
       EXPECT_THAT(failed.ToString(), testing::HasSubstr("from the body"));
     }
@@ -145,7 +145,7 @@ TEST(NodeTransaction, AQuorumWriteOfItsBodyIsNotOkWithoutReplicas) {
   }));
   EXPECT_EQ(ReasonOf(updated), Reason::kNoQuorum) << updated;
   const uint64_t last = Master(group).status().last_index;
-  EXPECT_EQ(ReasonOf(Master(group).Transact({"k"}, body).status()), Reason::kNoQuorum);
+  EXPECT_EQ(ReasonOf(Hooks(Master(group)).Transact({"k"}, body).status()), Reason::kNoQuorum);
   EXPECT_EQ(Master(group).status().last_index, last);
 }
 
@@ -153,17 +153,17 @@ TEST(NodeTransaction, AWatchNoticesAKeyThatCameAndWentAndOutlivesTheNode) {
   WatchedKey watched;
   const auto node = *Node::Open({});
   const auto watch = [&](Transaction& t) {
-    watched = t.Watch("k", {2});
+    watched = WatchKey(t, {"k", {2}});
     return absl::OkStatus();
   };
   const auto exec = [&](Transaction& t) {
-    return t.Changed(watched) ? absl::AbortedError("") : absl::OkStatus();
+    return HasChanged(t, watched) ? absl::AbortedError("") : absl::OkStatus();
   };
-  ASSERT_TRUE(node->Transact({{"k", {.database = 2}}}, watch, {.read_only = true}).ok());
-  EXPECT_TRUE(node->Transact({watched.key()}, exec).ok());
+  ASSERT_TRUE(Hooks(*node).Transact({{"k", {.database = 2}}}, watch, {.read_only = true}).ok());
+  EXPECT_TRUE(Hooks(*node).Transact({watched.key()}, exec).ok());
   ASSERT_TRUE(
       node->Write(Batch().Set("k", "v", {.database = 2}).Delete("k", {.database = 2})).ok());
-  EXPECT_TRUE(absl::IsAborted(node->Transact({watched.key()}, exec).status()));
+  EXPECT_TRUE(absl::IsAborted(Hooks(*node).Transact({watched.key()}, exec).status()));
 }
 
 TEST(NodeTransaction, DiskAndQuorumTogetherAreQuorumDurable) {
@@ -187,7 +187,7 @@ TEST(NodeTransaction, WithFsyncAlwaysTheDiskIsWaitedForAfterwards) {
   options.data_dir = folder.path() + "/data";
   options.fsync = Fsync::kAlways;
   const auto node = *Node::Open(options);
-  const auto added = node->Transact({"n"}, AddOne);
+  const auto added = Hooks(*node).Transact({"n"}, AddOne);
   ASSERT_TRUE(added.value().pending);
   EXPECT_EQ(node->Wait(added->receipt, Ack::kMemory, absl::Seconds(60))->reached, Ack::kDisk);
   EXPECT_TRUE(node->admin().SyncLog().ok());
@@ -291,7 +291,7 @@ TEST_F(NodeTransactionGroup, AnUpdateThatKeepsLosingMakesNoOtherWriteFail) {
   const auto body = [&](Transaction& t) {
     if (++runs <= 10)
       std::jthread([] {
-        EXPECT_EQ(master().Transact({"n"}, AddOne).status(), absl::OkStatus());
+        EXPECT_EQ(Hooks(master()).Transact({"n"}, AddOne).status(), absl::OkStatus());
       }).join();
     return AddOne(t);
   };
@@ -314,7 +314,7 @@ TEST_F(NodeTransactionGroup, TheStrongestAckOfTheBodyHoldsOnEveryNode) {
   for (Node* node : {&master(), &replica()}) {
     EXPECT_EQ(node->Update({"k"}, body, kPatientUpdate).value().reached, Ack::Replicas(2));
   }
-  const TransactResult applied = master().Transact({"k"}, body).value();
+  const CommitResult applied = Hooks(master()).Transact({"k"}, body).value();
   EXPECT_TRUE(applied.pending);
   EXPECT_EQ(applied.ack, Ack::Replicas(2));
 }
@@ -330,13 +330,13 @@ TEST_F(NodeTransactionGroup, OnAReplicaABodyThatCallsANodeFailsToo) {
 }
 
 TEST_F(NodeTransactionGroup, TransactIsNotForwardedAndItsAckIsAwaitedLater) {
-  EXPECT_EQ(ReasonOf(replica().Transact({"n"}, AddOne).status()), Reason::kNotMaster);
-  EXPECT_EQ(ReasonOf(replica().Transact({"n"}, AddOne, {.read_only = true}).status()),
+  EXPECT_EQ(ReasonOf(Hooks(replica()).Transact({"n"}, AddOne).status()), Reason::kNotMaster);
+  EXPECT_EQ(ReasonOf(Hooks(replica()).Transact({"n"}, AddOne, {.read_only = true}).status()),
             Reason::kReadOnly);
   const auto flush = [](Transaction& t) { return t.FlushAll().status(); };
   EXPECT_EQ(ReasonOf(replica().Update({}, flush, {.all_keys = true}).status()), Reason::kNotMaster);
 
-  const auto added = master().Transact({"n"}, AddOne, {.ack = Ack::kQuorum});
+  const auto added = Hooks(master()).Transact({"n"}, AddOne, {.ack = Ack::kQuorum});
   ASSERT_TRUE(added.value().pending);
   std::promise<absl::StatusOr<Receipt>> reached;
   ASSERT_TRUE(master()
@@ -345,9 +345,9 @@ TEST_F(NodeTransactionGroup, TransactIsNotForwardedAndItsAckIsAwaitedLater) {
                   .Then([&](auto r) { reached.set_value(std::move(r)); })
                   .accepted());
   EXPECT_TRUE(reached.get_future().get().ok());
-  EXPECT_EQ(master().CountReplicas(added->receipt), 2);
-  EXPECT_EQ(master().CountReplicas({99, 1, 1}), 0);
-  EXPECT_EQ(replica().CountReplicas(added->receipt), 0);
+  EXPECT_EQ(Hooks(master()).CountReplicas(added->receipt), 2);
+  EXPECT_EQ(Hooks(master()).CountReplicas({99, 1, 1}), 0);
+  EXPECT_EQ(Hooks(replica()).CountReplicas(added->receipt), 0);
 }
 
 TEST_F(NodeTransactionGroup, AnErrorHasItsReasonAlsoIfTheWriteWasForwarded) {

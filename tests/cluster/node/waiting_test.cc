@@ -16,7 +16,7 @@ namespace {
 constexpr absl::Duration kWaitingPatience = absl::Seconds(60);
 
 std::unique_ptr<Client> ClientOfGroup(LiveGroup& group) {
-  ClientOptions options{.timeout = kWaitingPatience};
+  ClientOptions options{.default_timeout = kWaitingPatience};
   for (const auto& member : group.options(0).members) options.addresses.push_back(member.address);
   return Client::Connect(options, kWaitingPatience).value();
 }
@@ -32,7 +32,7 @@ std::future<std::string> AwaitJob(WriteCommands& target) {
 TEST(NodeWaiting, OutlastsAFailoverOnReplicasAndClients) {
   // The only failover is the one that loses nothing: the master hands over as it closes.
   Group group(3, InMemory([](Options& o) { o.sentinel.down_after = absl::Seconds(10); }));
-  Client* const client = &group.Connect({.timeout = kWaitingPatience});
+  Client* const client = &group.Connect({.default_timeout = kWaitingPatience});
   ASSERT_TRUE(client->Set("k", "", {.ack = Ack::Replicas(2), .timeout = kWaitingPatience}).ok());
   std::future<std::string> jobs[] = {AwaitJob(Replica(group)), AwaitJob(Replica(group, 1)),
                                      AwaitJob(*client)};

@@ -42,12 +42,12 @@ TEST(Witness, LetsOneOfTwoMembersContinue) {
 TEST(Takeovers, AGroupThatAllowsTakeoversRefusesQuorumWrites) {
   LiveGroup group(2, [](Options& o) {
     o.autopilot.emplace();
-    o.sentinel.takeover_after = absl::Seconds(5);
+    o.sentinel.failover_mode = FailoverMode::kAvailable;
   });
   for (Node* node : {&group.master(), group.replicas()[0]}) {
     const absl::Status refused = node->Set("k", "v", {.ack = Ack::kQuorum}).status();
     EXPECT_TRUE(absl::IsInvalidArgument(refused)) << refused;
-    EXPECT_THAT(refused.ToString(), testing::HasSubstr("takeover_after"));
+    EXPECT_THAT(refused.ToString(), testing::HasSubstr("failover_mode"));
   }
   EXPECT_FALSE(group.master().Exists("k").value());
   EXPECT_TRUE(group.master().Set("k", "v", {.ack = Ack::Replicas(1)}).ok());

@@ -210,7 +210,7 @@ class CacheInVirtualTime : public testing::Test {
   }
   CacheStatus status() const { return service_->StatusOf(*cache_); }
 
-  CacheOptions options_{.ttl = absl::Minutes(1)};
+  CacheOptions options_{.ttl = absl::Minutes(1), .timeout = absl::Seconds(5)};
   std::function<bool(const std::string&)> parses_;
   VirtualNode node_;
   const std::shared_ptr<CacheService> service_ = std::make_shared<CacheService>(node_, 1);

@@ -16,6 +16,7 @@
 #include "tests/support/fakes/manual_clock.h"
 #include "tests/support/workbench.h"
 #include "vigil/internal/access.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/vigil.h"
 
 namespace vigil::golden_rules_test {
@@ -121,12 +122,12 @@ void CallStringsAndKeys(Recorder& store) {
         store.SetRange("s", 1, "x"),
         store.Increment("n", 5, {.ttl = kTtl, .max = 9}),
         store.IncrementFloat("n", 0.5),
-        store.Key("n").IncrementDecimal("0.25"),
+        IncrementDecimal(store.Key("n"), "0.25"),
         key.GetAndExpire(2 * kTtl),
         store.Expire("s", kTtl, {.when = ExpireIf::kLess}),
         store.Persist("s"),
         key.CopyTo("copy", {.replace = true}),
-        key.LongestCommonSubsequence("copy"),
+        LongestCommonSubsequence(key, "copy"),
         store.Rename("copy", "renamed", {.only_if_absent = true}),
         store.Key("renamed").GetAndDelete(),
         store.Delete("n", {.if_version = 7}),
@@ -171,7 +172,7 @@ void CallHashes(Recorder& store) {
         hash.Sample({2, true}),
         hash.Increment("a", 4),
         hash.IncrementFloat("a", 0.5),
-        hash.IncrementDecimal("a", "0.25"),
+        IncrementDecimal(hash, "a", "0.25"),
         hash.Expire({"b"}, 2 * kTtl, {.when = ExpireIf::kGreater}),
         hash.TimeToLive({"a", "b"}),
         hash.PopMany({"c"}),

@@ -29,7 +29,7 @@ TEST_F(Keys, TheOtherKeysOfACallAreInTheDatabaseOfItsHandle) {
   ASSERT_TRUE(node_->List("l", three).PushBack("1").ok());
   EXPECT_TRUE(node_->Key("l", three).CopyTo("copy").value().value);
   EXPECT_EQ(node_->Key("l", three).SortInto("sorted").value().value, 1u);
-  EXPECT_EQ(node_->KeyCount(three).value(), 3u);
+  EXPECT_EQ(node_->KeyCount({three.database}).value(), 3u);
   EXPECT_EQ(node_->KeyCount().value(), 0u);
 }
 

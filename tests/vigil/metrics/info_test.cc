@@ -5,6 +5,7 @@
 #include <sstream>
 #include <string>
 
+#include "vigil/internal/hooks.h"
 #include "vigil/metrics.h"
 
 namespace vigil {

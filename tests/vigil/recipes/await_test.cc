@@ -46,8 +46,6 @@ Begun AwaitStrings(Node& node) {
   EXPECT_AWAITS(async.Expire("m", 1h, {.when = ExpireIf::kHasExpiry}));
   EXPECT_AWAITS(async.ExpireAt("m", absl::InfiniteFuture()));
   EXPECT_AWAITS(async.Persist("m"));
-  EXPECT_AWAITS(async.Key("m").IncrementDecimal("1"));
-  EXPECT_AWAITS(async.Key("m").LongestCommonSubsequence("a"));
   EXPECT_AWAITS(async.Key("m").CopyTo("copy", {.replace = true}));
   EXPECT_AWAITS(async.Key("copy").MoveTo("copy", {.database = 1}));
   EXPECT_AWAITS(async.Key("m").GetAndExpire(1h));
@@ -91,7 +89,6 @@ Begun AwaitHashesAndSets(Async& async) {
   EXPECT_AWAITS(hash.SetMany(kPairs, {.ttl = 1h}));
   EXPECT_AWAITS(hash.Increment("a"));
   EXPECT_AWAITS(hash.IncrementFloat("a", 1));
-  EXPECT_AWAITS(hash.IncrementDecimal("a", "1"));
   EXPECT_AWAITS(hash.Get("a"));
   EXPECT_AWAITS(hash.GetMany(kAB));
   EXPECT_AWAITS(hash.ValueSize("a"));

@@ -1,4 +1,5 @@
-// Goes through every call that writes, blocking and asynchronous, with every default_ack.
+// Goes through every call that writes, blocking and asynchronous, with every default_ack. The last
+// test covers default_timeout.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -62,7 +63,6 @@ void WriteStrings(auto& api, Ack ack) {
   EXPECT_WAITS(api.Expire("m", 1h));
   EXPECT_WAITS(api.ExpireAt("m", absl::InfiniteFuture()));
   EXPECT_WAITS(api.Persist("m"));
-  EXPECT_WAITS(api.Key("m").IncrementDecimal("1"));
   EXPECT_WAITS(api.Key("m").CopyTo("copy"));
   EXPECT_WAITS(api.Key("copy").MoveTo("copy", {.database = 1}));
   EXPECT_WAITS(api.Key("m").GetAndExpire(1h));
@@ -100,7 +100,6 @@ void WriteHashesSetsAndLists(auto& api, Ack ack) {
   EXPECT_WAITS(hash.SetMany(kPairs));
   EXPECT_WAITS(hash.Increment("a"));
   EXPECT_WAITS(hash.IncrementFloat("a", 1));
-  EXPECT_WAITS(hash.IncrementDecimal("a", "1"));
   EXPECT_WAITS(hash.Expire(kAB, 1h));
   EXPECT_WAITS(hash.ExpireAt(kAB, absl::InfiniteFuture()));
   EXPECT_WAITS(hash.Persist(kAB));
@@ -294,6 +293,35 @@ TEST(DefaultAck, NoRecipeSucceedsWithoutTheDiskThatItAsksFor) {
                   ::testing::HasSubstr("ack is 'kQuorumDurable' on a node without data_dir"));
     }
   }
+}
+
+TEST(DefaultTimeout, EndsTheCallsThatNameNoTimeout) {
+  testing::Group group(3, {.configure = [](Options& options) {
+                         NoFailover(options);
+                         options.default_timeout = 5ms;
+                       }});
+  Client& client = group.Connect({.default_timeout = 5ms});
+  Node& master = group[group.master()];
+  const Ack ack = Ack::Replicas(2);
+  LogPosition future = master.Set("k", "v", {.ack = ack, .timeout = 1min}).value().receipt;
+  future.index += 1000;
+  group.Pause(group.replicas()[1]);
+  const auto body = [](Transaction& t) { return t.Set("k", "v").status(); };
+  for (Store* const store : std::vector<Store*>{&master, &group[group.replicas()[0]], &client}) {
+    const auto begun = std::chrono::steady_clock::now();
+    for (const absl::Status& status :
+         {store->Set("k", "v", {.ack = ack}).status(),
+          ResultOf(store->async().Hash("h").Increment("n", 1, {.ack = ack})).status(),
+          store->Update({"k"}, body, {.ack = ack}).status(),
+          ResultOf(store->async().Update({"k"}, body, {.ack = ack})).status(),
+          store->Get("k", Freshness::AtLeast(future)).status(),
+          Queue(*store, "q", {.ack = ack}).Push("x")}) {
+      EXPECT_FALSE(status.ok());
+    }
+    // One call that ignored default_timeout would take five seconds.
+    EXPECT_LT(std::chrono::steady_clock::now() - begun, 5s);
+  }
+  group.Resume(group.replicas()[1]);
 }
 
 #undef EXPECT_WAITS

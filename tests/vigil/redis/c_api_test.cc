@@ -150,6 +150,15 @@ TEST(OptionLines, ReachEveryKindOfOption) {
   EXPECT_EQ(options.security.tls->key_file, "key.pem");
 }
 
+TEST(OptionLines, TakeoverAfterSelectsTheAvailableModeUnlessALineNamesTheMode) {
+  EXPECT_EQ(ParseOptionLines("takeover_after 3s")->sentinel.failover_mode,
+            FailoverMode::kAvailable);
+  EXPECT_EQ(FormatOptions(*ParseOptionLines("takeover_after 5s")),
+            FormatOptions(*ParseOptionLines("failover_mode available")));
+  EXPECT_THAT(ParseOptionLines("failover_mode strict\ntakeover_after 3s")->Validate().ToString(),
+              testing::HasSubstr("only if sentinel.failover_mode is available"));
+}
+
 TEST(OptionLines, GiveClientsTheirSecrets) {
   const auto clients =
       ParseOptionLines("read_only_secret a\nread_write_secret b\nadmin_secret c")->security.clients;

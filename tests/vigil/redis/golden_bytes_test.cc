@@ -43,10 +43,10 @@ TEST(GoldenBytes, OfAForwardedJob) {
   ASSERT_FALSE(user->Apply(SplitAtSpaces("~k* +@all")));
   port.job.context.user = user;
   const auto watch = [&](Transaction& data) {
-    port.job.queue.Watch(data.Watch("w", {3}));
+    port.job.queue.Watch(WatchKey(data, {"w", {3}}));
     return absl::OkStatus();
   };
-  ASSERT_TRUE(port.node->Transact({}, watch, {.all_keys = true}).ok());
+  ASSERT_TRUE(port.node->Update({}, watch, {.all_keys = true}).ok());
 
   std::string request;
   const auto serve = [&](Transaction& data, auto, std::string_view bytes) {

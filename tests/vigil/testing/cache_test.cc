@@ -429,6 +429,7 @@ TEST(CacheInAGroup, AValueThatWasLoadedInAnEarlierEpochIsNotStored) {
 TEST(CacheInAGroup, WithoutQuorumAcksAnInvalidationWaitsForTheDefaultAck) {
   Group group(2, InMemory([](Options& o) {
                 o.autopilot.emplace();
+                o.sentinel.failover_mode = FailoverMode::kAvailable;
                 o.sentinel.takeover_after = absl::Seconds(10);
               }));
   Client& client = group.Connect();

@@ -60,7 +60,7 @@ TEST(TestGroup, MembersWithoutADiskGiveUpTheirVotesWhenTheyClose) {
 
 TEST(TestGroup, AMasterInAMinorityLosesItsClientsAndItsWrites) {
   Group group(5);
-  Client& client = group.Connect({.timeout = kLong});
+  Client& client = group.Connect({.default_timeout = kLong});
   const int first = group.master();
   group.Partition({first, group.replicas()[0]});
   EXPECT_TRUE(client.Set("k", "kept", kSafely).ok());

@@ -34,7 +34,7 @@ absl::Status CountThrice(Transaction& t) {
 
 TEST(ClientUpdates, AreSerialAndAppliedOnceOverKillsAndAWatchSeesThemWhole) {
   Group group;
-  const ClientOptions options{.timeout = kPatience, .default_ack = Ack::kQuorum};
+  const ClientOptions options{.default_timeout = kPatience, .default_ack = Ack::kQuorum};
   Client& client = group.Connect(options);
   ASSERT_TRUE(client.Write(Batch().Set("a", "0").Set("b", "0"), {.timeout = kPatience}).ok());
   std::atomic<int> applied = 0;

@@ -25,8 +25,9 @@ auto Sharing(Function function) {
 }  // namespace
 
 Deferred<Value> Async::Get(std::string_view key, const ReadOptions& options) {
-  return Defer<Value>(
-      *this, {.kind = internal::Command::Kind::kRead, .rule = "string.get", .key = {key, options}});
+  return Defer<Value>(*this, {.kind = internal::Command::Kind::kRead,
+                              .rule = "string.get",
+                              .key = {key, {options.database}}});
 }
 
 Deferred<SetResult> Async::Set(std::string_view key, std::string_view value,

@@ -3,6 +3,7 @@
 #include <array>
 
 #include "vigil/internal/api/handle_call.h"
+#include "vigil/internal/hooks.h"
 
 namespace vigil {
 namespace {
@@ -65,11 +66,10 @@ WriteOf<Target, double> HashHandle<Target>::IncrementFloat(std::string_view fiel
   return WriteCall(*this, "hash.increment_float", options, field, delta);
 }
 
-template <typename Target>
-WriteOf<Target, std::string> HashHandle<Target>::IncrementDecimal(std::string_view field,
-                                                                  std::string_view delta,
-                                                                  const AckOptions& options) const {
-  return WriteCall(*this, "hash.increment_decimal", options, field, delta);
+absl::StatusOr<WriteResult<std::string>> IncrementDecimal(const HashHandle<>& hash,
+                                                          std::string_view field,
+                                                          std::string_view delta) {
+  return WriteCall(hash, "hash.increment_decimal", AckOptions(), field, delta);
 }
 
 template <typename Target>

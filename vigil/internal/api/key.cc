@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "vigil/internal/api/handle_call.h"
+#include "vigil/internal/hooks.h"
 
 namespace vigil {
 namespace {
@@ -71,16 +72,14 @@ WriteOf<Target, std::string> KeyHandle<Target>::GetAndExpireAt(absl::Time at,
       .OrNotFound();
 }
 
-template <typename Target>
-WriteOf<Target, std::string> KeyHandle<Target>::IncrementDecimal(std::string_view delta,
-                                                                 const AckOptions& options) const {
-  return WriteCall(*this, "string.increment_decimal", options, delta);
+absl::StatusOr<WriteResult<std::string>> IncrementDecimal(const KeyHandle<>& key,
+                                                          std::string_view delta) {
+  return WriteCall(key, "string.increment_decimal", AckOptions(), delta);
 }
 
-template <typename Target>
-ReadOf<Target, CommonSubsequence> KeyHandle<Target>::LongestCommonSubsequence(
-    std::string_view other_key) const {
-  return ReadCall(*this, {"string.common_subsequence", {&other_key, 1}});
+absl::StatusOr<CommonSubsequence> LongestCommonSubsequence(const KeyHandle<>& key,
+                                                           std::string_view other_key) {
+  return ReadCall(key, {"string.common_subsequence", {&other_key, 1}});
 }
 
 template class KeyHandle<WriteCommands>;

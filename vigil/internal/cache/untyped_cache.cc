@@ -58,8 +58,7 @@ absl::Status InvalidateIn(Transaction& transaction, std::string_view name, const
   ack = internal::Resolve(ack, internal::WithInSync(Ack::kQuorum));
   Outcome outcome;
   return internal::Access::Execute(
-      transaction,
-      {.rule = "cache.invalidate", .key = key, .ack = ack, .timeout = WriteOptions().timeout},
+      transaction, {.rule = "cache.invalidate", .key = key, .ack = ack, .timeout = kDefaultTimeout},
       outcome);
 }
 
@@ -208,7 +207,11 @@ UntypedCache::UntypedCache(Store* store, const std::shared_ptr<CacheService>& se
   const absl::StatusOr<std::shared_ptr<NamedCache>> cache = service->Register(name);
   handle->valid = cache.status();
   if (!cache.ok()) return;
-  handle->ref = std::make_shared<const CacheRef>(CacheRef{service, *cache, options});
+  CacheRef ref{service, *cache, options};
+  // A CacheNode has no store, and no default_timeout of its own.
+  ref.options.timeout = store != nullptr ? Access::Resolve(*store, options.timeout)
+                                         : Resolve(options.timeout, absl::Seconds(5));
+  handle->ref = std::make_shared<const CacheRef>(std::move(ref));
   handle->data = service->backend().data();
 }
 

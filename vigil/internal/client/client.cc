@@ -24,9 +24,9 @@ using MembersChange = admin::ChangeMembersRequest::Kind;
 class ClientImpl final : public Client {
  public:
   ClientImpl(std::unique_ptr<ClientParts> parts, const ClientOptions& options)
-      : Client(options.default_ack),
+      : Client(options.default_ack, options.default_timeout),
         parts_(parts.release()),
-        timeout_(options.timeout),
+        timeout_(options.default_timeout),
         exit_hook_([closed = parts_] { closed->Halt(); }, timeout_) {}
   ~ClientImpl() override {
     if (guard_.forked()) return;
@@ -46,8 +46,9 @@ class ClientImpl final : public Client {
   }
   absl::StatusOr<FreshValue> Get(std::string_view key, const Freshness& freshness,
                                  const ReadOptions& options, Duration timeout) const override {
-    auto reply = Call({.or_any = true},
-                      admin::GetRequest{std::string(key), options.database, freshness}, timeout);
+    auto reply =
+        Call({.or_any = true}, admin::GetRequest{std::string(key), options.database, freshness},
+             internal::Resolve(timeout, timeout_));
     if (!reply.ok()) return reply.status();
     return FreshValue{std::move(reply->value), reply->point};
   }
@@ -296,7 +297,8 @@ absl::StatusOr<std::unique_ptr<Client>> ConnectOver(ClientNetwork network,
   auto parts = std::make_unique<ClientParts>(options, std::move(network));
   absl::Status started = parts->poller().Start();
   if (started.ok() && wait > absl::ZeroDuration())
-    started = parts->poller().AwaitAnswer(SystemClock().Mono() + wait);
+    started = parts->poller().AwaitAnswer(SystemClock().Mono() +
+                                          internal::Resolve(wait, options.default_timeout));
   if (!started.ok()) return started;
   return std::make_unique<ClientImpl>(std::move(parts), options);
 }

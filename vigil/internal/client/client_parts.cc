@@ -59,7 +59,7 @@ ClientNetwork MakeGrpcClientNetwork(const std::shared_ptr<ClientRuntime>& runtim
 }
 
 ClientParts::ClientParts(const ClientOptions& options, ClientNetwork network)
-    : timeout_(options.timeout),
+    : timeout_(options.default_timeout),
       network_(std::move(network)),
       forwarder_(std::make_shared<Forwarder>(MakeForwarderOptions(), *network_.to_master,
                                              /*replica=*/nullptr, /*own_server=*/nullptr, clock_)),
@@ -133,7 +133,8 @@ absl::StatusOr<Outcome> ClientParts::Read(const Command& command) {
   return outcome;
 }
 
-AsyncOperation ClientParts::BeginWrite(const Command& command, Forwarder::Done done) {
+AsyncOperation ClientParts::BeginWrite(Command command, Forwarder::Done done) {
+  command.timeout = internal::Resolve(command.timeout, timeout_);
   absl::Status valid = CheckTimeout(command.timeout);
   if (const uint64_t most = poller_.command_bytes_max(); most != 0 && BytesOf(command) > most) {
     valid.Update(engine::TooLargeError(
@@ -163,6 +164,7 @@ absl::StatusOr<Outcome> ClientParts::Write(const Command& command) {
 
 absl::StatusOr<Receipt> ClientParts::Update(Items<KeyName> keys, Transaction::Body body,
                                             TransactOptions options) {
+  options.timeout = internal::Resolve(options.timeout, timeout_);
   if (absl::Status s = CheckTimeout(options.timeout); !s.ok()) return s;
   options.ack = AckOf(options, async_.Resolve(Ack::kDefault));
   if (absl::Status s = CheckTransactOptions(options); !s.ok()) return s;

@@ -53,8 +53,6 @@ class RemoteTransaction final : public RunningTransaction {
     return Refuse<std::string>();
   }
   uint64_t KeyCount(const ReadOptions&) override { return Refuse<uint64_t>(); }
-  WatchedKey Watch(std::string_view, const ReadOptions&) override { return Refuse<WatchedKey>(); }
-  bool Changed(const WatchedKey&) override { return Refuse<bool>(); }
 
  private:
   struct Fetched {

@@ -62,7 +62,7 @@ struct WitnessParts {
 };
 
 // Implements Witness. It does not use its parts in a forked child, and closes them at exit().
-class WitnessImpl final : public Witness {
+class WitnessImpl final : public HookedWitness {
  public:
   explicit WitnessImpl(std::unique_ptr<WitnessParts> parts)
       : parts_(parts.release()),

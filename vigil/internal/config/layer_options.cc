@@ -126,7 +126,7 @@ sentinel::Options MakeSentinelOptions(const Options& options,
   to.fast_fail = options.sentinel.fast_fail;
   to.unclean_election_after =
       options.sentinel.unclean_election_after.value_or(absl::InfiniteDuration());
-  to.takeover_after = options.sentinel.takeover_after.value_or(absl::InfiniteDuration());
+  to.takeover_after = TakeoverAfter(options.sentinel);
   to.seed = RandomFromSystem();
   return to;
 }

@@ -75,6 +75,12 @@ size_t CommandBytesMax(const engine::WriteLimits& limits);
 // max_value_bytes, because the data may have been written when those limits were higher.
 size_t MastersMessageBytesMax();
 
+// Returns takeover_after or its default. The result is infinite in the strict mode.
+inline absl::Duration TakeoverAfter(const SentinelOptions& options) {
+  if (options.failover_mode == FailoverMode::kStrict) return absl::InfiniteDuration();
+  return options.takeover_after.value_or(absl::Seconds(5));
+}
+
 }  // namespace vigil
 
 #endif  // VIGIL_INTERNAL_CONFIG_LAYER_OPTIONS_H_

@@ -29,8 +29,9 @@ OptionTexts FormatOptions(const Options& options) {
   Options shown = options;  // In this copy, unset options are replaced by their effective defaults.
   shown.eviction = options.eviction_policy();
   shown.isolation_timeout = MakeReplicationOptions(options).isolation_timeout;
-  for (auto* never : {&shown.sentinel.unclean_election_after, &shown.sentinel.takeover_after})
-    *never = never->value_or(absl::InfiniteDuration());
+  shown.sentinel.unclean_election_after =
+      options.sentinel.unclean_election_after.value_or(absl::InfiniteDuration());
+  shown.sentinel.takeover_after = TakeoverAfter(options.sentinel);
   OptionChanges unused;
   OptionTexts texts;
   ForEachOption(shown, unused,

@@ -241,8 +241,8 @@ absl::Status ClientOptions::Validate() const {
              absl::StrCat(addresses.size(), " addresses"), "1 to 64 addresses");
   for (const std::string& address : addresses) check.Address("addresses[]", address);
   if (!group.empty()) check.Name("group", group);
-  check.That(timeout > absl::ZeroDuration(), "timeout", absl::FormatDuration(timeout),
-             "more than 0");
+  check.That(default_timeout > absl::ZeroDuration(), "default_timeout",
+             absl::FormatDuration(default_timeout), "more than 0");
   check.That(default_ack != Ack::kDefault, "default_ack", "kDefault", "any other Ack");
   return check.status();
 }
@@ -261,9 +261,12 @@ absl::Status ValidateInGroupOf(int members, Options options) {
   for (const auto& [name, procedure] : options.procedures) {
     check.That(procedure != nullptr, absl::StrCat("procedures[", name, "]"), "empty", "a function");
   }
-  if (options.sentinel.takeover_after) {
-    check.That(options.autopilot && !IsQuorum(options.default_ack), "sentinel.takeover_after",
-               "set", "only with autopilot, and a default_ack that is no quorum");
+  if (options.sentinel.failover_mode == FailoverMode::kAvailable) {
+    check.That(options.autopilot && !IsQuorum(options.default_ack), "sentinel.failover_mode",
+               "available", "only with autopilot, and a default_ack that is no quorum");
+  } else {
+    check.That(!options.sentinel.takeover_after, "sentinel.takeover_after", "set",
+               "only if sentinel.failover_mode is available");
   }
   OptionChanges unused;
   ForEachOption(

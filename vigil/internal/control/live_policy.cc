@@ -46,7 +46,8 @@ std::pair<size_t, bool> InForce(const Policy& own, const Policy& group) {
 }  // namespace
 
 Policy PolicyOf(const Options& options, const Options& opened) {
-  return {.mode = options.sentinel.takeover_after ? Mode::kAvailable : Mode::kStrict,
+  return {.mode = options.sentinel.failover_mode == FailoverMode::kAvailable ? Mode::kAvailable
+                                                                             : Mode::kStrict,
           .max_memory = {BytesIn(options), BytesIn(opened)},
           .spared = {SparedIn(options), SparedIn(opened)},
           .limits = ToLimits(options)};
@@ -161,7 +162,7 @@ std::string LivePolicy::ModeWarning() const {
   return absl::StrCat(
       "this node asks for the ", own_.mode == Mode::kStrict ? "strict" : "available",
       " mode, which begins when all members ask for it (write-ack in vigil-server, else "
-      "sentinel.takeover_after). Until then the group ",
+      "sentinel.failover_mode). Until then the group ",
       own_.mode == Mode::kStrict ? "refuses quorum writes" : "needs a majority for a failover");
 }
 

@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
 #include "engine/base/sprintf.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/internal/metrics/status_table.h"
 #include "vigil/metrics.h"
 

@@ -64,7 +64,7 @@ class AsyncImpl final : public HookedAsync {
     auto permit = commands_.acks()->AcquirePermit();
     if (!permit.ok()) return OperationOf(permit.status());
     return OperationOf(
-        reader_, reader_->Begin(freshness, std::move(read), timeout,
+        reader_, reader_->Begin(freshness, std::move(read), commands_.Resolve(timeout),
                                 commands_.acks()->Answering(*std::move(permit), std::move(done))));
   }
 

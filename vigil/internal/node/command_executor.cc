@@ -32,6 +32,8 @@ CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
                                         options.max_async_operations)),
       turns_(std::make_shared<TurnWaiter>(engine_, *acks_, clock_)),
       server_(engine_, replicator_, writer_, ports.clock, options.forwarder.core.writes_max) {
+  if (absl::AbsDuration(options.default_timeout - kDefaultTimeout) > absl::Microseconds(1))
+    default_timeout_ = options.default_timeout;
   acks_->AlsoRun([turns = turns_] { return turns->Run(); });
 }
 
@@ -48,6 +50,7 @@ CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
 absl::Status CommandExecutor::Execute(const Command& command, Outcome& outcome) {
   if (command.wait > absl::ZeroDuration()) return AwaitElement(command, outcome);
   if (command.kind == Command::Kind::kRead) return Read(command, outcome);
+  if (NeedsDefault(command.timeout)) return ExecuteWithDefaultTimeout(command, outcome);
   if (forwarder_->has_predecessors()) {
     return AwaitOrForward(command, ApplyInOrder(command, {.on_full = OnFull::kWait}, outcome),
                           outcome);
@@ -55,6 +58,11 @@ absl::Status CommandExecutor::Execute(const Command& command, Outcome& outcome) 
   return writer_.Execute(command, outcome, [&](absl::StatusOr<Written>* written) {
     return AwaitOrForward(command, std::move(*written), outcome);
   });
+}
+
+[[gnu::noinline]] absl::Status CommandExecutor::ExecuteWithDefaultTimeout(const Command& command,
+                                                                          Outcome& outcome) {
+  return Execute(WithDefaultTimeout(command), outcome);
 }
 
 absl::Status CommandExecutor::AwaitOrForward(const Command& command,
@@ -110,6 +118,8 @@ absl::StatusOr<Receipt> CommandExecutor::AwaitAck(Written& written) {
 
 AsyncOperation CommandExecutor::Begin(const Command& command, Async::Done<Outcome> done,
                                       AckDelivery delivery) {
+  if (NeedsDefault(command.timeout))
+    return Begin(WithDefaultTimeout(command), std::move(done), delivery);
   if (forwarder_->draining()) {
     return OperationOf(absl::CancelledError("the node is being destroyed; nothing was applied"));
   }

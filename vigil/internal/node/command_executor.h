@@ -54,6 +54,7 @@ class CommandExecutor {
     ForwarderOptions forwarder;
     size_t max_async_operations = 0;
     Ack default_ack = Ack::kMemory;
+    absl::Duration default_timeout = kDefaultTimeout;
   };
   CommandExecutor(const Ports& ports, const Options& options);
 
@@ -99,6 +100,9 @@ class CommandExecutor {
 
   // These methods expose the steps of Execute() to the class Transactions.
   Ack default_ack() const { return default_ack_; }
+  absl::Duration Resolve(absl::Duration timeout) const {
+    return NeedsDefault(timeout) ? *default_timeout_ : timeout;
+  }
   Writer& writer() { return writer_; }
   // Returns the WriteMode::gate for the calling thread's next write. Returns nullopt if the write
   // must be forwarded, because it would overtake an earlier write of the thread.
@@ -109,6 +113,14 @@ class CommandExecutor {
   absl::Status NotMaster() const { return port_.NotMaster(); }
 
  private:
+  bool NeedsDefault(const absl::Duration& timeout) const {
+    return default_timeout_ && timeout == kDefaultTimeout;
+  }
+  Command WithDefaultTimeout(Command command) const {
+    command.timeout = *default_timeout_;
+    return command;
+  }
+  absl::Status ExecuteWithDefaultTimeout(const Command& command, Outcome& outcome);
   std::optional<uint64_t> GateAfterPredecessor() const;
   // Like Writer::Apply(), but obeys GateForThisThread().
   absl::StatusOr<Written> ApplyInOrder(const Command& command, WriteMode mode, Outcome& outcome);
@@ -123,6 +135,8 @@ class CommandExecutor {
   replication::Replicator& replicator_;
   const Clock& clock_;
   const Ack default_ack_;
+  // Not set if kDefaultTimeout is as long as the node's default. That saves a copy of each command.
+  std::optional<absl::Duration> default_timeout_;
   const DataPresence& presence_;
   ReplicatorPort port_;
   Writer writer_;

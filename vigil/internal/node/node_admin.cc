@@ -110,11 +110,11 @@ absl::StatusOr<CheckReport> NodeAdminImpl::Check(const TaskOptions& options) {
 absl::Status NodeAdminImpl::TakeOver(Duration timeout) {
   if (guard_.refuses()) return guard_.Refusal();
   const replication::Configuration group = parts_.replicator->view().configuration;
-  if (!parts_.options.sentinel.takeover_after ||
+  if (parts_.options.sentinel.failover_mode == FailoverMode::kStrict ||
       (group.policy && !group.Is(replication::Mode::kAvailable))) {
     return absl::FailedPreconditionError(
-        "a takeover needs the available mode, for which all members must have "
-        "sentinel.takeover_after; use Failover or Recover");
+        "a takeover needs the available mode, which all members must request by "
+        "sentinel.failover_mode; use Failover or Recover");
   }
   return parts_.monitor->TakeOver(DeadlineIn(timeout));
 }

@@ -298,19 +298,6 @@ absl::StatusOr<absl::Duration> NodeImpl::TimeToLive(std::string_view key,
   return std::max(info->expires_at - now, absl::ZeroDuration());
 }
 
-absl::StatusOr<bool> Node::Touch(std::string_view key, const ReadOptions& options) const {
-  const NodeImpl& self = NodeImpl::Of(*this);
-  if (self.guard_.refuses()) return self.guard_.Refusal();
-  const bool had_data = self.HasData();
-  if (!had_data && self.parts_->presence->loads_from_source()) return self.NoData();
-  if (self.HasDatabase(options) && self.parts_->engine->Touch(key, options.database)) {
-    self.NoteRead(key, options);
-    return true;
-  }
-  if (!self.SawAll(had_data)) return self.NoData();
-  return false;
-}
-
 absl::StatusOr<ScanPage> Node::Scan(const ScanOptions& options) const {
   const NodeImpl& self = NodeImpl::Of(*this);
   if (self.guard_.refuses()) return self.guard_.Refusal();
@@ -374,7 +361,7 @@ absl::StatusOr<ReadPoint> Node::Read(const Freshness& freshness, const std::func
                                      Duration timeout) const {
   const NodeImpl& self = NodeImpl::Of(*this);
   if (self.guard_.refuses()) return self.guard_.Refusal();
-  return self.parts_->reader->Read(freshness, read, timeout);
+  return self.parts_->reader->Read(freshness, read, internal::Access::Resolve(self, timeout));
 }
 
 absl::StatusOr<FreshValue> Node::Get(std::string_view key, const Freshness& freshness,
@@ -397,26 +384,11 @@ absl::Status Node::Scan(const ScanOptions& options, const PageVisitor& visit) co
 
 // --- Writes
 
-absl::StatusOr<TransactResult> Node::Transact(Items<KeyName> keys, Transaction::Body body,
-                                              const TransactOptions& options) {
-  const absl::StatusOr<CommitResult> result =
-      NodeImpl::Of(*this).TransactInLoop(keys, body, options,
-                                         /*manual_flush=*/false);
-  if (!result.ok()) return result.status();
-  return TransactResult{result->receipt, result->changed, result->pending, result->ack};
-}
-
 absl::StatusOr<Subscription> NodeImpl::RegisterProcedure(std::string_view name,
                                                          Procedure procedure) {
   if (guard_.refuses()) return guard_.Refusal();
   return OfThisProcess(
       parts_->commands->writer().procedures().Register(name, std::move(procedure)));
-}
-
-int Node::CountReplicas(const LogPosition& write) const {
-  const NodeImpl& self = NodeImpl::Of(*this);
-  if (self.guard_.refuses()) return 0;
-  return self.parts_->commands->writer().CountReplicas(write);
 }
 
 absl::Status Node::PersistLog() {

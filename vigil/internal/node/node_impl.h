@@ -58,7 +58,8 @@ class NodeImpl final : public HookedNode {
                                                          const NodeOwner& owner);
 
   NodeImpl(const Options& options, const Clock* clock, const NodeOwner* owner)
-      : HookedNode(options.default_ack), parts_(new NodeParts(options, clock, owner)) {}
+      : HookedNode(options.default_ack, options.default_timeout),
+        parts_(new NodeParts(options, clock, owner)) {}
   // Returns after close_timeout at the latest.
   ~NodeImpl() override;
   // Runs the destructor, except in a forked child and during exit().
@@ -92,9 +93,9 @@ class NodeImpl final : public HookedNode {
     if (guard_.refuses()) return guard_.Refusal();
     return parts_->transactions->Update(keys, body, options);
   }
-  absl::StatusOr<CommitResult> TransactInLoop(Items<KeyName> keys, Transaction::Body body,
-                                              const TransactOptions& options,
-                                              bool manual_flush) override {
+  absl::StatusOr<CommitResult> Transact(Items<KeyName> keys, Transaction::Body body,
+                                        const TransactOptions& options,
+                                        bool manual_flush) override {
     if (guard_.refuses()) return guard_.Refusal();
     return parts_->transactions->Transact(keys, body, options, manual_flush);
   }
@@ -104,6 +105,9 @@ class NodeImpl final : public HookedNode {
     options.all_keys = true;
     return parts_->transactions->Update({}, body, options,
                                         /*from_source=*/true);
+  }
+  int CountReplicas(const LogPosition& write) const override {
+    return guard_.refuses() ? 0 : parts_->commands->writer().CountReplicas(write);
   }
   void SuspendWrites(std::string reason) override {
     if (!guard_.refuses()) parts_->commands->Suspend(std::move(reason));
@@ -180,7 +184,7 @@ class NodeImpl final : public HookedNode {
     return parts_->engine->HasDatabase(options.database);
   }
   void NoteRead(std::string_view key, const ReadOptions& options) const {
-    parts_->commands->recent_reads().Note({key, options});
+    parts_->commands->recent_reads().Note({key, {options.database}});
   }
   bool HasData() const { return parts_->presence->HasData(); }
   absl::Status NotFound(bool had_data) const { return parts_->presence->NotFound(had_data); }

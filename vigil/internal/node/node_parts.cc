@@ -52,7 +52,8 @@ CommandExecutor::Options MakeCommandOptions(const Options& options, const engine
                     .command_bytes_max = [&engine] { return CommandBytesMax(engine.limits()); },
                     .core = {.writes_max = forwarded_max, .bytes_max = ForwardedBytesMax(options)}},
       .max_async_operations = options.max_async_operations,
-      .default_ack = options.default_ack};
+      .default_ack = options.default_ack,
+      .default_timeout = options.default_timeout};
 }
 
 // Returns the route to the master, or nullopt if no master is ready. The route may lead to this

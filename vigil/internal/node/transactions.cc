@@ -170,8 +170,9 @@ absl::StatusOr<Receipt> Transactions::Update(absl::Span<const KeyName> keys, Tra
     if (absl::Status s = RunReadOnly(call); !s.ok()) return s;
     return Receipt{};
   }
-  const MonoTime deadline = ports_.clock.Mono() + options.timeout;
-  absl::StatusOr<Written> written = RunOnMaster(call, options.timeout, OnFull::kWait);
+  call.options.timeout = ports_.commands.Resolve(options.timeout);
+  const MonoTime deadline = ports_.clock.Mono() + call.options.timeout;
+  absl::StatusOr<Written> written = RunOnMaster(call, call.options.timeout, OnFull::kWait);
   if (!from_source && ports_.commands.forwarder().Takes(written.status(), options.timeout))
     return RunOnReplica(call, deadline);
   if (!written.ok()) return written.status();
@@ -346,9 +347,11 @@ class Transactions::AsyncUpdate final : public Cancellable,
 };
 
 AsyncOperation Transactions::Begin(HookedAsync& async, absl::Span<const KeyName> keys,
-                                   Async::Body body, const TransactOptions& options,
+                                   Async::Body body, const TransactOptions& given,
                                    Async::Done<Receipt> done) {
   CommandExecutor& commands = ports_.commands;
+  TransactOptions options = given;
+  options.timeout = commands.Resolve(given.timeout);
   const auto update =
       std::make_shared<AsyncUpdate>(*this, async, keys, std::move(body), options, std::move(done));
   auto permit = commands.acks()->AcquirePermit();

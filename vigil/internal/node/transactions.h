@@ -1,4 +1,4 @@
-// Transactions: implements Node::Transact, Node::Update and Async::Update. The *body* is the
+// Transactions: implements HookedNode::Transact, Node::Update and Async::Update. The *body* is the
 // application's function that reads and writes.
 //
 //   read_only ─────▶ the body, on this node's data
@@ -37,7 +37,7 @@ class Transactions {
 
   explicit Transactions(const Ports& ports) : ports_(ports) {}
 
-  // These implement Node::Transact and Node::Update. With `manual_flush`, the caller flushes the
+  // These implement HookedNode::Transact and Update. With `manual_flush`, the caller flushes the
   // log itself. `from_source` marks writes that this node copies from an external Redis server. See
   // hooks.h for both.
   absl::StatusOr<CommitResult> Transact(absl::Span<const KeyName> keys, Transaction::Body body,

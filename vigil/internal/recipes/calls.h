@@ -35,10 +35,11 @@ inline absl::Status InvalidOption(const std::string& option, const std::string& 
   return absl::InvalidArgumentError(option + " is " + value + "; allowed: " + allowed);
 }
 
-// Returns `options` with `ack` resolved to the Ack that the recipe's writes on `target` wait for.
+// Returns `options` with the Ack and the time-out that the recipe's writes on `target` get.
 template <typename Options>
-Options WithResolvedAck(const WriteCommands& target, Options options) {
+Options WithDefaultsOf(const WriteCommands& target, Options options) {
   options.ack = internal::Access::Resolve(target, options.ack, internal::kRecipeAck);
+  options.timeout = internal::Access::Resolve(target, options.timeout);
   return options;
 }
 

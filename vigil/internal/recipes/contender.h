@@ -26,7 +26,7 @@
 namespace vigil::recipes {
 
 // Builds the commands that engine/types/recipes/lock.cc executes.
-// REQUIRES: options.ack has been resolved by WithResolvedAck().
+// REQUIRES: options.ack has been resolved by WithDefaultsOf().
 struct LockCommands {
   SharedCommand Renew(uint64_t grant) const { return Make({.rule = "lock.renew"}, grant); }
   SharedCommand Release(uint64_t caller, uint64_t grant, absl::Duration timeout) const {

@@ -96,7 +96,7 @@ absl::StatusOr<std::shared_ptr<Contender>> NewContender(Store& store, LockComman
   if (options.ttl < absl::Milliseconds(100) || options.ttl > absl::Hours(24))
     return InvalidOption("ttl", absl::FormatDuration(options.ttl), "100ms to 24h");
   if (options.holder.size() > 256) return InvalidOption("holder", "too long", "up to 256 bytes");
-  options = WithResolvedAck(store, options);
+  options = WithDefaultsOf(store, options);
   if (!IsQuorum(options.ack))
     return InvalidOption("ack", "one that a failover can lose", "kQuorum, kQuorumDurable");
   if (options.timeout <= absl::ZeroDuration())
@@ -161,13 +161,13 @@ Deferred<RemoteLock::Grant> RemoteLock::Acquire(Duration wait) const {
 }
 
 Deferred<bool> RemoteLock::Renew(const Ticket& ticket) const {
-  const recipes::LockCommands commands{name_, recipes::WithResolvedAck(*store_, options_)};
+  const recipes::LockCommands commands{name_, recipes::WithDefaultsOf(*store_, options_)};
   return recipes::OneCall<bool>{commands.Renew(ticket.grant), &internal::Outcome::As<bool>}.Defer(
       store_);
 }
 
 Deferred<bool> RemoteLock::Release(const Ticket& ticket) const {
-  const recipes::LockCommands commands{name_, recipes::WithResolvedAck(*store_, options_)};
+  const recipes::LockCommands commands{name_, recipes::WithDefaultsOf(*store_, options_)};
   return recipes::OneCall<bool>{commands.Release(ticket.caller, ticket.grant, options_.timeout),
                                 &internal::Outcome::As<bool>}
       .Defer(store_);

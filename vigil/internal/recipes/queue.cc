@@ -153,11 +153,11 @@ absl::Status WorkOn(const recipes::Popper& popper, const Queue::Handler& handler
 Queue::Queue(StoreOrTransaction target, std::string_view name, const QueueOptions& options)
     : target_(target),
       commands_(std::make_shared<QueueCommands>(
-          name, recipes::WithResolvedAck(target.commands(), options))) {}
+          name, recipes::WithDefaultsOf(target.commands(), options))) {}
 
 Queue Queue::In(Transaction& transaction) const {
   QueueOptions options = commands_->options;
-  options.timeout = QueueOptions().timeout;  // The transaction's own timeout applies instead.
+  options.timeout = kDefaultTimeout;  // The transaction's own timeout applies instead.
   return Queue(transaction, commands_->name, options);
 }
 

@@ -25,7 +25,7 @@ auto TupleMembers(MaybeConst<Job> auto& s) { return std::tie(s.data, s.id, s.att
 namespace vigil::recipes {
 
 struct QueueCommands {
-  // REQUIRES: given.ack has been resolved by WithResolvedAck().
+  // REQUIRES: given.ack has been resolved by WithDefaultsOf().
   QueueCommands(std::string_view queue, const QueueOptions& given);
 
   // REQUIRES: `push` has an id.

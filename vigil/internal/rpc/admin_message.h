@@ -249,7 +249,7 @@ struct DryRunRequest {
 
 inline absl::Status NotForClients() {
   return absl::FailedPreconditionError(
-      "a client's transaction cannot use whole databases or Watch; nothing was applied. Call a "
+      "a client's transaction cannot use whole databases; nothing was applied. Call a "
       "procedure instead");
 }
 

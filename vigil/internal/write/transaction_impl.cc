@@ -36,10 +36,11 @@ std::optional<ValueView> RunningTransaction::Get(std::string_view key, const Rea
 }
 
 absl::Status RunningTransaction::Adopt(const Command& command) {
-  if (command.timeout != timeout_ && command.timeout != WriteOptions().timeout) {
+  if (command.timeout != kDefaultTimeout && command.timeout != timeout_) {
     return absl::InvalidArgumentError(
         absl::StrCat("timeout is ", absl::FormatDuration(command.timeout),
-                     " in a write of a transaction whose own is ", absl::FormatDuration(timeout_),
+                     " in a write of a transaction whose own is ",
+                     timeout_ == kDefaultTimeout ? "the default" : absl::FormatDuration(timeout_),
                      "; nothing was applied. Set TransactOptions::timeout instead"));
   }
   ack_ = internal::AckForBoth(ack_, command.ack);
@@ -98,19 +99,16 @@ uint64_t TransactionImpl::KeyCount(const ReadOptions& options) {
   return Has(options.database) ? engine_.KeyCount(options.database) : 0;
 }
 
-WatchedKey TransactionImpl::Watch(std::string_view key, const ReadOptions& options) {
-  WatchedKey watched;
-  if (!Has(options.database)) return watched;
-  watched.name_ = key;
-  watched.database_ = options.database;
-  watched.seen_ = std::make_shared<engine::KeyWatch>(engine_.Watch(key, options.database));
-  return watched;
+WatchedKey TransactionImpl::Watch(const KeyName& key) {
+  if (!Has(key.database)) return {};
+  return {std::string(key.name), key.database,
+          std::make_shared<engine::KeyWatch>(engine_.Watch(key.name, key.database))};
 }
 
 bool TransactionImpl::Changed(const WatchedKey& watched) {
-  if (watched.seen_ == nullptr || !Has(watched.database_)) return true;
-  return engine_.Changed(watched.name_, watched.database_,
-                         *static_cast<const engine::KeyWatch*>(watched.seen_.get()));
+  if (watched.seen == nullptr || !Has(watched.database)) return true;
+  return engine_.Changed(watched.name, watched.database,
+                         *static_cast<const engine::KeyWatch*>(watched.seen.get()));
 }
 
 absl::Status TransactionImpl::ExecuteCommand(const Command& command, Outcome& outcome) {
@@ -130,6 +128,14 @@ std::optional<CommitResult> TransactionImpl::CommitAndContinue() {
 
 [[gnu::flatten]] std::optional<CommitResult> CommitAndContinue(Transaction& transaction) {
   return static_cast<TransactionImpl&>(transaction).CommitAndContinue();
+}
+
+WatchedKey WatchKey(Transaction& transaction, const KeyName& key) {
+  return static_cast<TransactionImpl&>(transaction).Watch(key);
+}
+
+bool HasChanged(Transaction& transaction, const WatchedKey& watched) {
+  return static_cast<TransactionImpl&>(transaction).Changed(watched);
 }
 
 void ReleaseViews(Transaction& transaction) {

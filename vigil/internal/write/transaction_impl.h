@@ -90,8 +90,8 @@ class TransactionImpl final : public RunningTransaction {
   ScanPage Scan(const ScanOptions& options) override;
   std::optional<std::string> RandomKey(const ReadOptions& options) override;
   uint64_t KeyCount(const ReadOptions& options) override;
-  WatchedKey Watch(std::string_view key, const ReadOptions& options) override;
-  bool Changed(const WatchedKey& watched) override;
+  WatchedKey Watch(const KeyName& key);
+  bool Changed(const WatchedKey& watched);
   engine::Transaction& engine() { return engine_; }
   // CommitAndContinue() commits the writes made so far, and lets the body continue (see hooks.h).
   // It returns nullopt unless AllowCommits() was called. `result` holds the fields that are the

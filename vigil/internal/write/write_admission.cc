@@ -135,7 +135,7 @@ absl::StatusOr<Epoch> WriteAdmission::CheckAck(Ack ack, const replication::Write
   if (IsQuorum(ack) && !terms.strict) {
     return absl::InvalidArgumentError(
         "this group lets one node take over, so it cannot keep a quorum Ack; nothing was applied. "
-        "Restart all members without sentinel.takeover_after (vigil-server: with write-ack "
+        "Restart all members with a strict sentinel.failover_mode (vigil-server: with write-ack "
         "quorum)");
   }
   if (!IsQuorum(ack) || !port_.isolated()) return terms.epoch;

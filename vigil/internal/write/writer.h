@@ -111,7 +111,7 @@ class Writer {
   std::optional<engine::Entry> ReadDedupEntry(std::string_view key) const {
     return engine_.ReadDedupEntry(key);
   }
-  // Implements Node::CountReplicas.
+  // Implements HookedNode::CountReplicas.
   int CountReplicas(const LogPosition& receipt) const;
   // gate() returns the current number of the write gate (see the top of this file). master_epoch()
   // returns the epoch in which this node is master, or an empty epoch.

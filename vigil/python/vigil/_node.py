@@ -105,6 +105,7 @@ class Node:
         quorum: int = _DEFAULT,
         fast_fail: bool = _DEFAULT,
         unclean_election_after: _Period = _DEFAULT,
+        failover_mode: str = _DEFAULT,
         takeover_after: _Period = _DEFAULT,
         isolation_timeout: _Period = _DEFAULT,
         refuse_writes_when_isolated: bool = _DEFAULT,

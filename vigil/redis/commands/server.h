@@ -11,6 +11,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/metrics.h"
 #include "vigil/node.h"
 #include "vigil/redis/config/config.h"

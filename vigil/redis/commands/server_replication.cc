@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/concurrency/clock.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/redis/commands/server_state.h"
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/session/blocking_command.h"
@@ -20,10 +21,10 @@ bool IsMaster(const Call& call) {
 
 // Returns the number of replicas that have `write`, including non-voting read replicas, by
 // comparing log indexes. That does not work for a write from an earlier epoch, because a failover
-// may have reused its index. Node::CountReplicas() handles that case, but omits read replicas.
+// may have reused its index. HookedNode::CountReplicas() handles that case, but omits read replicas.
 int64_t CountHolders(const Node& node, const Receipt& write) {
   const NodeStatus status = node.status();
-  if (write.index != 0 && write.epoch != status.role.epoch) return node.CountReplicas(write);
+  if (write.index != 0 && write.epoch != status.role.epoch) return Hooks(node).CountReplicas(write);
   return std::ranges::count_if(status.replicas, [&](const ReplicaStatus& each) {
     return each.linked && !each.syncing && each.match_index >= write.index;
   });
@@ -267,7 +268,7 @@ void Wait(Call& call) {
   if (*wanted <= 0 || !session.may_wait()) return count(call.reply);
   const int replicas = static_cast<int>(std::min<int64_t>(*wanted, 1000));
   const auto on_ack = [&node, write, replicas](Reply& reply) {
-    reply.Integer(std::max(replicas, node.CountReplicas(write)));
+    reply.Integer(std::max(replicas, Hooks(node).CountReplicas(write)));
   };
   const auto poll = [&node, write, replicas]() -> WriteReply {
     const int64_t holders = CountHolders(node, write);

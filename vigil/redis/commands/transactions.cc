@@ -40,11 +40,10 @@ void Watch(Call& call) {
   for (const std::string_view key : call.arguments.subspan(1))
     keys.emplace_back(key, KeyOptions{call.database()});
   const auto watch = [&](Transaction& data) {
-    for (const KeyName& key : keys) state.queue.Watch(data.Watch(key.name, {key.database}));
+    for (const KeyName& key : keys) state.queue.Watch(WatchKey(data, key));
     return absl::OkStatus();
   };
-  if (call.Check(call.service().node()->Transact(keys, watch, {.read_only = true})))
-    call.reply.Ok();
+  if (call.Check(call.service().node()->Update(keys, watch, {.read_only = true}))) call.reply.Ok();
 }
 
 }  // namespace

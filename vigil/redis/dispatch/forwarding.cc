@@ -79,11 +79,11 @@ std::optional<ReadPoint> AddWatched(OwnedRun& job, ForwardedJob& request) {
     for (const WatchedKey& each : watched) {
       const KeyName key = each.key();
       request.watched.emplace_back(key.name, key.database,
-                                   data.Changed(each) ? kNoSuchVersion : VersionIn(data, key));
+                                   HasChanged(data, each) ? kNoSuchVersion : VersionIn(data, key));
     }
     return absl::OkStatus();
   };
-  if (!point.ok() || !node.Transact(job.MakePlan().keys, add, {.read_only = true}).ok())
+  if (!point.ok() || !node.Update(job.MakePlan().keys, add, {.read_only = true}).ok())
     return std::nullopt;
   return *point;
 }

@@ -157,7 +157,7 @@ std::optional<RunResult> RunNow(Context& context, const Plan& plan, const RunMod
   const Reason standby = options.read_only ? Reason::kNone : context.service.refusal();
   absl::StatusOr<CommitResult> result =
       standby == Reason::kNone
-          ? Hooks(node).TransactInLoop(plan.keys, run, options, mode.manual_flush)
+          ? Hooks(node).Transact(plan.keys, run, options, mode.manual_flush)
           : engine::WithReason(standby,
                                absl::FailedPreconditionError("the server takes no writes"));
   if (result.ok()) return RunResult{.applied = *result, .one_write = plan.has_one_write()};
@@ -172,8 +172,8 @@ std::optional<RunResult> RunNow(Context& context, const Plan& plan, const RunMod
     context.refusal = result.status();
     options.read_only = true;
     options.ack = Ack::kMemory;
-    result = Hooks(node).TransactInLoop(plan.keys, run, options,
-                                        /*manual_flush=*/false);
+    result = Hooks(node).Transact(plan.keys, run, options,
+                                  /*manual_flush=*/false);
     if (result.ok()) return RunResult{{}, *result};
   }
   return AgainIfNodeNotShown(run.Failure(result.status(), plan), context,
@@ -265,7 +265,7 @@ void CommandQueue::RunWithin(Context& context, int protocol, size_t reply_bytes_
   results_ = {.first_database = context.database};
   results_.watched_key_changed =
       std::any_of(watched_.begin(), watched_.end(),
-                  [&](const WatchedKey& key) { return context.data->Changed(key); });
+                  [&](const WatchedKey& key) { return HasChanged(*context.data, key); });
   if (watched_key_changed()) return;
   // If a single command's reply exceeds the output limit, the command is still applied and its
   // client is disconnected, as in Redis. If the command were rolled back, one large element would

@@ -1,6 +1,6 @@
 // Runs data commands as a transaction of the node.
 //
-//   Node::Transact, on the session's thread ─▶ applied or refused (the usual case)
+//   HookedNode::Transact, on the session's thread ─▶ applied or refused (the usual case)
 //     ├─ this is a replica that forwards writes ─▶ the master runs the commands (forwarding.h)
 //     ├─ back-pressure, or the master cannot run them ─▶ Node::Update, on a worker thread
 //     └─ writes are refused, but the commands are only kMayWrite ─▶ Transact, read-only
@@ -69,7 +69,7 @@ struct RunMode {
   Ack ack = Ack::kMemory;
   bool forward = false;  // The value of RedisServerOptions::forward_writes.
   // True if the caller will write the log to its file (Node::PersistLog) before it replies, so that
-  // many commands share one write. See HookedNode::TransactInLoop.
+  // many commands share one write. See HookedNode::Transact.
   bool manual_flush = false;
 };
 

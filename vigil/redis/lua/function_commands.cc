@@ -194,8 +194,8 @@ class Functions {
       if (refreshed.ok()) look(catalog_);
       return absl::OkStatus();
     };
-    const auto read = call.service().node()->Transact({rdb::kLibrariesKey}, body,
-                                                      {.read_only = true, .ack = Ack::kMemory});
+    const auto read = call.service().node()->Update({rdb::kLibrariesKey}, body,
+                                                    {.read_only = true, .ack = Ack::kMemory});
     return call.Check(read) && Succeeds(call, refreshed);
   }
 

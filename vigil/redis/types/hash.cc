@@ -7,6 +7,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "engine/base/decimal.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/reason.h"
 #include "vigil/redis/types/arguments.h"
 #include "vigil/redis/types/groups.h"
@@ -59,7 +60,7 @@ void HIncrByFloat(Call& call) {
   const auto delta = ParseDecimal(call[3]);
   if (!delta) return call.reply.Error("ERR value is not a valid float");
   if (std::isinf(*delta)) return call.reply.Error("ERR value is NaN or Infinity");
-  const auto sum = HashOf(call).IncrementDecimal(call[2], call[3]);
+  const auto sum = IncrementDecimal(HashOf(call), call[2], call[3]);
   if (ReasonOf(sum.status()) == Reason::kNotAFloat)
     return call.reply.Error("ERR hash value is not a float");
   if (!call.Check(sum)) return;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "engine/base/string_range.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/types/arguments.h"
@@ -241,7 +242,7 @@ void DecrBy(Call& call) {
 }
 
 void IncrByFloat(Call& call) {
-  const auto sum = call.data().Key(call.Key(1)).IncrementDecimal(call[2]);
+  const auto sum = IncrementDecimal(call.data().Key(call.Key(1)), call[2]);
   if (!call.Check(sum)) return;
   call.Notify(EventClass::kString, "incrbyfloat", call[1]);
   call.reply.Bulk(sum->value);
@@ -330,7 +331,7 @@ void Lcs(Call& call) {
   if (length && indexes) {
     return reply.Error("ERR If you want both the length and indexes, please just use IDX.");
   }
-  auto found = call.data().Key({call[1], {call.database()}}).LongestCommonSubsequence(call[2]);
+  auto found = LongestCommonSubsequence(call.data().Key({call[1], {call.database()}}), call[2]);
   if (!call.Check(found)) return;
   auto& [runs, common] = *found;
   if (length) return reply.Integer(std::ssize(common));

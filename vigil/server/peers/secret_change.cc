@@ -97,7 +97,7 @@ bool SecretChange::AcceptsAnySecret(const MemberStatus& voter,
                                     absl::Duration wait) const {
   ClientOptions client = ClientOf(wanted_);
   client.addresses = {voter.address};
-  client.timeout = wait;
+  client.default_timeout = wait;
   return std::ranges::any_of(secrets, [&](const std::string& secret) {
     client.secret = secret;
     return probe_(client);

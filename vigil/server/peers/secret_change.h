@@ -35,7 +35,7 @@ class SecretChange {
   using Probe = std::function<bool(const ClientOptions&)>;
   explicit SecretChange(Probe probe =
                             [](const ClientOptions& client) {
-                              return Client::Connect(client, client.timeout).ok();
+                              return Client::Connect(client, client.default_timeout).ok();
                             })
       : probe_(std::move(probe)) {}
 

@@ -91,8 +91,9 @@ dashboard::Survey MetricsPort::SurveyGroup() {
   if (client_ == nullptr && !own.server.address.empty()) {
     ClientOptions options = access_();
     options.addresses = {own.server.address};
-    options.timeout = absl::Seconds(1);  // Short, because a scrape may be waiting for this thread.
-    client_ = Client::Connect(options, options.timeout).value_or(nullptr);
+    options.default_timeout =
+        absl::Seconds(1);  // Short, because a scrape may be waiting for this thread.
+    client_ = Client::Connect(options, options.default_timeout).value_or(nullptr);
   }
   if (client_ != nullptr) {
     dashboard::Survey survey(*client_);

@@ -2,6 +2,8 @@
 
 #include <tuple>
 
+#include "vigil/internal/hooks.h"
+
 namespace vigil::redis {
 
 std::shared_ptr<Witness> GroupLink::witness() {
@@ -57,9 +59,9 @@ absl::Status GroupLink::Update(WitnessOptions options, const std::vector<std::st
                      .group = options.group,
                      .secret = options.secret,
                      .tls = options.tls,
-                     .timeout = absl::Seconds(1)};
+                     .default_timeout = absl::Seconds(1)};
   client_options_.on_topology = [this](const Topology& topology) {
-    if (const std::shared_ptr<Witness> running = witness()) running->Refresh();
+    if (const std::shared_ptr<Witness> running = witness()) Hooks(*running).Refresh();
     listener_.on_topology(topology);
   };
   client_options_.on_event = [this](const std::string&, const Event& event) {

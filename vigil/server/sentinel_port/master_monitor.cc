@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "engine/concurrency/clock.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/redis/config/deployment.h"
 #include "vigil/server/peers/group_access.h"
 
@@ -96,7 +97,7 @@ absl::Status MasterMonitor::Failover() {
   if (seen.master() && Answers(*seen.master(), seen.config())) return client->admin().Failover();
   if (const std::string why = seen.WhyNoSuccessor(); !why.empty())
     return absl::UnavailableError(why);
-  witness->ForceFailover(seen.report().epoch);
+  Hooks(*witness).ForceFailover(seen.report().epoch);
   return absl::OkStatus();
 }
 

@@ -152,7 +152,6 @@ TEST_F(Aof, ATransactionMayBeLargerThanARecord) {
 TEST_F(Aof, TheStoreMustBeEmptyAndServesNobodyMeanwhile) {
   const auto look = [&](const RdbProgress&) {
     EXPECT_EQ(ReasonOf(node_->Get("n").status()), Reason::kLoading);
-    EXPECT_EQ(ReasonOf(node_->Touch("n").status()), Reason::kLoading);
     EXPECT_EQ(ReasonOf(node_->RandomKey().status()), Reason::kLoading);
     EXPECT_EQ(ReasonOf(node_->List("l").Size().status()), Reason::kLoading);
     EXPECT_EQ(ReasonOf(node_->Set("n", "").status()), Reason::kExternalReplica);
