@@ -105,10 +105,17 @@ void vigil_options_destroy(vigil_options* options);
  *   autopilot yes                               secret TEXT (a line for each)
  *   tls_certificate_file, tls_key_file and tls_ca_file PATH
  *   tls_optional yes                            protected_mode no
+ *   tls_check_host no
  *   read_only_secret, read_write_secret and admin_secret TEXT: for clients (a line for each)
  *   log_descriptor 5    gets the node's log, in lines that begin with "debug ", "notice " or
  *                       "warning ". Keep it open until vigil_close has returned. Without it,
  *                       warnings go to standard error.
+ *
+ * The option `peers` selects a CacheNode (vigil/cache_node.h), which holds only caches. Use the CACHE
+ * commands through vigil_connect; vigil_get, vigil_set and vigil_delete are refused. Such a node
+ * takes the options of CacheNodeOptions, and so neither data_dir nor members.
+ *
+ *   peers shop-headless:7001    with commas between addresses; without a value, the cache is private
  *
  * The following options say where the node runs. The last two apply only to a shared node, which
  * logs to the file `host-log.txt` in its directory.

@@ -22,7 +22,8 @@ class Worker:
     def __init__(self, test, is_old, **options):
         release = [f"PYTHONPATH={OLD}/source/vigil/python", f"VIGIL_LIBRARY={OLD}/build/vigil/c/libvigil-c.so"]
         self.test, self.process = test, test.start("env", *release * is_old, sys.executable, "-c", f"""
-import sys, vigil.django
+import logging, sys, vigil.django
+logging.disable()
 cache = vigil.django.Cache("", dict(OPTIONS={options}))
 for line in sys.stdin:
     print(eval(line), flush=True)""")
@@ -58,6 +59,15 @@ class Reload(programs.ProgramTest):
             until(lambda: worker("cache.get('k')") and self.has_host(is_old))
             until(lambda: worker("cache.get('k')") == "v")
             self.assertEqual(worker("cache.node.get('session', timeout=60)"), "b's'")
+
+    def test_a_site_moves_from_members_to_peers_and_back_in_one_directory(self):
+        peers = {"group": "shop", "peers": self.address}
+        worker = Worker(self, True, **self.member, socket_dir="socket").await_caching()
+        for is_old, options in (False, peers), (False, self.member), (False, peers), (True, self.member):
+            former, worker = worker, Worker(self, is_old, **options, socket_dir="socket", idle_timeout="inf")
+            self.assertEqual(worker("cache.get('probe')"), "None")
+            former.await_caching().end()
+            worker.await_caching()
 
     def test_an_old_host_with_keys_and_no_disk_stays_and_serves_new_workers(self):
         Worker(self, True, socket_dir="socket").await_caching()("cache.node.set('session', 's')")

@@ -301,16 +301,27 @@ class Django(CacheTest):
 
     def test_three_sites_with_the_settings_of_the_readme_share_a_cache(self):
         [code] = re.findall(r"```python\n(.*?)```", (documents.ROOT / "README.md").read_text(), re.S)
-        for number, address in enumerate(programs.free_addresses(3), 1):
-            code = code.replace(f"10.0.0.{number}:7000", address)
-        caches = []
-        for name in "abc":
-            settings = {"os": types.SimpleNamespace(environ={"NODE_ID": name, "SHOP_SECRET": "s" * 32})}
-            exec(code.replace("/var/lib/shop", str(self.directory / name)), settings)  # pylint: disable=exec-used
+        caches, addresses = [], programs.free_addresses(3)
+        for address in addresses:
+            settings = {"os": types.SimpleNamespace(environ={"SHOP_PEERS": ",".join(addresses), "SHOP_SECRET": "s" * 32})}
+            exec(code.replace("/run/shop", str(self.directory / address)), settings)  # pylint: disable=exec-used
             default = settings["CACHES"]["default"]
+            default["OPTIONS"]["listen"] = address  # because the three share a machine
             caches.append(import_string(default["BACKEND"])("", default))
             self.addCleanup(caches[-1].node.close)
         until(lambda: caches[0].set("k", "v") or caches[2].get("k") == "v")
+
+    def test_a_node_with_peers_holds_only_caches(self):
+        self.options = {"peers": [], "socket_dir": self.directory / "socket", "host_timeout": 60, "open_timeout": 200}
+        for node in self.open(shared=True), self.enterContext(vigil.Node(peers=[], host_timeout=60)):
+            self.assertEqual((cache := vigil.Cache(node, "c")).get("k", lambda: "v"), b"v")
+            self.assertEqual((cache.status()["loads"], "vigil_cache" in node.metrics()), (1, True))
+            for call in (lambda: node.set("k", "v"), lambda: vigil.Queue(node, "q").work(print, threading.Event()),
+                         vigil.Lock(node, "l").acquire, lambda: self.backend(backends.DurableCache).set("k", "v")):
+                self.assertRaisesRegex(vigil.FailedPreconditionError, "data_dir", call)
+        writer, reader = self.backend(), self.backend(host_timeout=59)
+        self.assertEqual((writer.add("n", 1), reader.get("n"), writer.incr("n")), (True, 1, 2))
+        self.assertEqual(writer.node.redis().ping() and reader.get("n"), 2)
 
     def test_add_and_incr_are_atomic(self):
         for cache in self.backend(), self.backend(backends.DurableCache):

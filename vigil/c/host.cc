@@ -24,7 +24,6 @@
 #include "vigil/c/host_process.h"
 #include "vigil/c/owner.h"
 #include "vigil/c/owner_connection.h"
-#include "vigil/internal/hooks.h"
 
 namespace vigil::c {
 namespace {
@@ -141,8 +140,7 @@ std::string AwaitEnd(Owner& owner, const NodeConfig& config, bool foreground) {
     owner.journal().Maintain();
     if (is_terminated || owner.is_asked_to_stop()) return "it was asked to";
     if (!owner.IsReachable()) return "its socket or its directory was removed";
-    if (absl::Status s = Hooks(owner.node()).ReasonToRestart(); !s.ok())
-      return std::string(s.message());
+    if (absl::Status s = owner.ReasonToRestart(); !s.ok()) return std::string(s.message());
     const MonoTime now = SystemClock().Mono();
     const Openers::Survey survey = owner.TakeSurvey();
     if (survey.is_outdated && now >= next_warning) {
@@ -166,7 +164,7 @@ std::string AwaitEnd(Owner& owner, const NodeConfig& config, bool foreground) {
 
 absl::Status ServeAndClose(Owner& owner, const NodeConfig& config, bool foreground) {
   LogLine(LogSeverity::kNotice, "the host closes: " + AwaitEnd(owner, config, foreground));
-  absl::Status status = Hooks(owner.node()).ReasonToRestart();
+  absl::Status status = owner.ReasonToRestart();
   const absl::Status closed = owner.Close();
   if (absl::IsUnavailable(closed))
     LogLine(LogSeverity::kNotice, "the journal keeps the invalidations for the next host");

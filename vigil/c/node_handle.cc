@@ -57,7 +57,7 @@ absl::Status NodeHandle::Run(const ApiRequest& request, TakeResult take) {
   if (absl::Status s = request.Validate(); !s.ok()) return s;
   return Repeat(request.options.timeout, [&](Owner* owner, MonoTime deadline) -> Attempt {
     if (owner == nullptr) return attachment_.Run(request, deadline, take);
-    return {Execute(owner->node(), request, deadline - SystemClock().Mono(), take)};
+    return {owner->Run(request, deadline, take)};
   });
 }
 

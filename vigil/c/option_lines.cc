@@ -12,6 +12,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "vigil/c/owner_lock.h"
@@ -75,6 +76,8 @@ Allowed ParseOption(const std::string& name, const std::string& text, Options& o
   }
   if (name == "tls_optional")
     return option_text::Parse(text, (tls ? *tls : tls.emplace()).optional);
+  if (name == "tls_check_host")
+    return option_text::Parse(text, (tls ? *tls : tls.emplace()).check_host);
   if (name == "protected_mode") return option_text::Parse(text, options.security.protected_mode);
   if (name == "secret") return option_text::Parse(text, options.security.secrets.emplace_back());
   constexpr std::pair<const char*, ClientAccess> kClientSecrets[] = {
@@ -124,9 +127,10 @@ absl::Status ParseLines(const std::string& text, auto parse) {
         absl::StrSplit(lines[i], absl::MaxSplits(absl::ByAnyChar(" \t"), 1));
     absl::StripAsciiWhitespace(&words.second);
     // Refuse an empty value. It most likely comes from an unset variable, and an empty data_dir
-    // would silently disable persistence.
-    const Allowed allowed =
-        words.second.empty() ? "a name, a space, and a value" : parse(words.first, words.second);
+    // would silently disable persistence. Empty peers mean a private cache.
+    const Allowed allowed = words.second.empty() && words.first != "peers"
+                                ? "a name, a space, and a value"
+                                : parse(words.first, words.second);
     if (allowed) {
       return absl::InvalidArgumentError(
           absl::StrCat("line ", i + 1, " of the options is not valid; allowed: ", *allowed));
@@ -144,6 +148,37 @@ void InferFailoverMode(const std::string& text, SentinelOptions& options) {
     return Allowed();
   }).IgnoreError();
   if (options.takeover_after && !names_mode) options.failover_mode = FailoverMode::kAvailable;
+}
+
+// `given` has the text of each option that was given, and `parsed` has those that a Node knows.
+absl::StatusOr<CacheNodeOptions> ToCacheNodeOptions(OptionTexts given, const Options& parsed) {
+  constexpr std::array kAllowed = {"peers",         "group",          "secret",
+                                   "max_memory",    "listen",         "advertise",
+                                   "close_timeout", "protected_mode", "log_descriptor"};
+  for (const auto& [name, text] : given) {
+    if (name.starts_with("tls_") || std::count(kAllowed.begin(), kAllowed.end(), name)) continue;
+    return absl::InvalidArgumentError(absl::StrCat(
+        name,
+        " cannot be combined with peers, which selects a node that holds only caches, in "
+        "memory. Its options are socket_dir, ",
+        absl::StrJoin(kAllowed, ", "), " and tls_*"));
+  }
+  std::vector<std::string> secrets = parsed.security.secrets;
+  if (secrets.size() > 2)
+    return absl::InvalidArgumentError("a node with peers takes up to two secrets");
+  secrets.resize(2);
+  CacheNodeOptions options{.group = parsed.group,
+                           .peers = ItemsOf(given["peers"]),
+                           .secret = secrets[0],
+                           .second_secret = secrets[1],
+                           .tls = parsed.security.tls,
+                           .protected_mode = parsed.security.protected_mode,
+                           .listen = parsed.listen,
+                           .advertise = given["advertise"]};
+  if (given.contains("max_memory")) options.max_memory = parsed.max_memory;
+  if (given.contains("close_timeout")) options.close_timeout = parsed.close_timeout;
+  if (absl::Status s = options.Validate(); !s.ok()) return s;
+  return options;
 }
 
 // Options as text, normalized so that equivalent options of two processes compare equal.
@@ -164,7 +199,8 @@ struct ComparableOptions {
   }
 
   OptionTexts shown;
-  OptionTexts hidden;  // The security options, and the options that this version does not know.
+  OptionTexts
+      hidden;  // The security options, and the options that this version's Node does not know.
 };
 
 }  // namespace
@@ -185,23 +221,32 @@ absl::StatusOr<NodeConfig> NodeConfig::Of(const std::string& text) {
   config.lines = absl::StrCat(kVersionComment, VIGIL_VERSION "\n");
   config.spawner_version = VersionOf(text);
   std::string of_host;
-  bool has_revision = false;
+  OptionTexts given;
   absl::Status valid = ParseLines(text, [&](const std::string& name, std::string value) {
-    has_revision |= name == "revision";
-    if (name == "revision") return Allowed();
     if (name == "idle_timeout" || name == "open_timeout") of_host = name;
     if (name == of_host || name == "shared" || name == "socket_dir")
       return ParseSharing(name, value, config.sharing);
+    given[name] = value;
+    if (name == "revision") return Allowed();
     if (name.starts_with("tls_") && name.ends_with("_file"))
       value = std::filesystem::absolute(value);
     if (name != "log_descriptor") absl::StrAppend(&config.lines, name, " ", value, "\n");
+    if (name == "peers" || name == "advertise") return Allowed();
     return ParseOption(name, value, config.options);
   });
   InferFailoverMode(text, config.options.sentinel);
-  valid.Update(config.options.Validate());
   if (!valid.ok()) return valid;
-  if (has_revision)
+  if (given.erase("revision") > 0)
     config.Warn("remove the option revision: a host now follows the options of its processes");
+  if (given.contains("peers")) {
+    const absl::StatusOr<CacheNodeOptions> options = ToCacheNodeOptions(given, config.options);
+    if (!options.ok()) return options.status();
+    config.cache_node = *options;
+  } else if (given.contains("advertise")) {
+    return absl::InvalidArgumentError("advertise is only for a node with peers");
+  } else if (valid = config.options.Validate(); !valid.ok()) {
+    return valid;
+  }
   if (!of_host.empty() && !config.sharing.shared)
     return absl::InvalidArgumentError(of_host + " is only for a shared node");
   std::string& data_dir = config.options.data_dir;
@@ -210,7 +255,7 @@ absl::StatusOr<NodeConfig> NodeConfig::Of(const std::string& text) {
   std::string& dir = data_dir.empty() ? config.sharing.socket_dir : data_dir;
   if (dir.empty() && config.sharing.shared)
     return absl::InvalidArgumentError(
-        "a shared node needs a data_dir, or a socket_dir if it is to store nothing");
+        "a shared node needs a data_dir, or a socket_dir if it has peers or is to store nothing");
   if (dir.empty()) return config;
   const absl::StatusOr<std::string> made =
       config.sharing.shared ? MakeSharedDirectory(dir, !data_dir.empty()) : MakeDataDir(dir);
@@ -240,6 +285,9 @@ std::string VersionOf(const std::string& lines) {
 absl::StatusOr<std::vector<std::string>> CompareOptions(const std::string& owners_lines,
                                                         const std::string& others_lines) {
   ComparableOptions owners(owners_lines), others(others_lines);
+  if (const bool has_peers = owners.hidden.contains("peers");
+      has_peers != others.hidden.contains("peers"))
+    return OtherNodeError(has_peers ? "the option peers" : "no option peers");
   std::vector<std::string> differences;
   for (const auto& [name, text] : owners.shown) {
     if (others.shown[name] == text) continue;
@@ -249,7 +297,7 @@ absl::StatusOr<std::vector<std::string>> CompareOptions(const std::string& owner
   }
   for (const auto& [name, text] : others.hidden) owners.hidden.try_emplace(name);
   for (const auto& [name, text] : owners.hidden) {
-    if (others.hidden[name] != text) differences.push_back("another " + name);
+    if (others.hidden[name] != text) differences.push_back("another value of " + name);
   }
   return differences;
 }

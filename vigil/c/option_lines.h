@@ -2,10 +2,12 @@
 #ifndef VIGIL_C_OPTION_LINES_H_
 #define VIGIL_C_OPTION_LINES_H_
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "vigil/cache_node.h"
 #include "vigil/options.h"
 
 namespace vigil::c {
@@ -38,6 +40,8 @@ struct NodeConfig {
   // version if the package was replaced on disk while the process ran.
   std::string spawner_version;
   Options options;
+  // Set if the option `peers` is given. Of `options`, only the logger is used then.
+  std::optional<CacheNodeOptions> cache_node;
   // The directory of the node's lock file and Unix socket: data_dir or socket_dir. Empty if neither
   // option is set.
   std::string dir;

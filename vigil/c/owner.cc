@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <functional>
 #include <optional>
 #include <set>
 #include <utility>
@@ -15,7 +16,7 @@
 #include "engine/concurrency/clock.h"
 #include "vigil/c/loaded_libraries.h"
 #include "vigil/c/option_lines.h"
-#include "vigil/c/request.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/internal/option_text.h"
 #include "vigil/internal/steps.h"
 #include "vigil/redis/commands/groups.h"
@@ -69,19 +70,20 @@ bool MayRun(const redis::Call& call, ApiRequest::Verb verb) {
                                     : verb == kDelete ? "del"
                                                       : "info",
                                     call[2]};
-  return call.MayRun(*call.service().commands().Find(words[0]), words);
+  const redis::RedisCommand* const command = call.service().commands().Find(words[0]);
+  return command == nullptr ||
+         call.MayRun(*command, words);  // A CacheNode refuses the call anyway.
 }
 
-void CallCommand(redis::Call& call) {
+void CallCommand(Owner* owner, redis::Call& call) {
   const auto received = std::make_shared<ReceivedRequest>();
   if (absl::Status s = received->Read(call); !s.ok()) return ReplyOf(s)(call.reply);
   if (!MayRun(call, received->verb))
     return ReplyOf(absl::PermissionDeniedError("the port's ACL forbids this call"))(call.reply);
-  const auto run = [received, node = call.service().node()] {
+  const auto run = [received, owner] {
     std::optional<std::string> result;
-    const absl::Status status =
-        Execute(*node, received->request(), received->deadline - SystemClock().Mono(),
-                [&](std::string_view bytes) { result = bytes; });
+    const absl::Status status = owner->Run(received->request(), received->deadline,
+                                           [&](std::string_view bytes) { result = bytes; });
     return ReplyOf(status, std::move(result));
   };
   if (!received->request().may_wait()) return run()(call.reply);
@@ -119,15 +121,34 @@ absl::StatusOr<std::unique_ptr<Owner>> Owner::TryListen(const NodeConfig& config
 }
 
 absl::Status Owner::Open(const TaskOptions& task) {
-  if (!config_.options.is_private()) {
+  if (config_.cache_node ? !config_.cache_node->peers.empty() : !config_.options.is_private()) {
     if (absl::Status s = CheckOneGrpc(LoadedLibraries()); !s.ok()) return s;
   }
-  auto node = Node::Open(config_.options, task);
-  if (!node.ok()) return node.status();
-  node_ = *std::move(node);
+  if (absl::Status s = OpenNode(task); !s.ok()) return s;
   if (kind_ != OwnerKind::kApplication)
-    journal_ = Journal::Open(Hooks(node_->async()).caches(), config_.dir);
+    journal_ =
+        Journal::Open(node_ ? Hooks(node_->async()).caches() : CachesOf(*cache_node_), config_.dir);
   return OpenPort();
+}
+
+absl::Status Owner::OpenNode(const TaskOptions& task) {
+  const auto keep = [](auto opened, auto& member) {
+    if (opened.ok()) member = std::move(*opened);
+    return opened.status();
+  };
+  if (!config_.cache_node) return keep(Node::Open(config_.options, task), node_);
+  CacheNodeOptions options = *config_.cache_node;
+  options.logger = config_.options.logger;
+  return keep(CacheNode::Open(options), cache_node_);
+}
+
+absl::Status Owner::Run(const ApiRequest& request, MonoTime deadline, TakeResult take) {
+  const absl::Duration left = deadline - SystemClock().Mono();
+  return node_ ? Execute(*node_, request, left, take) : Execute(*cache_node_, request, left, take);
+}
+
+absl::Status Owner::ReasonToRestart() const {
+  return node_ ? Hooks(*node_).ReasonToRestart() : absl::OkStatus();
 }
 
 RedisServerOptions Owner::PortOptions() const {
@@ -142,8 +163,8 @@ RedisServerOptions Owner::PortOptions() const {
 // Starts the Redis service, even if there is no socket to listen on. A master needs the service to
 // run the Redis commands that replicas forward.
 absl::Status Owner::OpenPort() {
-  auto service = std::make_unique<redis::Service>(node_.get(), PortOptions());
-  redis::AddAllCommands(service->commands());
+  auto service = std::make_unique<redis::Service>(node_.get(), PortOptions(), cache_node_.get());
+  (node_ ? redis::AddAllCommands : redis::AddCacheNodeCommands)(service->commands());
   const auto attach = [this](redis::Call& call) {
     // Refuse new attachments while closing. Close waits only until no client is connected, so a
     // process that attached later could send a write and never learn its outcome.
@@ -160,7 +181,7 @@ absl::Status Owner::OpenPort() {
       redis::kAdmin | redis::kSensitive | redis::kNoScript | redis::kNoMulti;
   service->commands().Add("", {{kAttachCommand, 2, kFlags, attach},
                                {kStopCommand, -1, kFlags, stop},
-                               {kCallCommand, -4, kFlags, CallCommand}});
+                               {kCallCommand, -4, kFlags, std::bind_front(CallCommand, this)}});
   service_ = service.get();
   auto port = redis::Serve(std::move(service), listening_);
   if (!port.ok()) return port.status();
@@ -187,7 +208,7 @@ Openers::Survey Owner::TakeSurvey() {
 }
 
 bool Owner::HoldsKeysWithoutDisk() const {
-  return config_.options.data_dir.empty() && node_->status().keys > 0;
+  return node_ && config_.options.data_dir.empty() && node_->status().keys > 0;
 }
 
 bool Owner::IsReachable() const {
@@ -205,7 +226,7 @@ absl::Status Owner::Close() {
     for (const auto& client : service_->clients().List()) EndInputOf(*client);
     absl::SleepFor(absl::Milliseconds(1));
   }
-  const absl::Status closed = node_->Close();
+  const absl::Status closed = node_ ? node_->Close() : cache_node_->Close();
   if (journal_) journal_->Compact();
   return closed;
 }

@@ -23,6 +23,7 @@
 #include "vigil/c/openers.h"
 #include "vigil/c/option_lines.h"
 #include "vigil/c/owner_lock.h"
+#include "vigil/c/request.h"
 #include "vigil/node.h"
 #include "vigil/redis.h"
 
@@ -53,7 +54,10 @@ class Owner {
   // errors of Node::Open and RedisServer::Start.
   absl::Status Open(const TaskOptions& task = {});
 
-  Node& node() { return *node_; }
+  // See Execute in request.h.
+  absl::Status Run(const ApiRequest& request, MonoTime deadline, TakeResult take);
+  // See HookedNode::ReasonToRestart. A CacheNode restarts by itself.
+  absl::Status ReasonToRestart() const;
   // REQUIRES: this process is a host.
   Journal& journal() { return *journal_; }
   absl::StatusOr<int> Connect() { return port_->Connect(); }
@@ -70,6 +74,7 @@ class Owner {
  private:
   Owner(const NodeConfig& config, OwnerKind kind) : config_(config), kind_(kind) {}
   RedisServerOptions PortOptions() const;
+  absl::Status OpenNode(const TaskOptions& task);
   absl::Status OpenPort();
   absl::Status AskToStop(std::string_view successor);
 
@@ -81,7 +86,8 @@ class Owner {
   std::unique_ptr<OwnerLock> lock_;
   SocketPath socket_{"", Descriptor(-1)};
   std::shared_ptr<redis::PortSockets> listening_;
-  std::unique_ptr<Node> node_;
+  std::unique_ptr<Node> node_;  // Null if the node is a CacheNode.
+  std::unique_ptr<CacheNode> cache_node_;
   std::shared_ptr<Journal> journal_;
   std::unique_ptr<RedisServer> port_;
   redis::Service* service_ = nullptr;  // The service behind port_. Valid until the node closes.

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "vigil/internal/option_table.h"
 #include "vigil/metrics.h"
+#include "vigil/redis/commands/groups.h"
 
 namespace vigil::c {
 namespace {
@@ -106,6 +107,15 @@ absl::Status Execute(Node& node, const ApiRequest& request, absl::Duration timeo
       take(Metrics(node.status()));
       break;
   }
+  return absl::OkStatus();
+}
+
+absl::Status Execute(CacheNode& node, const ApiRequest& request, absl::Duration timeout,
+                     TakeResult take) {
+  if (request.verb == ApiRequest::Verb::kWaitReady) return node.WaitUntilReady(timeout);
+  if (request.verb != ApiRequest::Verb::kMetrics)
+    return absl::FailedPreconditionError(redis::kCacheOnlyError);
+  take(Metrics(node.status()));
   return absl::OkStatus();
 }
 

@@ -13,6 +13,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "vigil/cache_node.h"
 #include "vigil/node.h"
 
 namespace vigil::c {
@@ -56,6 +57,9 @@ using TakeResult = absl::FunctionRef<void(std::string_view)>;
 // Executes `request` on `node`. `timeout` is the remainder of the request's time-out. Returns
 // kNotFound if there is no such key.
 absl::Status Execute(Node& node, const ApiRequest& request, absl::Duration timeout,
+                     TakeResult take);
+// Refuses a request for a key with kFailedPrecondition.
+absl::Status Execute(CacheNode& node, const ApiRequest& request, absl::Duration timeout,
                      TakeResult take);
 
 }  // namespace vigil::c

@@ -189,7 +189,16 @@ TEST(OptionLines, AreTheSameIfTheyMeanTheSame) {
               HasSubstr("databases '16', not '2'"));
   EXPECT_THAT(check("members a=a:1,b=b:1\nsecret hush\ntls_key_file k"), HasSubstr("tls_key_file"));
   EXPECT_EQ(check("members a=a:1,b=b:1\nlater_option hush"),
-            "another later_option; another secret");
+            "another value of later_option; another value of secret");
+}
+
+TEST(OptionLines, OnlyPeersSelectACacheNodeWhichRefusesTheOptionsOfANode) {
+  EXPECT_FALSE(NodeConfig::Of("max_memory 64mb")->cache_node);
+  EXPECT_EQ(NodeConfig::Of("peers\ngroup g\nmax_memory 64mb")->cache_node->max_memory, 64u << 20);
+  for (const char* lines :
+       {"peers\ndata_dir d", "peers\nmembers a=a:1", "peers\ndown_after 3s", "advertise a:1"})
+    EXPECT_THAT(NodeConfig::Of(lines).status().ToString(), HasSubstr("with peers")) << lines;
+  EXPECT_THAT(NodeConfig::Of("peers shop:7001\ngroup g").status().ToString(), HasSubstr("secret"));
 }
 
 TEST(Openers, AHostIsOutdatedAfterOnlyOthersHaveWantedItForAWhile) {
@@ -204,6 +213,7 @@ TEST(Openers, AHostIsOutdatedAfterOnlyOthersHaveWantedItForAWhile) {
                {"", true, true},
                {config.lines + "max_memory 1gb", true, true},
                {config.lines + "group other", false, true},
+               {config.lines + "peers", false, true},
                {config.lines + "data_dir /d", false, true}};
   for (const auto& [lines, attaches, outdates] : cases) {
     SCOPED_TRACE(lines);

@@ -61,6 +61,8 @@ class Node:
     The node runs in this process. With shared=True it runs in a host process instead, which any number of processes
     and their forked children can use. Keys and values are buffers, or text that is encoded as UTF-8. A call raises
     Error after five seconds, or after its `timeout`. If the host hangs, that takes one second longer.
+
+    With `peers`, even if that is empty, the node holds only caches, and refuses keys, locks and queues.
     """
 
     def __init__(
@@ -75,6 +77,8 @@ class Node:
         idle_timeout: _Period = _DEFAULT,
         open_timeout: _Period = _DEFAULT,
         group: str = _DEFAULT,
+        peers: list[str] | str = _DEFAULT,
+        advertise: str = _DEFAULT,
         node_id: str = _DEFAULT,
         members: dict[str, str] | str = _DEFAULT,
         join: list[str] | str = _DEFAULT,
@@ -93,6 +97,7 @@ class Node:
         tls_key_file: Path = _DEFAULT,
         tls_ca_file: Path = _DEFAULT,
         tls_optional: bool = _DEFAULT,
+        tls_check_host: bool = _DEFAULT,
         default_ack: Ack = _DEFAULT,
         fsync: str = _DEFAULT,
         max_memory: _Size = _DEFAULT,

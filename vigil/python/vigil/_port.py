@@ -28,6 +28,7 @@ _IDLE_MAX = 16
 _WORD_BYTES_MAX = 64 << 20  # The largest value that any node accepts.
 # Maps the first word of an error reply to its exception.
 _ERRORS = {
+    "CACHEONLY": errors.FailedPreconditionError,
     "LOADFAILED": errors.LoadError,
     "LOADING": errors.UnavailableError,
     "NOJOB": errors.NotFoundError,

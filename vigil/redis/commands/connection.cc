@@ -49,7 +49,7 @@ void ReplyHello(Call& call) {
   reply.Field("version", kRedisVersion);
   reply.Field("proto", reply.protocol());
   reply.Field("id", call.session().mailbox().id());
-  reply.Field("mode", node ? "standalone" : "sentinel");
+  reply.Field("mode", node || call.service().cache_node() ? "standalone" : "sentinel");
   if (node) reply.Field("role", node->role().role == NodeRole::kMaster ? "master" : "replica");
   reply.Bulk("modules");
   reply.Array(0);

@@ -1,11 +1,29 @@
 #include "vigil/redis/commands/groups.h"
 
+#include "absl/strings/str_replace.h"
+#include "vigil/metrics.h"
 #include "vigil/redis/commands/server.h"
+#include "vigil/redis/dispatch/call.h"
+#include "vigil/redis/dispatch/service.h"
 #include "vigil/redis/lua/commands.h"
 #include "vigil/redis/recipes/groups.h"
+#include "vigil/redis/resp/text.h"
 #include "vigil/redis/types/groups.h"
 
 namespace vigil::redis {
+namespace {
+
+// INFO [section ...], with the sections of InfoText().
+void CacheNodeInfo(Call& call) {
+  const NodeStatus status = call.service().cache_node()->status();
+  std::string text = call.size() == 1 ? InfoText(status) : "";
+  for (const std::string_view name : call.arguments.subspan(1))
+    text += InfoText(status,
+                     Is(name, "all") || Is(name, "everything") || Is(name, "default") ? "" : name);
+  call.reply.Verbatim(absl::StrReplaceAll(text, {{"\n", "\r\n"}}));
+}
+
+}  // namespace
 
 void AddAllCommands(CommandTable& table) {
   AddConnectionCommands(table);
@@ -38,6 +56,15 @@ void AddAllCommands(CommandTable& table) {
   AddFunctionCommands(table);
   AddPublishCommands(table);
   AddServerCommands(table);
+}
+
+void AddCacheNodeCommands(CommandTable& table) {
+  AddConnectionCommands(table);
+  AddIntrospectionCommands(table);
+  AddCacheCommands(table);
+  AddTrackingCommands(table);
+  table.Add("", {{"info", -1, kLoading | kStale | kDangerous, CacheNodeInfo}});
+  table.RefuseAll(kCacheOnlyError);
 }
 
 }  // namespace vigil::redis

@@ -81,7 +81,7 @@ void ClientTracking(Call& call) {
   Clients& clients = call.service().clients();
   const auto self = clients.Find(static_cast<int64_t>(session.mailbox().id()));
   call.service().tracking().Start(
-      *call.service().node(),
+      call.service().node(), call.service().cache_node(),
       {self, mode.redirect != 0 ? clients.Find(mode.redirect) : self, mode.redirect, mode.prefixes,
        session.options().max_subscriber_output_bytes});
   // EXEC runs all data commands first, and commands such as this one afterwards. So reads that were

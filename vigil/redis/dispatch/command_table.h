@@ -144,7 +144,7 @@ class CommandTable {
   // Declares Redis commands that this table lacks. Calling one gives an error that ends with `why`.
   // `names` are separated by spaces. Both arguments must be string literals.
   void AddMissing(std::string_view names, std::string_view why);
-  // Sets the error with which an empty table answers every command. `error` must be a string
+  // Sets the error with which the table answers every command that it lacks. `error` must be a string
   // literal.
   void RefuseAll(std::string_view error) { refusal_ = error; }
   bool IsMissing(std::string_view name) const { return missing_.contains(name); }

@@ -50,8 +50,9 @@ absl::Status RedisServerOptions::Validate() const {
 
 namespace redis {
 
-Service::Service(Node* node, const RedisServerOptions& options)
+Service::Service(Node* node, const RedisServerOptions& options, CacheNode* cache_node)
     : node_(node),
+      cache_node_(cache_node),
       has_disk_(node != nullptr && !node->admin().GetOptions().data_dir.empty()),
       options_(std::make_shared<RedisServerOptions>(options)),
       wants_events_(WantsEvents(options.notify_keyspace_events)),

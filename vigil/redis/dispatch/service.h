@@ -25,6 +25,7 @@
 #include "absl/status/status.h"
 #include "engine/concurrency/executor.h"
 #include "engine/concurrency/mutex.h"
+#include "vigil/cache_node.h"
 #include "vigil/node.h"
 #include "vigil/reason.h"
 #include "vigil/redis.h"
@@ -58,10 +59,11 @@ class Service {
     bool has_disk = false;
   };
 
-  // `node` is null for a sentinel's port. The command table must then have no data commands.
-  Service(Node* node, const RedisServerOptions& options);
+  // `node` is null for a sentinel's port, and for the port of a `cache_node`. The command table must then have no data commands.
+  Service(Node* node, const RedisServerOptions& options, CacheNode* cache_node = nullptr);
 
   Node* node() const { return node_; }
+  CacheNode* cache_node() const { return cache_node_; }
   Limits limits() const;
 
   CommandTable& commands() { return commands_; }
@@ -133,6 +135,7 @@ class Service {
 
  private:
   Node* const node_;
+  CacheNode* const cache_node_;
   const bool has_disk_;
 
   Mutex change_mutex_;  // Serializes changes of the options.

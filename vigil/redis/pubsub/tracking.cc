@@ -43,9 +43,11 @@ void Invalidate(const Tracking::Tracker& tracker, const std::set<std::string>& k
 
 }  // namespace
 
-void Tracking::Start(Node& node, Tracker tracker) {
+void Tracking::Start(Node* node, CacheNode* cache_node, Tracker tracker) {
   const MutexLock watch_lock(watch_mutex_);
-  if (!watch_) watch_ = Hooks(node).ListenToKeys(std::bind_front(&Tracking::OnChange, this));
+  const auto listener = std::bind_front(&Tracking::OnChange, this);
+  if (!watch_)
+    watch_ = node ? Hooks(*node).ListenToKeys(listener) : ListenToKeys(*cache_node, listener);
   const MutexLock lock(mutex_);
   const uint64_t client = tracker.client->id();
   const Tracker& started = trackers_[client] = std::move(tracker);

@@ -19,6 +19,7 @@
 #include <string_view>
 
 #include "engine/concurrency/mutex.h"
+#include "vigil/cache_node.h"
 #include "vigil/node.h"
 #include "vigil/redis/pubsub/mailbox.h"
 
@@ -66,7 +67,8 @@ class Tracking {
   };
 
   // Starts tracking for `tracker.client`, replacing any earlier tracker of the same client.
-  void Start(Node& node, Tracker tracker);
+  // Either `node` or `cache_node` is null.
+  void Start(Node* node, CacheNode* cache_node, Tracker tracker);
   void Stop(uint64_t client);
   // Sends `client` an invalidation of all its cached keys.
   void InvalidateAll(uint64_t client);

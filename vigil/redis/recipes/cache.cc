@@ -26,13 +26,11 @@ constexpr absl::Duration kMaxTimeout = absl::Minutes(1);
 // even a node that was never confirmed serves its entries.
 constexpr absl::Duration kNoStalenessBound = absl::Milliseconds(1'000'000'000'000);
 
-CacheOptions WithInfinity(CacheOptions options) {
+template <typename Handle = ByteCache>
+Handle CacheOf(Call& call, CacheOptions options) {
   if (options.max_staleness >= kNoStalenessBound) options.max_staleness = absl::InfiniteDuration();
-  return options;
-}
-
-ByteCache CacheOf(Call& call, const CacheOptions& options) {
-  return ByteCache(*call.service().node(), call[1], WithInfinity(options));
+  if (CacheNode* const node = call.service().cache_node()) return Handle(*node, call[1], options);
+  return Handle(*call.service().node(), call[1], options);
 }
 
 bool CheckTimeout(Call& call, const CacheOptions& options) {
@@ -123,7 +121,7 @@ void PeekKeys(Call& call, Arguments keys, bool many) {
           call, many ? 3 + keys.size() : 3,
           {{"hits", &hits}, {"misses", &misses}, {"maxstaleness", &options.max_staleness}}))
     return;
-  const internal::UntypedCache cache(*call.service().node(), call[1], WithInfinity(options));
+  const auto cache = CacheOf<internal::UntypedCache>(call, options);
   cache.CountAnswers(hits, misses);
   if (many) call.reply.Array(keys.size());
   for (const std::string_view key : keys) PeekKey(call, cache, key);
@@ -291,7 +289,7 @@ void CacheUpdate(Call& call) {
       !ParseKeywords(call, end, {{"timeout", &options.timeout}}) || !CheckTimeout(call, options) ||
       !AdmitUnlessStandby(call))
     return;
-  const internal::UntypedCache cache(*call.service().node(), call[1], options);
+  const auto cache = CacheOf<internal::UntypedCache>(call, options);
   Await(call, cache.DeferUpdate(call[2], code, number, kind == kAdd ? call[5] : ""),
         [kind, state = &call.session().state()](auto updated) {
           return ReplyTo(std::move(updated), [kind, state](Reply& reply, const auto& result) {

@@ -173,7 +173,7 @@ Ack ClientConnection::AckFor(uint32_t flags) const {
   // Cache commands (which lack kNeedsQuorum) also use the connection's level if the group may fail
   // over without a majority (available mode), because such a group refuses quorum writes. In the
   // remaining cases, use the level from CLIENT ACK if there is one, and otherwise a quorum.
-  if ((flags & kNeedsQuorum) == 0 &&
+  if ((flags & kNeedsQuorum) == 0 && service_.node() != nullptr &&
       service_.node()->admin().GetOptions().sentinel.failover_mode == FailoverMode::kAvailable)
     return ack();
   return internal::Resolve(state_.ack.value_or(Ack::kDefault), options_->ack, internal::kRecipeAck);
