@@ -77,7 +77,7 @@ class CacheClient:
                     found.update(copy.fetch(cache, missing, max_staleness, self.host_seconds))
                 copy.misses[cache] += len(keys) - len(found) if counts_miss else 0
                 return found
-            except HOST_DOWN as error:
+            except (*HOST_DOWN, PermissionDeniedError) as error:
                 copy.disconnect()
                 self.note_host_down(error)
                 return {}
