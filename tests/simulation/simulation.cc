@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "tests/simulation/cache_nodes/orchestrator.h"
 #include "tests/simulation/world/healing.h"
 #include "tests/simulation/world/scripts.h"
 
@@ -59,6 +60,13 @@ Simulation::~Simulation() {
 }
 
 Outcome Simulation::Run() {
+  if (world_.profile.script == Script::kCacheNodes) {
+    return {.violation = Orchestrator(world_, calls_, forward_calls_).Run(),
+            .promotions = world_.checks.promotions,
+            .full_syncs = world_.full_syncs,
+            .faults = world_.faults,
+            .digest = world_.trace.digest()};
+  }
   for (const auto& process : processes_) process->Start();
   for (int i = 0; i < world_.profile.witnesses; ++i)
     witnesses_.emplace_back(world_, calls_, i).Restart();

@@ -328,9 +328,19 @@ TEST(Simulation, AGroupIsUpgradedNodeByNode) { PlayScript("rolling_upgrade"); }
 
 TEST(Simulation, APromotionMayOutliveItsFailedSync) { PlayScript("failed_promotion"); }
 
+TEST(Simulation, CacheNodesNeedNoOperator) {
+  std::map<std::string, uint64_t> counts;
+  RunSeeds(24, {"cache_nodes"}, [&](const Outcome& outcome) {
+    for (const auto& [kind, count] : outcome.faults) counts[kind] += count;
+  });
+  for (const char* kind : {"close", "reused_address", "kept_invalidation", "load_over_replacement"})
+    EXPECT_GT(counts[kind], 0u) << kind;
+}
+
 TEST(Simulation, TheSameSeedGivesTheSameTrace) {
-  for (const uint64_t seed : {3, 17, 42}) {
+  for (const uint64_t seed : {3, 5, 17, 42}) {
     Simulation::Options options;
+    if (seed == 5) options.faults = {"cache_nodes"};
     if (seed == 17) options.faults = {"caches"};
     if (seed == 42) options.faults = {"collections", "little_memory"};
     const Outcome one = Simulation(seed, options).Run();

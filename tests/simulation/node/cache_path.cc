@@ -53,18 +53,32 @@ bool CachePath::LacksQuorum() const {
 
 // --- Writes
 
+CachePath::Answered CachePath::Track(Done<internal::Outcome> done) {
+  const auto shared = std::make_shared<Done<internal::Outcome>>(std::move(done));
+  std::erase_if(in_flight_, [](const auto& each) { return each.expired(); });
+  in_flight_.push_back(shared);
+  return [shared](absl::StatusOr<internal::Outcome> outcome) {
+    if (*shared) std::exchange(*shared, nullptr)(std::move(outcome));
+  };
+}
+
+void CachePath::CancelWrites() {
+  for (const auto& each : std::exchange(in_flight_, {})) {
+    if (const auto done = each.lock(); done && *done)
+      std::exchange(*done, nullptr)(absl::CancelledError("the node is closed"));
+  }
+}
+
 void CachePath::Send(const Command& command, Done<internal::Outcome> done) {
   if (is_dead_) return;
-  Execute(command, [done = std::make_shared<Done<internal::Outcome>>(std::move(done))](
-                       absl::StatusOr<internal::Outcome> outcome) { (*done)(std::move(outcome)); });
+  Execute(command, Track(std::move(done)));
 }
 
 AsyncOperation CachePath::Begin(const Command& command, Done<internal::Outcome> done) {
-  Execute(command, [this, on_receipt = on_begin(command),
-                    done = std::make_shared<Done<internal::Outcome>>(std::move(done))](
+  Execute(command, [this, on_receipt = on_begin(command), done = Track(std::move(done))](
                        const absl::StatusOr<internal::Outcome>& outcome) {
     if (outcome.ok()) on_receipt(outcome->receipt);
-    Post({}, [done, outcome] { (*done)(outcome); });
+    Post({}, [done, outcome] { done(outcome); });
   });
   return OperationOf(absl::OkStatus());
 }

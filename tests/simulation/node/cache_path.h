@@ -43,6 +43,9 @@ class CachePath final : public CacheBackend {
   void OnRoleChanged();
   // The loads of a dead process are destroyed later, and must not give up their claims then.
   void OnDied() { is_dead_ = true; }
+  // Ends the writes in flight with kCancelled, for callers that outlive the node.
+  // REQUIRES: the process has died in this turn of the scheduler.
+  void CancelWrites();
   // Sees each command of Begin(). It returns what to call with the receipt, if there will be one.
   std::function<std::function<void(const Receipt&)>(const Command&)> on_begin;
 
@@ -67,12 +70,14 @@ class CachePath final : public CacheBackend {
  private:
   using Answered = std::function<void(absl::StatusOr<internal::Outcome>)>;
 
+  Answered Track(Done<internal::Outcome> done);
   bool LacksQuorum() const;
   // As CommandExecutor does: here, or else forwarded.
   void Execute(const Command& command, const Answered& done);
 
   const Surroundings with_;
   bool is_dead_ = false;
+  std::vector<std::weak_ptr<Done<internal::Outcome>>> in_flight_;
   const std::shared_ptr<CacheService> service_;
   std::vector<std::function<void()>> last_tasks_;  // posted while it ends
 };

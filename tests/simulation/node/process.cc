@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "replication/dropped/dropped_reader.h"
 #include "replication/identity.h"
+#include "vigil/internal/config/layer_options.h"
 #include "vigil/internal/config/server_route.h"
 #include "vigil/internal/watch/dropped_feed.h"
 
@@ -86,6 +87,7 @@ void Process::Start() {
     // The shape of the trees depends on it.
     if (profile.memory_only) options.hash_seed = world_.random.Next() | 1;
   }
+  if (inner_) options.hash_seed = world_.random.Next() | 1;  // It orders a full sync.
   auto parts = std::make_unique<Parts>();
   parts->tap.Attach(options);
   std::unique_ptr<engine::Storage> storage;
@@ -139,6 +141,7 @@ void Process::Start() {
 }
 
 replication::Configuration Process::Listed() const {
+  if (inner_) return ToConfiguration(*inner_);
   if (placed && placed->route.seeds.empty())
     return {.members = {{name_, world_.network.AddressOf(machine_), {}}}};
   return placed || joins() ? replication::Configuration{} : members_;
@@ -161,7 +164,7 @@ replication::MemberState Process::OpenState() {
   auto state = replication::OpenMemberState(
       engine, {.group = "g",
                .name = name_,
-               .address = placed ? world_.network.AddressOf(machine_) : "",
+               .address = placed || inner_ ? world_.network.AddressOf(machine_) : "",
                .may_move = world_.profile.autopilot,
                .members = members,
                .boot = boot,
@@ -268,7 +271,11 @@ bool Process::AsksForTakeovers() const {
 
 replication::Options Process::MemberOptions() const {
   const FaultProfile& profile = world_.profile;
-  replication::Options to;
+  replication::Options to = inner_ ? MakeReplicationOptions(*inner_) : replication::Options{};
+  to.policy.founded_ms = static_cast<uint64_t>(clock_.Wall().ms);
+  to.policy.limits = limits_;
+  to.message_bytes = profile.message_bytes;
+  if (inner_) return to;
   to.address = world_.network.AddressOf(machine_);
   if (reader()) to.replicate_from = std::string(1, static_cast<char>(name_[0] - 1));
   if (profile.priority_zero && machine_ == 1) to.priority = 0;
@@ -284,13 +291,10 @@ replication::Options Process::MemberOptions() const {
   if (profile.zones) to.zone = std::string(1, "xxxxyyyzz"[number()]);
   if (placed) to.autopilot = {absl::Seconds(1), absl::Minutes(1), 3};
   if (AsksForTakeovers()) to.policy.mode = replication::Mode::kAvailable;
-  to.policy.founded_ms = static_cast<uint64_t>(clock_.Wall().ms);
-  to.policy.limits = limits_;
   to.listed = Listed().members;
   to.isolation_timeout = profile.down_after / 2;
   to.heartbeat = replication::HeartbeatFor(to.isolation_timeout);
   to.link_timeout = std::max(profile.down_after, 10 * to.heartbeat);
-  to.message_bytes = profile.message_bytes;
   to.protocol = protocol_;
   to.check_period = profile.check_period;
   to.min_replicas_to_write = profile.min_replicas_to_write;
@@ -301,7 +305,11 @@ replication::Options Process::MemberOptions() const {
 
 sentinel::Options Process::MonitorOptions() {
   const replication::MemberView own = member().view();
-  sentinel::Options to;
+  sentinel::Options to = inner_ ? MakeSentinelOptions(*inner_, member()) : sentinel::Options{};
+  to.seed = world_.random.Next();
+  to.clock_origin = {clock_.Wall().ms - clock_.Mono().ns / 1'000'000};
+  to.caches_only = inner_.has_value();
+  if (inner_) return to;
   to.group = "g";
   to.name = name_;
   to.id = own.id;
@@ -315,7 +323,6 @@ sentinel::Options Process::MonitorOptions() {
   to.quorum = joins() || to.members_move ? 0 : own.configuration.size() / 2 + 1;
   to.down_after = world_.profile.down_after;
   to.failover_timeout = absl::Seconds(1);
-  to.clock_origin = {clock_.Wall().ms - clock_.Mono().ns / 1'000'000};
   if (AsksForTakeovers()) to.takeover_after = to.down_after;
   if (world_.profile.unclean_elections && !world_.profile.takeovers())
     to.unclean_election_after = to.down_after;
@@ -326,7 +333,6 @@ sentinel::Options Process::MonitorOptions() {
     if (to.asks_for_takeovers()) to.takeover_after = absl::Seconds(5);
     ApplyRoute(placed->route, to);
   }
-  to.seed = world_.random.Next();
   return to;
 }
 

@@ -34,6 +34,7 @@
 #include "tests/simulation/world/world.h"
 #include "tests/support/fakes/memory_storage.h"
 #include "vigil/internal/node_facts.h"
+#include "vigil/options.h"
 
 namespace vigil::simulation {
 
@@ -48,6 +49,13 @@ class Process final : public Host {
   ~Process() override;
 
   void Start();
+  // Starts as the inner node of a CacheNode (cache_nodes/pod.h), with the name in `options`.
+  // REQUIRES: the name begins with the machine's letter.
+  void StartInner(const vigil::Options& options) {
+    name_ = options.node_id;
+    inner_ = options;
+    Start();
+  }
   void Kill(const std::string& why) { Die(why); }
   // The machine loses power, and some or all of what it had not synced.
   void CutPower(bool loses_all = false);
@@ -166,7 +174,8 @@ class Process final : public Host {
   ForwardCalls& forward_calls_;
   const replication::Configuration members_;
   const int machine_;
-  const std::string name_;
+  std::string name_;
+  std::optional<vigil::Options> inner_;
   const std::string dir_;
   NodeClock clock_;
   std::shared_ptr<engine::MemoryDisk> disk_;

@@ -118,6 +118,9 @@ void VirtualMonitor::Execute(sentinel::Ask& action) {
 }
 
 void VirtualMonitor::Execute(sentinel::SendReply& action) {
+  if (note && action.answer.ok()) {
+    if (auto* pong = std::get_if<sentinel::Pong>(&*action.answer)) pong->note = note();
+  }
   Answer(action.token, std::move(action.answer));
 }
 

@@ -55,6 +55,8 @@ class VirtualMonitor final : public Callee {
   void OnQuestion(const sentinel::Question& question,
                   std::function<void(absl::StatusOr<sentinel::Answer>)> reply) override;
 
+  std::function<std::string()> note;  // As Monitor::Ports::note.
+
  private:
   using Reply = std::function<void(absl::StatusOr<sentinel::Answer>)>;
   void Put(sentinel::Event event);

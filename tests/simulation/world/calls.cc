@@ -40,7 +40,7 @@ void Calls::Arrive(uint64_t id, const Question& question) {
   if (at == calls_.end()) return;
   const Call& call = at->second;
   if (world_.network.Rejects(call.from, call.to))
-    return Finish(id, {absl::UnavailableError("refused"), Failure::kRefused});
+    return Finish(id, {absl::UnavailableError("refused"), Failure::kRefused, /*no_listener=*/true});
   if (!world_.network.Reaches(call.from, call.to)) return;
   Callee* const callee = callees_[call.to];
   const auto answer = [this, id, from = call.to, to = call.from](auto result) {
@@ -50,10 +50,12 @@ void Calls::Arrive(uint64_t id, const Question& question) {
         [this, id, result = std::move(result)]() mutable { Finish(id, std::move(result)); });
   };
   if (callee == nullptr) {
-    return answer(AskResult{absl::UnavailableError("refused"), Failure::kRefused});
+    return answer(
+        AskResult{absl::UnavailableError("refused"), Failure::kRefused, /*no_listener=*/true});
   }
   callee->OnQuestion(question, [answer](absl::StatusOr<Answer> reply) {
-    answer(AskResult{std::move(reply), Failure::kOther});
+    const bool is_rejected = absl::IsPermissionDenied(reply.status());
+    answer(AskResult{std::move(reply), is_rejected ? Failure::kRejected : Failure::kOther});
   });
 }
 

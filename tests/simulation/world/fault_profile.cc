@@ -164,6 +164,17 @@ std::optional<FaultProfile> Scripted(std::string_view name, const FaultProfile& 
     return FaultProfile{.script = Script::kCachesBesideAFault, .caches = true};
   if (name == "caches_over_failovers")
     return FaultProfile{.script = Script::kCachesOverFailovers, .caches = true};
+  if (name == "cache_nodes") {
+    return FaultProfile{.script = Script::kCacheNodes,
+                        .members = 0,
+                        .fsync = Fsync::kNever,
+                        .log_memory_bytes = 4 * kSmallLogMemory,
+                        .memory_only = true,
+                        .autopilot = true,
+                        .checkpoint_period = absl::Hours(1),
+                        .delay_max = drawn.delay_max,
+                        .caches = true};
+  }
   if (name == "external_replica") return FaultProfile{.script = Script::kExternalReplica};
   if (name == "rolling_upgrade") {
     return FaultProfile{.script = Script::kRollingUpgrade, .readers = 1};

@@ -44,7 +44,8 @@ enum class Script {
   kMasterReturns,
   kCachesOverFailovers,
   kCachesBesideAFault,
-  kDamage
+  kDamage,
+  kCacheNodes  // see cache_nodes/orchestrator.h
 };
 
 struct FaultProfile {
@@ -156,7 +157,7 @@ struct FaultProfile {
   //   steps of them, and broken streams)
   // or a script, which ends all other faults:
   //   missed_changes, missed_epochs, lonely_change, long_copy, master_lost_in_syncs,
-  //   last_replica, gray_master, failed_promotion
+  //   last_replica, gray_master, failed_promotion, cache_nodes
   // False: there is no such kind.
   bool Force(std::string_view kind);
   // Draws, and forces each of `kinds`. REQUIRES: all kinds exist.

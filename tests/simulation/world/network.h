@@ -19,11 +19,21 @@ namespace vigil::simulation {
 
 class Network {
  public:
+  static constexpr int kMachinesMax = 26;  // One for each letter.
+
   // Counts in `faults` what it does to messages.
   Network(const FaultProfile& profile, Random& random, std::map<std::string, uint64_t>& faults)
-      : profile_(profile), random_(random), faults_(faults) {}
+      : profile_(profile), random_(random), faults_(faults) {
+    for (int i = 0; i < kMachinesMax; ++i) addresses_.emplace_back(1, static_cast<char>('a' + i));
+  }
 
-  bool Reaches(int from, int to) const { return !cuts_.contains({from, to}); }
+  bool Reaches(int from, int to) const {
+    return !cuts_.contains({from, to}) && !IsUnplugged(from) && !IsUnplugged(to);
+  }
+  // An unplugged machine does not even refuse connections. Mend() does not plug it in.
+  void Unplug(int machine) { unplugged_.insert(machine); }
+  void PlugIn(int machine) { unplugged_.erase(machine); }
+  bool IsUnplugged(int machine) const { return unplugged_.contains(machine); }
   void Cut(int from, int to) { cuts_.insert({from, to}); }
   // Mends all cuts, also for messages that are in flight.
   void Mend() {
@@ -81,11 +91,12 @@ class Network {
   Random& random_;
   std::map<std::string, uint64_t>& faults_;
   bool calm_ = false;
-  std::vector<std::string> addresses_ = {"a", "b", "c", "d", "e", "f", "g", "h", "i"};
+  std::vector<std::string> addresses_;
   int moves_ = 0;
   std::set<std::pair<int, int>> cuts_;
   std::set<std::pair<int, int>> rejects_;
   std::set<int> black_holes_;
+  std::set<int> unplugged_;
 };
 
 }  // namespace vigil::simulation

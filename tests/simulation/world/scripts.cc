@@ -19,6 +19,7 @@ void Scripts::Play() {
   RunFor(absl::Milliseconds(500));
   switch (world_.profile.script) {
     case Script::kNone:
+    case Script::kCacheNodes:
       return;
     case Script::kMissedChanges:
       return MissChanges(*master);

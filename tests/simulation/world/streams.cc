@@ -96,6 +96,9 @@ void Streams::Leave(Stream& stream, int side, const std::string& why) {
 void Streams::Pump(Stream& stream, int to, absl::Duration after) {
   if (stream.sides[to].pumping) return;
   stream.sides[to].pumping = true;
+  const std::deque<Message>& arriving = stream.sides[to].arriving;
+  if (!arriving.empty() && std::holds_alternative<replication::Entries>(arriving.front()))
+    after += sync_gap_;
   scheduler_.After(after + gap_, [this, id = stream.id, to] { Arrive(id, to); });
 }
 
@@ -106,6 +109,11 @@ void Streams::Arrive(uint64_t id, int to) {
   Side& side = stream.sides[to];
   Side& from = stream.sides[1 - to];
   side.pumping = false;
+  if (side.end == nullptr && from.end == nullptr &&
+      (network_.IsUnplugged(side.machine) || network_.IsUnplugged(from.machine))) {
+    streams_.erase(it);
+    return;
+  }
   const size_t bytes = side.arriving.empty() ? 0 : RecordBytes(side.arriving.front());
   if (!network_.Reaches(from.machine, side.machine) || !network_.Carries(from.machine, bytes))
     return Pump(stream, to, kRetry);

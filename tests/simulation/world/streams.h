@@ -57,6 +57,8 @@ class Streams {
   void Break(StreamEnd& end, LinkId link);
   // From now on each message of a stream takes this much longer.
   void SetGap(absl::Duration gap) { gap_ = gap; }
+  // The same for the entries of a full sync only.
+  void SetSyncGap(absl::Duration gap) { sync_gap_ = gap; }
 
  private:
   struct Side {
@@ -88,6 +90,7 @@ class Streams {
   std::map<std::pair<StreamEnd*, LinkId>, std::pair<uint64_t, int>> index_;
   uint64_t opened_ = 0;
   absl::Duration gap_;
+  absl::Duration sync_gap_;
 };
 
 }  // namespace vigil::simulation

@@ -1,0 +1,340 @@
+#include "tests/simulation/cache_nodes/orchestrator.h"
+
+#include <algorithm>
+#include <map>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "tests/engine/cache/cache_writes.h"
+
+namespace vigil::simulation {
+namespace {
+
+constexpr size_t kPodsMax = 12;
+constexpr absl::Duration kOneGroupWithin = absl::Seconds(20);
+constexpr absl::Duration kOrchestratorPoll = absl::Milliseconds(50);
+// Nobody invalidates these entries. They exceed the log, so a new node needs a full sync, which
+// takes a message for each.
+constexpr int kLastingEntries = 40;
+constexpr size_t kLastingEntryBytes = 8 << 10;
+
+}  // namespace
+
+enum class Orchestrator::Fault {
+  kStart,
+  kClose,
+  kKill,
+  kPause,
+  kPartition,
+  kOneWayCuts,
+  kFirewall,
+  kHiddenReplicas,
+  kFailingName,
+  kStaleName,
+  kRepair,
+};
+
+std::string Orchestrator::Run() {
+  if (OneIn(2)) fleet_.names.lag = world_.random.Between({}, absl::Seconds(3));
+  if (OneIn(6)) world_.streams.SetSyncGap(world_.random.Between({}, absl::Milliseconds(500)));
+  const absl::Duration pace = AnyPace();
+  for (size_t n = AnySize(); n > 0; --n) {
+    fleet_.Start();
+    RunFor(world_.random.Between({}, pace));
+  }
+  const bool has_early_faults = OneIn(4);
+  if (has_early_faults && OneIn(2)) SeparateCandidates();
+  if (has_early_faults && OneIn(3)) Partition(OneIn(3) ? Fault::kPartition : Fault::kOneWayCuts);
+  has_early_faults ? PlayFaults() : AwaitOneGroup();
+  Deploy();
+  if (!has_early_faults) PlayFaults();
+  return fleet_.violation();
+}
+
+// --- Orderly scaling and deploys
+
+// Replaces any number of pods by any other number, in any order. A pod closes as soon as another
+// running pod is ready.
+void Orchestrator::Deploy() {
+  StoreEntries();
+  if (!ok()) return;
+  std::vector<Pod*> old = fleet_.living();
+  if (OneIn(3)) CloseDuringPromotion();
+  const size_t size = AnySize();
+  const size_t kept = OneIn(2) ? 0 : std::min(size, old.size());
+  const bool starts_first = OneIn(2);
+  const absl::Duration pace = AnyPace();
+  world_.trace.Say("*", absl::StrCat("DEPLOY from ", old.size(), " to ", size, ", keeping ", kept));
+  for (size_t starts = size - kept; ok() && (starts > 0 || old.size() > kept);) {
+    Pod* const next = old.size() > kept ? old[world_.random.Uniform(old.size())] : nullptr;
+    const auto has_heir = [&] {
+      return std::ranges::any_of(fleet_.Running(),
+                                 [&](const Pod* pod) { return pod != next && pod->ready(); });
+    };
+    if (starts > 0 && (next == nullptr || starts_first || !has_heir() || OneIn(2))) {
+      --starts;
+      Pod* const started = fleet_.Start();
+      // An autoscaler may change its mind, and close a pod that is just joining.
+      if (started != nullptr && OneIn(6)) {
+        old.push_back(started);
+        ++starts;
+      }
+    } else {
+      Await(absl::Minutes(1), "no new replica becomes ready", has_heir);
+      Close(*next);
+      std::erase(old, next);
+    }
+    RunFor(world_.random.Between({}, pace));
+  }
+  AwaitOneGroup();
+  CheckEntries();
+}
+
+void Orchestrator::Close(Pod& pod) {
+  world_.Fault("close", pod.node().name());
+  pod.Close();
+}
+
+// Starts a pod, and closes it just when a master has given it a vote.
+void Orchestrator::CloseDuringPromotion() {
+  Pod& pod = *fleet_.Start();
+  world_.scheduler.RunUntil(world_.scheduler.now() + absl::Seconds(2), [&] {
+    return std::ranges::any_of(fleet_.living(), [&](const Pod* each) {
+      return each->has_node() &&
+             each->node().member().core().configuration().Find(pod.node().name()) != nullptr;
+    });
+  });
+  Close(pod);
+}
+
+// The group first gets the time to remove the voters that earlier faults have killed.
+void Orchestrator::StoreEntries() {
+  Await(kOneGroupWithin, "the voters are not the living replicas", [&] {
+    const Pod* const master = Master();
+    if (master == nullptr) return false;
+    const replication::Configuration& voters = master->node().member().core().configuration();
+    const auto living = std::ranges::count_if(fleet_.living(), [&](const Pod* pod) {
+      return voters.Find(pod->node().name()) != nullptr;
+    });
+    return !voters.joint() && living == voters.size() &&
+           (living == replication::kMembersMax || living == std::ssize(fleet_.living()));
+  });
+  Pod* const master = Master();
+  engine::CacheEntry entry;
+  entry.fresh_until = entry.expires_at = engine::CacheEntry::kNever;
+  entry.value.assign(kLastingEntryBytes, 'v');
+  for (int i = 0; i < kLastingEntries && ok(); ++i) {
+    const auto write = engine::CacheWrite::Set(absl::StrCat(i), entry);
+    Command command = write.command();
+    command.ack = Ack::kMemory;
+    master->Send(command, [](const auto&) {});
+    RunFor(world_.profile.delay_max);
+  }
+  AwaitRest();
+  CheckEntries();
+}
+
+void Orchestrator::CheckEntries() {
+  const uint64_t cache = engine::MarkId::Of(engine::ClearKey()).hash;
+  for (const Pod* pod : fleet_.living()) {
+    for (int i = 0; i < kLastingEntries && ok(); ++i) {
+      if (!pod->node().engine().caches().Find(engine::EntryKey(absl::StrCat(i)), cache, {}))
+        fleet_.Fail("an orderly deploy has lost the entries");
+    }
+  }
+}
+
+// --- Faults
+
+void Orchestrator::PlayFaults() {
+  for (uint64_t n = 1 + world_.random.Uniform(8); n > 0 && ok(); --n) {
+    Inject(static_cast<Fault>(world_.random.Uniform(static_cast<int>(Fault::kRepair) + 1)));
+    RunFor(world_.random.Between({}, OneIn(2) ? absl::Seconds(1) : 1.6 * Formation::kOutageMax));
+  }
+  EndFaults();
+  if (fleet_.Running().empty()) Inject(Fault::kStart);
+  // The name may go on listing dead addresses, as long as the living replicas outnumber them.
+  std::set<int>& stale = fleet_.names.stale;
+  while (!stale.empty() && stale.size() >= fleet_.Running().size()) stale.erase(stale.begin());
+  AwaitOneGroup();
+  stale.clear();
+}
+
+void Orchestrator::Inject(Fault fault) {
+  Fleet::Names& names = fleet_.names;
+  switch (fault) {
+    case Fault::kStart:
+    case Fault::kHiddenReplicas:
+      for (uint64_t n = 1 + world_.random.Uniform(4); n > 0; --n) {
+        const Pod* const pod = fleet_.Running().size() < kPodsMax ? fleet_.Start() : nullptr;
+        if (pod == nullptr || fault == Fault::kStart) continue;
+        world_.Fault("hidden_replica", pod->node().name());
+        names.hidden.insert(pod->machine());
+      }
+      return;
+    case Fault::kClose:
+      for (Pod* pod : SomePods()) Close(*pod);
+      return;
+    case Fault::kKill:
+      for (Pod* pod : SomePods()) {
+        world_.Fault("kill", pod->node().name());
+        pod->Kill();
+        if (OneIn(3)) world_.network.Unplug(pod->machine());
+        if (OneIn(2) && !pod->closing()) fleet_.Start();
+      }
+      return;
+    case Fault::kPause:
+      for (Pod* pod : SomePods()) {
+        world_.Fault("pause", pod->node().name());
+        pod->Pause();
+      }
+      return;
+    case Fault::kPartition:
+    case Fault::kOneWayCuts:
+    case Fault::kFirewall:
+      return Partition(fault);
+    case Fault::kFailingName:
+      for (const Pod* pod : SomePods()) {
+        world_.Fault("failing_name", pod->node().name());
+        names.failing.insert(pod->machine());
+      }
+      return;
+    case Fault::kStaleName:
+      world_.Fault("stale_name", "*");
+      for (const Pod* pod : SomePods()) names.stale.insert(pod->machine());
+      names.stale.insert(static_cast<int>(world_.random.Uniform(Network::kMachinesMax)));
+      return;
+    case Fault::kRepair:
+      return EndFaults();
+  }
+}
+
+// Separates some pods from the other machines. One-way cuts may also affect single links only.
+void Orchestrator::Partition(Fault fault) {
+  const std::vector<Pod*> side = SomePods();
+  const bool is_one_way = fault == Fault::kOneWayCuts;
+  const bool is_outbound = OneIn(2);
+  const bool is_partial = is_one_way && OneIn(2);
+  for (const Pod* pod : side) {
+    world_.Fault(is_partial                  ? "cut_links"
+                 : is_one_way                ? "one_way_cut"
+                 : fault == Fault::kFirewall ? "firewall"
+                                             : "partition",
+                 pod->node().name());
+    for (int other = 0; other < Network::kMachinesMax; ++other) {
+      if (std::ranges::count(side, other, &Pod::machine) > 0 || (is_partial && OneIn(2))) continue;
+      if (fault == Fault::kFirewall) world_.network.Reject(pod->machine(), other);
+      if (!is_one_way || is_outbound) world_.network.Cut(pod->machine(), other);
+      if (!is_one_way || !is_outbound) world_.network.Cut(other, pod->machine());
+    }
+  }
+}
+
+// Cuts only the link between the two pods with the lowest ids.
+void Orchestrator::SeparateCandidates() {
+  std::vector<Pod*> pods = fleet_.living();
+  if (pods.size() < 2) return;
+  std::ranges::sort(pods, {}, [](const Pod* pod) { return pod->formation().note().id; });
+  world_.Fault("cut_links", pods[0]->node().name());
+  world_.network.Cut(pods[0]->machine(), pods[1]->machine());
+}
+
+void Orchestrator::EndFaults() {
+  world_.trace.Say("*", "the faults end");
+  fleet_.NoteCuts();
+  world_.network.Mend();
+  for (Pod* pod : fleet_.living()) pod->Resume();
+  fleet_.names.hidden.clear();
+  fleet_.names.failing.clear();
+}
+
+// --- One group
+
+Pod* Orchestrator::Master() const {
+  const std::vector<Pod*>& pods = fleet_.living();
+  if (!std::ranges::all_of(pods, &Pod::ready)) return nullptr;
+  for (Pod* master : pods) {
+    const Member& member = master->node().member();
+    if (!member.core().is_settled_master() || member.isolated()) continue;
+    const auto follows = [&](const Pod* pod) {
+      return pod == master || pod->node().member().followed().epoch == member.core().master_epoch();
+    };
+    // A master that has just lost its quorum does not know that yet.
+    const auto lives = [&](const replication::Member& voter) {
+      return std::ranges::any_of(pods,
+                                 [&](const Pod* pod) { return pod->node().name() == voter.name; });
+    };
+    if (std::ranges::all_of(pods, follows) && IsMajority(member.core().configuration(), lives))
+      return master;
+  }
+  return nullptr;
+}
+
+// The time counts from the moment at which the name lists the living replicas.
+void Orchestrator::AwaitOneGroup() {
+  Await(absl::Seconds(20), "Close exceeds close_timeout",
+        [&] { return fleet_.Running() == fleet_.living(); });
+  RunFor(fleet_.names.lag);
+  world_.trace.Say("*", "AWAIT one group");
+  const MonoTime began = world_.scheduler.now();
+  std::map<const Pod*, absl::Duration> syncs;
+  absl::Duration longest_sync;
+  for (; ok() && Master() == nullptr; RunFor(kOrchestratorPoll)) {
+    for (const Pod* pod : fleet_.living()) {
+      const bool is_syncing = pod->has_node() && pod->node().member().core().replica().replacing();
+      syncs[pod] = is_syncing ? syncs[pod] + kOrchestratorPoll : absl::ZeroDuration();
+      longest_sync = std::clamp(syncs[pod], longest_sync, absl::Minutes(1));
+    }
+    if (world_.scheduler.now() - began > kOneGroupWithin + longest_sync)
+      fleet_.Fail("the replicas are not one group after 20 seconds and a full sync");
+  }
+  world_.faults["long_full_sync"] += longest_sync > Formation::kOutageMax;
+  AwaitRest();
+  if (ok()) fleet_.clients().CheckDelivered(fleet_.living());
+}
+
+void Orchestrator::AwaitRest() {
+  fleet_.clients().Rest(true);
+  Await(absl::Seconds(10), "the group does not last, or an invalidation is not delivered", [&] {
+    const Pod* const master = Master();
+    return master != nullptr && std::ranges::all_of(fleet_.living(), [&](const Pod* pod) {
+             return fleet_.clients().HasDelivered(*pod) && pod->log_end() == master->log_end();
+           });
+  });
+  fleet_.clients().Rest(false);
+}
+
+// --- Chance and time
+
+// Small groups have the most special cases, and take the least time.
+size_t Orchestrator::AnySize() { return 1 + world_.random.Uniform(OneIn(3) ? kPodsMax : 4); }
+
+// Returns the longest pause between two starts or closes.
+absl::Duration Orchestrator::AnyPace() {
+  constexpr int kPacesMs[] = {1, 50, 300, 1500};
+  return absl::Milliseconds(kPacesMs[world_.random.Uniform(4)]);
+}
+
+// Returns one pod, or about half of the pods.
+std::vector<Pod*> Orchestrator::SomePods() {
+  std::vector<Pod*> pods = fleet_.living();
+  if (pods.empty()) return pods;
+  const Pod* const chosen = pods[world_.random.Uniform(pods.size())];
+  const bool is_alone = OneIn(2);
+  std::erase_if(pods, [&](const Pod* pod) { return pod != chosen && (is_alone || OneIn(2)); });
+  return pods;
+}
+
+void Orchestrator::RunFor(absl::Duration time) {
+  world_.scheduler.RunUntil(world_.scheduler.now() + time, [this] { return !ok(); });
+}
+
+void Orchestrator::Await(absl::Duration timeout, const char* otherwise,
+                         absl::FunctionRef<bool()> done) {
+  const MonoTime deadline = world_.scheduler.now() + timeout;
+  for (; ok() && !done(); RunFor(kOrchestratorPoll)) {
+    if (world_.scheduler.now() >= deadline) fleet_.Fail(otherwise);
+  }
+}
+
+}  // namespace vigil::simulation

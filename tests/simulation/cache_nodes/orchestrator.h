@@ -1,0 +1,63 @@
+// Orchestrator: one run of a service with CacheNodes (`--faults cache_nodes`). It starts 1 to 12
+// replicas, and then plays a deploy and a period of faults, in either order. It starts and stops
+// processes, but never acts as an operator.
+//
+// After each of these, the replicas must be one group within 20 seconds and a full sync, and must
+// deliver their invalidations. A deploy must also keep the entries. Fleet and PodClients have the
+// other checks.
+//
+// Thread-compatible.
+#ifndef VIGIL_TESTS_SIMULATION_CACHE_NODES_ORCHESTRATOR_H_
+#define VIGIL_TESTS_SIMULATION_CACHE_NODES_ORCHESTRATOR_H_
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "tests/simulation/cache_nodes/fleet.h"
+
+namespace vigil::simulation {
+
+class Orchestrator {
+ public:
+  Orchestrator(World& world, Calls& calls, ForwardCalls& forward_calls)
+      : world_(world), fleet_(world, calls, forward_calls) {}
+
+  // Returns the first violation, or an empty string.
+  std::string Run();
+
+ private:
+  enum class Fault;
+
+  void Deploy();
+  void PlayFaults();
+  void Inject(Fault fault);
+  void Partition(Fault fault);
+  void SeparateCandidates();
+  void Close(Pod& pod);
+  void CloseDuringPromotion();
+  void EndFaults();
+
+  void AwaitOneGroup();
+  void AwaitRest();
+  void StoreEntries();
+  void CheckEntries();
+  // Returns the master that all living pods follow and use, or null.
+  Pod* Master() const;
+
+  bool ok() const { return fleet_.violation().empty(); }
+  bool OneIn(uint64_t n) { return world_.random.Uniform(n) == 0; }
+  size_t AnySize();
+  absl::Duration AnyPace();
+  std::vector<Pod*> SomePods();
+  void RunFor(absl::Duration time);
+  void Await(absl::Duration timeout, const char* otherwise, absl::FunctionRef<bool()> done);
+
+  World& world_;
+  Fleet fleet_;
+};
+
+}  // namespace vigil::simulation
+
+#endif  // VIGIL_TESTS_SIMULATION_CACHE_NODES_ORCHESTRATOR_H_

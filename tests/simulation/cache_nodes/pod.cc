@@ -1,0 +1,170 @@
+#include "tests/simulation/cache_nodes/pod.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+#include "replication/core/autopilot.h"
+#include "vigil/internal/cache_node/inner_options.h"
+
+namespace vigil::simulation {
+namespace {
+
+CacheNodeOptions OptionsOfPod() { return {.group = "g", .peers = {"127.0.0.1:1"}}; }
+
+// Each of the three steps of Close may take this long.
+absl::Duration CloseStepTimeout() { return OptionsOfPod().close_timeout / 4; }
+
+}  // namespace
+
+Pod::Pod(World& world, Calls& calls, Process& node, Observer& observer)
+    : world_(world),
+      calls_(calls),
+      node_(node),
+      observer_(observer),
+      formation_(world.random.Next(), node.clock().Mono()),
+      service_(std::make_shared<CacheService>(*this, world.random.Next())) {
+  OpenNode({});
+  PlanTick({});
+}
+
+// --- The process
+
+void Pod::Kill() {
+  if (!alive()) return;
+  service_->Stop();
+  EndNode();
+  Resume();
+  observer_.OnEnded(*this);
+}
+
+void Pod::Pause() {
+  is_paused_ = true;
+  node_.Pause();
+}
+
+void Pod::Resume() {
+  if (!std::exchange(is_paused_, false)) return;
+  node_.Resume();
+  for (auto& task : std::exchange(held_, {})) Post({}, std::move(task));
+}
+
+void Pod::Post(absl::Duration delay, std::function<void()> task) {
+  world_.scheduler.After(
+      delay, [this, task = std::move(task)] { is_paused_ ? held_.push_back(task) : task(); });
+}
+
+absl::StatusOr<HookedAsync::Answer> Pod::Accept(absl::AnyInvocable<void(absl::Status)> done) {
+  const auto shared = std::make_shared<decltype(done)>(std::move(done));
+  return HookedAsync::Answer(
+      [this, shared](absl::Status status) { Post({}, [shared, status] { (*shared)(status); }); });
+}
+
+void Pod::WaitWhile(std::function<bool()> waits, MonoTime deadline, std::function<void()> then) {
+  if (!alive()) return;
+  if (!waits() || clock().Mono() >= deadline) return then();
+  Post(absl::Milliseconds(10), [=, this] { WaitWhile(waits, deadline, then); });
+}
+
+// --- As Supervisor and InnerNode
+
+void Pod::PlanTick(absl::Duration delay) {
+  Post(delay, [this, tick = ++last_tick_] {
+    if (alive() && tick == last_tick_) Tick();
+  });
+}
+
+void Pod::Tick() {
+  const InnerNodeFacts facts =
+      InnerNodeFacts::Of(node_.member().status(), node_.member().confirmed_at(),
+                         !node_.monitor().status().no_quorum_since);
+  const MonoTime now = clock().Mono();
+  if (leave_by_ && (now >= *leave_by_ || !formation_.DelaysClose(facts))) return LeaveGroup();
+  const auto list = [this] { return observer_.List(*this); };
+  for (const Formation::Action& action : formation_.Tick(facts, list, now)) {
+    observer_.BeforeAction(*this, action);
+    std::visit([this](const auto& each) { Perform(each); }, action);
+  }
+  PlanTick(Formation::kTick + world_.random.Between({}, absl::Milliseconds(1)));
+}
+
+void Pod::Perform(const Formation::SendProbe& action) {
+  calls_.Ask(machine(), world_.network.MachineAt(action.address), PeerSurvey::Probe("g"),
+             PeerSurvey::kProbeTimeout, [this, action](const sentinel::AskResult& result) {
+               Post({}, [=, this] { formation_.OnProbed(action.request, action.address, result); });
+             });
+}
+
+// The port is closed for a moment, which ends before the next tick.
+void Pod::Perform(const Formation::ReplaceNode& action) {
+  EndNode();
+  Post(world_.random.Between({}, Formation::kTick / 2), [this, action] {
+    if (alive()) OpenNode(action);
+  });
+}
+
+void Pod::Perform(const Formation::ClearCaches& action) {
+  const auto done = [this, action](const absl::StatusOr<internal::Outcome>& outcome) {
+    formation_.OnCleared(action.request, outcome.ok(), clock().Mono());
+  };
+  node_.caches().Send(*ClearAllCommand(node_.caches()), done);
+}
+
+void Pod::OpenNode(const Formation::ReplaceNode& plan) {
+  const std::string& address = world_.network.AddressOf(machine());
+  const MemberAddress self{absl::StrCat(address, node_.starts()), address};
+  node_.StartInner(InnerOptionsOf(OptionsOfPod(), self, plan));
+  node_.monitor().note = [this] { return formation_.note().Encode(); };
+}
+
+void Pod::EndNode() {
+  Detach(*service_);
+  if (!node_.alive()) return;
+  CachePath& caches = node_.caches();
+  node_.Kill("end_of_inner_node");
+  caches.CancelWrites();
+}
+
+// --- As CacheNodeParts::Close, Supervisor::Stop and NodeParts::LeaveGroup
+
+void Pod::Close() {
+  if (std::exchange(is_closing_, true)) return;
+  const auto drains = [this] {
+    return service_->WithCore(
+        [](CacheCore& core) { return core.HasUnacknowledged(core.last_sequence()); });
+  };
+  Post({}, [=, this] {
+    service_->FlushFills();
+    WaitWhile(drains, clock().Mono() + CloseStepTimeout(), [this] {
+      formation_.Close();
+      leave_by_ = clock().Mono() + CloseStepTimeout();
+      if (has_node()) PlanTick({});
+    });
+  });
+}
+
+void Pod::LeaveGroup() {
+  Warn("leaves");
+  Detach(*service_);
+  const MonoTime deadline = clock().Mono() + CloseStepTimeout();
+  node_.member().SetLeaving(true);
+  const auto await_removal = [=, this] {
+    WaitWhile([this] { return AwaitsRemoval(); }, deadline, [this] { Kill(); });
+  };
+  if (node_.member().view().configuration.voters().size() < 2) return await_removal();
+  node_.monitor().AskFailover({}, deadline, /*leaving=*/true,
+                              [=, this](const absl::Status&) { Post({}, await_removal); });
+}
+
+bool Pod::AwaitsRemoval() const {
+  const replication::MemberView view = node_.member().view();
+  const std::vector<sentinel::PeerReport> peers = node_.monitor().status().peers;
+  return replication::AwaitsRemoval(
+      view.id, view.configuration, CacheNodeAutopilot(), [&](const replication::Member& member) {
+        return std::ranges::none_of(
+            peers, [&](const auto& peer) { return peer.name == member.name && peer.sdown; });
+      });
+}
+
+}  // namespace vigil::simulation
