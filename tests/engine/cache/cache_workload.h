@@ -35,6 +35,7 @@ class CacheWorkload {
       const std::string target = kind < 3 ? ClearKey() : kind < 5 ? TagKey("t") : key;
       marks_[target] = index;
       entries_.erase(target);
+      if (kind == 1) return CacheWrite::ClearAll();
       std::vector<std::string> targets;
       if (kind == 4) targets = NeighboursOf(target);
       targets.push_back(target);

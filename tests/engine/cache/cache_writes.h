@@ -51,6 +51,11 @@ struct CacheWrite {
     for (size_t i = 1; i < keys.size(); ++i) write.AddKey(keys[i]);
     return write;
   }
+  // Clears the other caches, too.
+  static CacheWrite ClearAll() {
+    static const auto keys = KeysOfAllCaches();
+    return Invalidate({keys.begin(), keys.end()});
+  }
   static CacheWrite Set(std::string_view key, CacheEntry entry) {
     entry.load_index = kOwnIndex;
     return {"cache.set", EntryKey(key), TupleOf(entry.cell_expiry().ms), entry.Encode()};
