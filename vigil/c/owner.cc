@@ -125,7 +125,7 @@ absl::Status Owner::Open(const TaskOptions& task) {
     if (absl::Status s = CheckOneGrpc(LoadedLibraries()); !s.ok()) return s;
   }
   if (absl::Status s = OpenNode(task); !s.ok()) return s;
-  if (kind_ != OwnerKind::kApplication)
+  if (!config_.dir.empty())
     journal_ =
         Journal::Open(node_ ? Hooks(node_->async()).caches() : CachesOf(*cache_node_), config_.dir);
   return OpenPort();
@@ -169,6 +169,8 @@ absl::Status Owner::OpenPort() {
     // Refuse new attachments while closing. Close waits only until no client is connected, so a
     // process that attached later could send a write and never learn its outcome.
     if (closing_) return call.reply.Error("TRYAGAIN the owner is closing");
+    // A host does this periodically.
+    if (kind_ == OwnerKind::kApplication && journal_) journal_->Maintain();
     const absl::StatusOr<std::string> warning =
         openers_.Admit(call.session().mailbox().id(), std::string(call[1]), SystemClock().Mono());
     ReplyOf(warning.status(), warning.value_or(""))(call.reply);
