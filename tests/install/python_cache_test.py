@@ -13,8 +13,10 @@ import re
 import signal
 import sys
 import threading
+import time
 import types
 import unittest
+import unittest.mock
 
 import redis
 from django.utils.module_loading import import_string
@@ -43,8 +45,8 @@ class CacheTest(programs.ProgramTest):
         """Each has its own connections and its own local copy, as another process has."""
         return self.enterContext(vigil.Node(**self.options | options))
 
-    def backend(self, kind=backends.Cache, location="site", **options):
-        cache = kind(location, {"OPTIONS": self.options | options})
+    def backend(self, kind=backends.Cache, location="site", max_staleness=10, **options):
+        cache = kind(location, {"OPTIONS": self.options | options, "MAX_STALENESS": max_staleness})
         self.addCleanup(cache.node.close)
         return cache
 
@@ -192,6 +194,8 @@ class Outages(CacheTest):
         self.assertRaises(vigil.OutcomeUnknownError, cache.invalidate, "k")
         self.assertEqual((django.set("set", 2), django.delete("deleted"), django.get("set"), django.get_or_set("new", 3)),
                          (None, False, None, 3))
+        self.assertEqual((django.add("new", 1), django.touch("kept")), (False, False))
+        self.assertRaises(backends.IncrementError, django.incr, "kept")
         programs.kill_hosts_in(self.directory)
         until(lambda: self.assertIsNone(django.get("set")) or django.get("kept"))
         until(lambda: patient.get_if_present("k") is None and not patient_django.get_many(["set", "deleted"]))
@@ -225,32 +229,65 @@ os._exit(0)
     def test_a_new_host_applies_the_kept_invalidations_before_it_serves(self):
         vigil.Cache(self.node, "c", ack="disk", ttl=3600).set("999", "old")
         programs.pause_host_in(self.directory)
-        self.run_python("""
-import contextlib, logging
+        worker = self.start_python("""
+import contextlib, logging, signal
 logging.disable()
 cache = vigil.Cache(vigil.Node(data_dir="data", shared=True, host_timeout=0.05, open_timeout=0), "c")
 for key in range(1000):
     with contextlib.suppress(vigil.OutcomeUnknownError):
         cache.invalidate(str(key))
-os._exit(0)
+os.kill(os.getpid(), signal.SIGSTOP)  # The process keeps the lock on its file.
 """)
+        os.waitpid(worker.pid, os.WUNTRACED)
         programs.kill_hosts_in(self.directory)
         self.assertIsNone(self.open().redis().execute_command("CACHE.GETIFPRESENT", "c", "999"))
 
-    def test_too_many_kept_invalidations_clear_only_the_cache_with_the_most(self):
-        busy, quiet = (vigil.Cache(self.node, name, ack="disk", ttl=3600) for name in ("busy", "quiet"))
-        busy.set("0", "old"), quiet.set("0", "old"), quiet.set("kept", "v")
-        node = self.open(host_timeout=0.05)
+    def test_a_worker_forgets_its_oldest_sets_but_no_delete(self):
+        keys = ["untouched", "deleted", 0, 29]
+        self.backend().set_many(dict.fromkeys(keys, "old"))
+        cache = self.backend(host_timeout=0.1)
+        host = programs.pause_host_in(self.directory)
+        with self.assertLogs("vigil") as logged, unittest.mock.patch("vigil._journal._SETS_MAX", 10):
+            cache.get("any"), cache.delete("deleted")
+            for key in "deleted", *range(30):
+                cache.set(key, "new")
+            os.kill(host, signal.SIGCONT)
+            self.assertEqual(until(lambda: cache.get_many(keys)), {"untouched": "old", 0: "old"})
+            until(lambda: "are forgotten" in str(logged.output))
+
+    def test_a_write_that_can_be_neither_delivered_nor_kept_raises(self):
+        cache = self.backend(host_timeout=0.05)
+        (self.directory / "data/invalidations").touch()
         programs.pause_host_in(self.directory)
-        with self.assertLogs("vigil") as logged:
-            for cache, keys in (vigil.Cache(node, "quiet"), 1), (vigil.Cache(node, "busy"), 2000):
-                for key in range(keys):
-                    self.assertRaises(vigil.OutcomeUnknownError, cache.invalidate, str(key))
-        self.assertIn("'busy' will be cleared", str(logged.output))
-        programs.kill_hosts_in(self.directory)
-        until(lambda: not os.listdir(self.directory / "data/invalidations"))
-        until(lambda: quiet.get_if_present("kept") == b"v")
-        self.assertEqual([busy.get_if_present("0"), quiet.get_if_present("0")], [None, None])
+        for write in lambda: cache.delete("k"), lambda: cache.set("k", 1), cache.clear:
+            self.assertRaisesRegex(vigil.Error, "cannot be kept", write)
+
+    def test_an_embedded_node_replays_the_journal_of_a_worker_that_reconnects(self):
+        self.node.close(), vigil.stop_host(self.directory / "data")
+        owner = self.start_python("node = vigil.Node(data_dir='data'); print(flush=True); sys.stdin.read()")
+        owner.stdout.readline()
+        self.backend().set_many({"deleted": 1, "kept": 1})
+        cache = self.backend(host_timeout=0.1)
+        owner.send_signal(signal.SIGSTOP), os.waitpid(owner.pid, os.WUNTRACED)
+        cache.get("any"), cache.delete("deleted")
+        owner.send_signal(signal.SIGCONT)
+        self.assertEqual(until(lambda: cache.get_many(["deleted", "kept"])), {"kept": 1})
+
+    def test_a_machine_without_its_group_caches_alone(self):
+        cache = self.backend(group="g", node_id="a", members=dict(zip("abc", programs.free_addresses(3))),
+                             data_dir=self.directory / "a", down_after=0.2)
+        until(lambda: self.is_outage_known(cache.node))
+        began = time.monotonic()
+        self.assertEqual((cache.set_many({"a": 1, "b": 2}), cache.delete("b")), (["a", "b"], False))
+        self.assertEqual((cache.get_many("ab"), cache.get_or_set("c", 3), cache.get_or_set("c", 4)), ({"a": 1}, 3, 3))
+        self.assertEqual((cache.add("d", 1), cache.touch("a")), (False, False))
+        self.assertRaises(ValueError, cache.incr, "a")
+        self.assertLess(time.monotonic() - began, self.options["host_timeout"])
+
+    def is_outage_known(self, node):
+        with self.assertRaises(vigil.OutcomeUnknownError) as failed:
+            vigil.Cache(node, "probe", timeout=0.01).clear()
+        return "too few members" in str(failed.exception)
 
     def test_a_load_ends_with_its_process_although_a_child_lives_on(self):
         self.start_python("""
@@ -274,7 +311,6 @@ vigil.Cache(vigil.Node(data_dir="data", shared=True, host_timeout=60), "c", aban
         for other in others:
             programs.pause_host_in(other)
         self.assertRaises(vigil.OutcomeUnknownError, vigil.Cache(node, "c", timeout=0.05).invalidate, "k")
-        until(lambda: node.redis().info("commandstats")["cmdstat_cache.invalidate"]["calls"] > 1)
         programs.kill_hosts_in(self.directory)
         for each in nodes:
             each.wait_until_ready(200)
@@ -322,6 +358,46 @@ class Django(CacheTest):
         writer, reader = self.backend(), self.backend(host_timeout=59)
         self.assertEqual((writer.add("n", 1), reader.get("n"), writer.incr("n")), (True, 1, 2))
         self.assertEqual(writer.node.redis().ping() and reader.get("n"), 2)
+
+    def test_a_batch_is_one_request(self):
+        cache, data = self.backend(), {str(number): number for number in range(100)}
+        self.assertEqual((cache.set_many(data), cache.get("7"), cache.get_many([*data, "none"])), ([], 7, data))
+        self.assertEqual(cache.get_many(data), data)  # from the local copy
+        cache.delete_many(data)
+        self.assertEqual([self.calls_of("cache." + verb) for verb in ("mset", "mpeek", "minvalidate")], [1, 1, 1])
+        self.assertEqual((cache.get_many(data), cache.get_many([]), cache.set_many({})), ({}, {}, []))
+
+    def test_max_staleness_bounds_the_local_copy_beside_a_hung_host(self):
+        self.assertRaisesRegex(vigil.InvalidArgumentError, "MAX_STALENESS", self.backend, max_staleness=2)
+        self.backend().set("k", "v")
+        lax, strict = self.backend(host_timeout=0.2), self.backend(host_timeout=0.1, max_staleness=3)
+        with unittest.mock.patch("vigil._local_copy.now", return_value=0) as now:
+            until(lambda: lax.get("k") and strict.get_many("kl"))
+            programs.pause_host_in(self.directory)
+            for now.return_value, values in (2.9, ["v", "v"]), (3, ["v", None]), (10, [None, None]):
+                self.assertEqual([lax.get("k"), strict.get("k")], values)
+
+    def test_max_staleness_decides_whether_an_unconfirmed_node_serves(self):
+        members = dict(zip("ab", programs.free_addresses(2)))
+        a, b = ({"group": "g", "node_id": name, "members": members, "data_dir": self.directory / name} for name in "ab")
+        bounded, unbounded = self.backend(**a), self.backend(max_staleness=float("inf"), **a)
+        self.open(**b).wait_until_ready(200)
+        until(lambda: not bounded.set_many({"k": "v"}))
+        bounded.node.set("synced", "", ack="quorum-durable", timeout=60)
+        programs.pause_host_in(self.directory / "b"), programs.kill_hosts_in(self.directory / "a")
+        until(lambda: unbounded.get("k"))
+        self.assertEqual((bounded.get("k"), bounded.get_many("kl"), unbounded.get_many("kl")), (None, {}, {"k": "v"}))
+
+    def test_a_system_check_warns_about_sessions_in_the_cache(self):
+        self.assertEqual(self.run_python("""
+import django, django.conf, django.core.checks
+settings = django.conf.settings
+settings.configure(INSTALLED_APPS=["vigil.django"], SESSION_ENGINE="django.contrib.sessions.backends.cached_db",
+                   CACHES={"default": {"BACKEND": "vigil.django.Cache"}, "safe": {"BACKEND": "vigil.django.DurableCache"}})
+django.setup()
+for settings.SESSION_CACHE_ALIAS in "default", "safe":
+    print([each.id for each in django.core.checks.run_checks()])
+"""), "['vigil.W001']\n[]\n")
 
     def test_add_and_incr_are_atomic(self):
         for cache in self.backend(), self.backend(backends.DurableCache):
