@@ -211,6 +211,10 @@ class CommandLine {
     app_.add_option("--tls-key", a_.tls.key_file, "And its key")
         ->type_name("FILE")
         ->needs(authority);
+    app_.add_flag_callback(
+            "--tls-any-host", [this] { a_.tls.check_host = false; },
+            "Accept a certificate that names another host")
+        ->needs(authority);
     AddDuration(app_, "--timeout", a_.timeout,
                 "Default: 5s; failover 10s; member and recover 1m; check and "
                 "backups 1h");
