@@ -42,6 +42,7 @@ CASES = {
     # The pod has returned with a new address, and has counted its losses before the first scrape.
     "LostWrites": ({"dropped_writes_total instance=old": "0x50 stale", "dropped_writes_total instance=new": "_x55 7x5"},
                    {"dropped_writes_total": "0 7x59"},
+                   {"dropped_writes_total": "0x55 7x4", "cache_node_restarts_total": NEVER},
                    {"dropped_writes_total": "_x55 0x5"}),
     "FrequentFailovers": ({"unplanned_failover_epoch": "2x14 3x14 4x14 5x15"},
                           # One failure, and then two rolling deploys.
@@ -56,6 +57,9 @@ CASES = {
     "DeadLetters": ({"queue_jobs queue=q state=dead": JUST_NOW},
                     {"queue_jobs queue=q state=dead": NEVER, "queue_jobs queue=q state=ready": ALWAYS}),
     "NodeUnconfirmed": ({"confirmed": "1x57 0x2"}, {"confirmed": "1x59 0"}, {"confirmed": JUST_NOW}),
+    "CacheNodeStartsOver": ({f"cache_node_{counter}_total node=n{i}": f"_x{56 + i} {value} stale"
+                             for i in range(4) for counter, value in (("restarts", i), ("merges", 0))},
+                            {"cache_node_restarts_total": "0x55 1x4", "cache_node_merges_total": "0x56 1x3"}),
     "UndeliveredInvalidations": ({"cache_undelivered_invalidations cache=c": "0x57 1x2"},
                                  {"cache_undelivered_invalidations cache=c": JUST_NOW},
                                  {"cache_undelivered_invalidations cache=c": "1x59 0"}),

@@ -58,7 +58,7 @@ class Names(Monitored):
         pages = "".join(get(port, "/metrics") for port in self.ports)
         reported = set(re.findall(r"^vigil_\w+", pages, re.M))
         for file in RULES, DASHBOARD:
-            named = set(re.findall(r"vigil_\w+", file.read_text()))
+            named = set(re.findall(r"vigil_(?!cache_node_)\w+", file.read_text()))  # fleet_test.py reads the others.
             self.assertTrue(named)
             self.assertEqual(named - reported, set(), file.name)
         self.assertEqual(set(re.findall(r"^vigil_unplanned_failover_epoch\S* (\d+)", pages, re.M)), {"0"})

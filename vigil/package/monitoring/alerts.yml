@@ -55,12 +55,14 @@ groups:
         expr: rate(vigil_refused_writes_total{reason!="not_master"}[5m]) > 0
         for: 10m
         annotations: {summary: "{{ $labels.node }} refuses writes: {{ $labels.reason }}"}
+      # CacheNodes are left out, because a failover loses only values that they load again.
       - alert: VigilLostWrites  # increase() misses a pod that returns with a new address
         expr: >-
-          increase(vigil_dropped_writes_total[15m]) > 0
+          (increase(vigil_dropped_writes_total[15m]) > 0
           or (vigil_dropped_writes_total > 0 unless vigil_dropped_writes_total offset 15m)
           or (vigil_missing_records + vigil_possible_loss > 0
-          and time() - vigil_last_failover_timestamp_seconds < 900)
+          and time() - vigil_last_failover_timestamp_seconds < 900))
+          unless vigil_cache_node_restarts_total
         annotations: {summary: "A failover of {{ $labels.group }} has lost writes"}
       - alert: VigilFrequentFailovers  # resets() of the negative counts the rises
         expr: resets((-max by (job, namespace, group, group_id) (vigil_unplanned_failover_epoch > 0))[1h:1m]) >= 3
@@ -86,6 +88,11 @@ groups:
         expr: vigil_cache_undelivered_invalidations > 0
         for: 1m
         annotations: {summary: "{{ $labels.node }} cannot invalidate {{ $labels.cache }} on other nodes: see vigil-cli status"}
+      # A CacheNode gets a new name at each attempt to join, which restarts the timers of the rules above.
+      - alert: VigilCacheNodeStartsOver
+        expr: >-
+          changes(max without (node, group_id) (vigil_cache_node_restarts_total + vigil_cache_node_merges_total)[15m:1m]) >= 3
+        annotations: {summary: "{{ $labels.instance }} keeps losing its group {{ $labels.group }}: see its log"}
       - alert: VigilCertificateExpiresSoon  # shorten the time if yours are renewed later than that
         expr: vigil_certificate_expiry_timestamp_seconds - time() < 7 * 86400
         annotations: {summary: "The certificate of {{ $labels.node }}, or its authority, ends within a week"}
