@@ -15,6 +15,18 @@ if(SQLite3_FOUND)
   endif()
 endif()
 
+find_package(PkgConfig QUIET)
+if(PKG_CONFIG_FOUND AND NOT CMAKE_CROSSCOMPILING)
+  pkg_check_modules(HTTPLIB QUIET IMPORTED_TARGET cpp-httplib)
+endif()
+if(HTTPLIB_FOUND)
+  add_executable(web_service web_service/main.cc)
+  target_link_libraries(web_service PRIVATE vigil::vigil vigil_warnings PkgConfig::HTTPLIB)
+  if(TARGET fleet_client)
+    add_dependencies(fleet_client web_service)
+  endif()
+endif()
+
 # Debian's asio has coroutines with g++, but not with every clang.
 find_path(VIGIL_ASIO_INCLUDE asio.hpp)
 if(VIGIL_ASIO_INCLUDE AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")

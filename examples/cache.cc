@@ -10,6 +10,8 @@
 //   stale own    stale answers in a process whose own Invalidate had returned; always 0
 //   queries      reads of the database; without the cache each request would be one
 //   slowest ms   the longest request
+//
+// The processes use the ports 7001 to 7003, unless you pass three other loopback addresses.
 #include <signal.h>
 #include <sqlite3.h>
 #include <sys/mman.h>
@@ -26,6 +28,7 @@
 #include <random>
 #include <string>
 #include <thread>
+#include <vector>
 
 namespace {
 
@@ -129,19 +132,15 @@ void ServeRequests(int self, const vigil::Cache<int>& prices, Scoreboard& board)
 }
 
 // Runs until it is killed.
-void RunProcess(int self, Scoreboard& board) {
-  vigil::Options options{.max_memory = 64 << 20};
-  options.group = "shop";
-  for (const std::string name : {"a", "b", "c"}) {
-    const auto socket = std::filesystem::current_path() / name;
-    options.members.push_back({name, "unix:" + socket.string()});
-  }
-  options.node_id = options.members[self].name;
+void RunProcess(int self, const std::vector<std::string>& peers, Scoreboard& board) {
+  vigil::CacheNodeOptions options{.group = "shop", .peers = peers};
+  options.listen = peers[self];     // needed only because the processes share a machine
   options.logger = [](auto...) {};  // the warnings about dead members would hide the table
-  const auto node = vigil::Node::Open(options).value();
-  // A cache needs no master. This wait only makes the first phase begin with a whole group.
+  const auto node = vigil::CacheNode::Open(options).value();
+  // A cache needs no group. These waits only make the first phase begin with three voters.
   if (!node->WaitUntilReady().ok()) return;
-  if (node->role().role == vigil::NodeRole::kMaster) board.master = self;
+  while (node->status().kind != vigil::MemberKind::kMember) std::this_thread::sleep_for(10ms);
+  if (node->status().role.role == vigil::NodeRole::kMaster) board.master = self;
   ++board.ready;
 
   const vigil::Cache<int> prices(*node, "prices", {.ttl = 1min});
@@ -160,7 +159,9 @@ void ShowPhase(const char* name, Scoreboard& board) {
 
 }  // namespace
 
-int main() {
+int main(int argc, char** argv) {
+  std::vector<std::string> peers = {"127.0.0.1:7001", "127.0.0.1:7002", "127.0.0.1:7003"};
+  if (argc == 1 + kProcesses) peers.assign(argv + 1, argv + argc);
   char folder[] = "/tmp/vigil-cache-XXXXXX";
   void* const shared =
       mmap(nullptr, sizeof(Scoreboard), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
@@ -177,7 +178,7 @@ int main() {
     if (processes[i] < 0) return 1;
     if (processes[i] > 0) continue;
     prctl(PR_SET_PDEATHSIG, SIGKILL);
-    RunProcess(i, board);
+    RunProcess(i, peers, board);
     return 1;
   }
   for (; board.ready < kProcesses; std::this_thread::sleep_for(10ms)) {

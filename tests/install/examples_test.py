@@ -17,8 +17,8 @@ EXAMPLES = pathlib.Path(sys.argv[1]).resolve()
 class Examples(programs.ProgramTest):
     TIMEOUT_SECONDS = 60
 
-    def output_of(self, name):
-        return self.finish(self.start(EXAMPLES / name))
+    def output_of(self, name, *arguments):
+        return self.finish(self.start(EXAMPLES / name, *arguments))
 
     def test_hello(self):
         self.assertEqual(self.output_of("hello"), "hello, world\n")
@@ -31,7 +31,7 @@ class Examples(programs.ProgramTest):
     def test_cache_serves_while_its_processes_die(self):
         if not (EXAMPLES / "cache").exists():
             self.skipTest("it needs SQLite")
-        phases = self.output_of("cache").splitlines()[1:]
+        phases = self.output_of("cache", *programs.free_addresses(3)).splitlines()[1:]
         self.assertEqual(len(phases), 3)
         for phase in phases:
             requests, failed, _, stale_own, queries, _ = map(int, re.findall(r"\d+", phase))

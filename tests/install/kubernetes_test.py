@@ -1,4 +1,5 @@
-"""Gives vigil/package/kubernetes/statefulset.yaml to Kubernetes' API server and controllers.
+"""Gives vigil/package/kubernetes/statefulset.yaml, and the Deployment of examples/web_service, to
+Kubernetes' API server and controllers.
 
 There is no kubelet, so the pods are created but do not run. The class Updates runs their programs
 instead, which it finds in the variables POD and VIGIL_CLI.
@@ -16,12 +17,15 @@ import unittest
 import urllib.error
 import urllib.request
 
+import documents
 import programs
 from pods import MANIFEST, PodTest
 
 CRON_JOB = MANIFEST.with_name("backup-cronjob.yaml")
+WEB_SERVICE = documents.ROOT / "examples/web_service"
 COLLECTIONS = {"Service": "api/v1/namespaces/test/services",
                "Pod": "api/v1/namespaces/test/pods",
+               "Deployment": "apis/apps/v1/namespaces/test/deployments",
                "StatefulSet": "apis/apps/v1/namespaces/test/statefulsets",
                "PodDisruptionBudget": "apis/policy/v1/namespaces/test/poddisruptionbudgets"}
 
@@ -86,11 +90,27 @@ class Kubernetes(programs.ProgramTest):
         self.until(lambda: self.call("readyz")[0] == 200)
         self.daemons.append(self.start(
             "new-kube-controller-manager", "--kubeconfig=kubeconfig", "--secure-port=0",
-            "--leader-elect=false", "--controllers=statefulset,disruption,serviceaccount"))
-
-    def test_it_makes_the_pods_that_the_members_name_under_the_strictest_policy(self):
+            "--leader-elect=false", "--controllers=statefulset,deployment,replicaset,disruption,serviceaccount"))
         self.create("api/v1/namespaces", "metadata: {name: test, labels: "
                     "{pod-security.kubernetes.io/enforce: restricted}}")
+
+    def test_the_peers_of_the_deployment_are_a_headless_service_of_its_pods(self):
+        made = {}
+        for text in (WEB_SERVICE / "deployment.yaml").read_text().split("\n---\n"):
+            item = self.create(COLLECTIONS[re.search(r"^kind: (\w+)", text, re.M)[1]], text)
+            made[item["kind"], item["metadata"]["name"]] = item["spec"]
+        shop = made["Deployment", "shop"]
+        self.assertGreater(shop["minReadySeconds"], 0)
+        self.until(lambda: len(self.items("Pod")) == shop["replicas"] + 1)  # One pod is the catalog.
+
+        [peers] = [each["value"] for each in shop["template"]["spec"]["containers"][0]["env"] if each["name"] == "PEERS"]
+        service = made["Service", peers.split(":")[0]]
+        self.assertEqual(service["clusterIP"], "None")
+        listed = [pod["spec"]["containers"][0]["command"] for pod in self.items("Pod")
+                  if service["selector"].items() <= pod["metadata"]["labels"].items()]
+        self.assertEqual(listed, [["web_service", "shop"]] * shop["replicas"])
+
+    def test_it_makes_the_pods_that_the_members_name_under_the_strictest_policy(self):
         made = {}
         for text in MANIFEST.read_text().split("\n---\n"):
             kind = re.search(r"^kind: (\w+)", text, re.M)[1]
@@ -123,6 +143,18 @@ class Kubernetes(programs.ProgramTest):
 
         self.until(lambda: budget()["expectedPods"] == replicas)
         self.assertGreater(budget()["desiredHealthy"], replicas / 2)
+
+
+@unittest.skipUnless(shutil.which("new-docker-compose"), "needs .ci/setup slow_tools, with conda")
+class Compose(unittest.TestCase):
+    def test_the_peers_of_the_web_service_are_its_own_containers(self):
+        services = json.loads(subprocess.check_output(
+            ["new-docker-compose", "config", "--format=json"], cwd=WEB_SERVICE,
+            env=os.environ | {"VIGIL_SECRET": "s" * 32}))["services"]
+        shop = services["shop"]
+        self.assertIs(services[shop["environment"]["PEERS"].split(":")[0]], shop)
+        self.assertTrue(os.path.exists(os.path.join(shop["build"]["context"], shop["build"]["dockerfile"])))
+        self.assertNotIn("published", shop["ports"][0], "a fixed port would allow only one replica")
 
 
 class Updates(PodTest):
