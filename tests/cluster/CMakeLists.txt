@@ -62,6 +62,19 @@ target_compile_definitions(operator_test PRIVATE
   VIGIL_CLI_BINARY="$<TARGET_FILE:vigil-cli>"
   VIGIL_LONE_WRITER="$<TARGET_FILE:lone_writer>")
 
+# fleet/: replicas of examples/web_service under an orchestrator. The script runs several cases at a time.
+if(VIGIL_BUILD_EXAMPLES AND NOT VIGIL_SANITIZE)
+  vigil_program(fleet_client SOURCES fleet/client_main.cc LINK vigil::vigil)
+  function(fleet_test name label suite)
+    add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/fleet/fleet_test.py
+      $<TARGET_FILE_DIR:hello>/web_service $<TARGET_FILE:vigil-cli> $<TARGET_FILE:fleet_client> ${suite})
+    set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT 900 SKIP_RETURN_CODE 77)
+    add_dependencies(${label}_tests fleet_client vigil-cli)
+  endfunction()
+  fleet_test(fleet_test integration short)
+  fleet_test(fleet_test.slow slow long)
+endif()
+
 # vigil-server, with Redis' own clients. Debian's python3-redis is for Debian's Python.
 # Each script runs alone, because it runs several of its cases at a time.
 if(VIGIL_BUILD_REDIS)

@@ -1,0 +1,272 @@
+"""Identical replicas with a CacheNode each must become one cache again, whatever an orchestrator does.
+
+    fleet_test.py WEB_SERVICE VIGIL-CLI FLEET_CLIENT short|long|CASE...
+
+The cases mostly wait, so several run at a time, each in a sandbox of its own.
+"""
+
+import concurrent.futures
+import contextlib
+import os
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+
+from fleet import SANDBOX, Fleet, Host, environment_in, until
+
+WEB_SERVICE, CLI, CLIENT = sys.argv[1:4]
+AT_A_TIME = 4
+SKIPPED = 77
+SUITES = {"short": [], "long": []}
+
+
+def case(suite):
+    return lambda function: SUITES[suite].append(function.__name__) or function
+
+
+@contextlib.contextmanager
+def keeping_entries(fleet):
+    """The catalog numbers its answers, so an entry that was loaded again differs."""
+    entry = fleet.replicas[0].get("kept")
+    fleet.await_group()
+    yield
+    assert {each.get("kept") for each in fleet.replicas} == {entry}, "the cache has lost an entry"
+
+
+def is_current(fleet, product):
+    return {each.price(product) for each in fleet.replicas} == {fleet.catalog.price(product)}
+
+
+def start_tool(fleet, *words):
+    return subprocess.Popen(words, env=fleet.environment | {"VIGIL_ADDRESS": fleet.environment["PEERS"]},
+                            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
+
+
+def cli(fleet, *words):
+    output = start_tool(fleet, CLI, *words).communicate()[0]
+    assert output, f"vigil-cli {words[0]} has failed"
+    return output
+
+
+def invalidates(client, product):
+    print(product, file=client.stdin)
+    return client.stdout.readline() == "OK\n"
+
+
+def roll_out(fleet, at_a_time=1, **environment):
+    fleet.environment |= environment
+    for _ in range(len(fleet.replicas) // at_a_time):
+        fleet.scale(len(fleet.replicas) + at_a_time)
+        fleet.stop(fleet.replicas[:at_a_time])
+    fleet.await_group()
+
+
+def assert_local(replica, warning):
+    assert replica.get("local") == replica.get("local"), "a replica without a group must cache"
+    assert not replica.change("local"), "a replica without a group has acknowledged an invalidation"
+    replica.await_log(warning)
+
+
+# --- Scaling and deploys
+
+@case("short")
+def scaling_keeps_the_entries(fleet, counts=(6, 2, 1, 3)):
+    fleet.environment = environment_in("compose.yaml")
+    fleet.scale(3)
+    with keeping_entries(fleet):
+        for count in counts:
+            fleet.scale(count)
+    fleet.scale(0)
+    fleet.scale(3)
+
+
+@case("long")
+def scaling_from_twelve_keeps_the_entries(fleet):
+    scaling_keeps_the_entries(fleet, (12, 2, 4, 1, 12, 3))
+
+
+@case("short")
+def blue_green_over_ipv6_keeps_the_entries(fleet):
+    fleet.lists_ipv6 = True
+    fleet.scale(3)
+    with keeping_entries(fleet):
+        roll_out(fleet, at_a_time=3)
+        fleet.scale(1)
+        roll_out(fleet)
+    assert f"[{fleet.replicas[0].ipv6}]:7001" in cli(fleet, "status")
+
+
+@case("short")
+def roll_outs_change_the_secret_and_the_memory_limit(fleet):
+    old, new = fleet.environment["VIGIL_SECRET"], "n" * 32
+    fleet.scale(2)
+    with keeping_entries(fleet):
+        for mib, secret, second in (64, old, new), (128, new, ""):
+            roll_out(fleet, MAX_MEMORY_MIB=str(mib), VIGIL_SECRET=secret, VIGIL_SECOND_SECRET=second)
+            until(lambda: all(each.metric("memory_limit_bytes") == mib << 20 for each in fleet.replicas),
+                  f"the limit is {mib} MiB")
+            until(lambda: "max_memory" not in cli(fleet, "status"), "the group has given up its old limit")
+
+
+# --- Faults
+
+@case("short")
+def the_survivors_of_a_killed_majority_start_over(fleet):
+    fleet.scale(5)
+    fleet.await_voters(5)
+    fleet.stop(sorted(fleet.replicas, key=lambda each: each.metric("master"))[2:], signal.SIGKILL)
+    until(lambda: "by themselves" in cli(fleet, "status"), "vigil-cli reports the outage")
+    assert "recover" not in cli(fleet, "explain")
+    fleet.await_group()
+    assert sum(each.metric("cache_node_restarts_total") for each in fleet.replicas) == 2
+
+
+@case("long")
+def replicas_restart_at_their_addresses(fleet):
+    fleet.scale(3)
+    for replicas in fleet.replicas[:1], fleet.replicas[1:], fleet.replicas:
+        fleet.await_voters(3)
+        fleet.end(replicas, signal.SIGKILL)
+        fleet.run(replicas)
+        fleet.await_group()
+
+
+@case("short")
+def a_replica_that_was_cut_off_delivers_its_invalidations(fleet):
+    fleet.scale(3)
+    fleet.await_voters(3)
+    alone, other, _ = fleet.replicas
+    assert is_current(fleet, "theirs") and is_current(fleet, "local")
+    with keeping_entries(fleet):
+        fleet.cut([alone])
+        other.change("theirs")
+        alone.await_log("starts over")
+        assert_local(alone, "too few peers answer")
+        assert is_current(fleet, "theirs")
+        # The name leads vigil-cli to a random replica first.
+        for _ in range(8):
+            assert cli(fleet, "cache", "invalidate", "products", "any") == "OK\n"
+        fleet.cut([])
+        fleet.await_group()
+        assert is_current(fleet, "local")
+
+
+@case("short")
+def two_groups_merge_and_keep_no_old_value(fleet):
+    fleet.listed = lambda asker: fleet.replicas[asker % 2::2]
+    fleet.start(4)
+    for half in 0, 1:
+        fleet.await_group(fleet.replicas[half::2])
+    client = start_tool(fleet, CLIENT)
+    for replica in fleet.replicas:
+        assert is_current(fleet, f"of{replica.number}") and replica.change(f"of{replica.number}")
+    assert is_current(fleet, "clients") and fleet.catalog.change("clients") and invalidates(client, "clients")
+    fleet.listed = lambda asker: fleet.replicas
+    fleet.await_group()
+    assert any(each.metric("cache_node_merges_total") for each in fleet.replicas)
+    assert all(is_current(fleet, f"of{each.number}") for each in fleet.replicas) and is_current(fleet, "clients")
+    assert fleet.catalog.change("clients") and invalidates(client, "clients")
+    until(lambda: is_current(fleet, "clients"), "the client's invalidation has arrived")
+
+
+@case("short")
+def clients_follow_a_new_group_at_new_addresses(fleet):
+    fleet.scale(3)
+    fleet.stop([fleet.master()])  # This raises the epoch above that of the next group.
+    client, page = start_tool(fleet, CLIENT), start_tool(fleet, CLI, "web", "--bind", fleet.catalog.ip, "--port", "80")
+    assert invalidates(client, "any") and page.stdout.readline()
+    fleet.listed = lambda asker: [] if asker == fleet.catalog.number else fleet.replicas
+    fleet.scale(0, signal.SIGKILL)
+    fleet.scale(3)
+    fleet.await_voters(3)
+    assert is_current(fleet, "late") and fleet.catalog.change("late") and not invalidates(client, "late")
+    fleet.listed = lambda asker: fleet.replicas
+    until(lambda: is_current(fleet, "late"), "the client has delivered its invalidation")
+    assert invalidates(client, "any")
+    until(lambda: fleet.master().ip in fleet.catalog.request("GET", "/status.json", 80)[0], "the page shows the group")
+
+
+# --- Names
+
+@case("short")
+def a_group_outlasts_a_name_server_that_hangs(fleet, answer=None):
+    fleet.scale(3)
+    fleet.await_voters(3)
+    with keeping_entries(fleet):
+        fleet.listed = lambda asker: answer
+        fleet.stop([fleet.master()], signal.SIGKILL)
+        fleet.await_group()
+        staying, leaving = fleet.start(2)
+        began = time.monotonic()
+        fleet.stop([leaving])
+        assert time.monotonic() - began < 5, "Close has waited for the name server"
+        assert_local(staying, "DNS")
+        fleet.listed = lambda asker: fleet.replicas
+        fleet.await_group()
+
+
+@case("short")
+def a_group_outlasts_its_name(fleet):
+    a_group_outlasts_a_name_server_that_hangs(fleet, answer=[])
+
+
+@case("short")
+def the_name_may_list_only_ready_replicas(fleet):
+    ready = []
+    fleet.listed = lambda asker: ready
+    ready += fleet.start(3)[:1]
+    fleet.await_group()
+    with keeping_entries(fleet):
+        fleet.stop([ready.pop()])
+        ready += fleet.replicas
+        fleet.scale(3)
+
+
+@case("short")
+def the_address_of_a_load_balancer_gets_a_warning(fleet):
+    balancer = Host(200)
+    fleet.listed = lambda asker: []
+    targets = ",".join(f"{i} : {each.ip}" for i, each in enumerate(fleet.start(3)))
+    for replica in fleet.replicas:
+        replica.filter("nat hook output", f"ip daddr {balancer.ip} dnat to numgen inc mod 3 map {{ {targets} }}")
+    fleet.listed = lambda asker: [balancer]
+    for replica in fleet.replicas:
+        assert_local(replica, "must list the replicas")
+
+
+@case("long")
+def replicas_with_another_secret_do_not_disturb_a_group(fleet):
+    fleet.scale(2)
+    with keeping_entries(fleet):
+        strangers = fleet.start(2, VIGIL_SECRET="x" * 32)
+        assert_local(strangers[0], "too few peers answer")
+        fleet.stop(strangers, signal.SIGKILL)
+
+
+def run_in_sandbox(name):
+    began = time.monotonic()
+    with tempfile.TemporaryDirectory() as directory:
+        ran = subprocess.run([*SANDBOX, sys.executable, "-Bu", *sys.argv[:4], name, directory], check=False,
+                             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        logs = subprocess.getoutput(f"tail -n 60 {directory}/*.log") + "\n" if ran.returncode else ""
+    print(f"{name} {'FAILED' if ran.returncode else 'passed'} in {time.monotonic() - began:.0f} s\n{ran.stdout}{logs}",
+          end="", flush=True)
+    return ran.returncode == 0
+
+
+def main():
+    if os.getpid() == 1:
+        return globals()[sys.argv[4]](Fleet(WEB_SERVICE, sys.argv[5]))
+    can_run = "ip link add hub type bridge && ip address add 2001:db8::1 dev hub && nft add table ip t"
+    if not os.path.exists(WEB_SERVICE) or subprocess.run([*SANDBOX, "sh", "-c", can_run], check=False).returncode:
+        print("skipped, because the cases need cpp-httplib, namespaces, IPv6, ip and nft")
+        return SKIPPED
+    names = [name for word in sys.argv[4:] for name in SUITES.get(word, [word])]
+    with concurrent.futures.ThreadPoolExecutor(AT_A_TIME) as pool:
+        return 0 if all(list(pool.map(run_in_sandbox, names))) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
