@@ -1,7 +1,9 @@
 """An application for workers_test.py: a Django site with tasks for Celery and RQ, on one shared node."""
 
 import json
+import logging
 import os
+import pathlib
 
 from django.conf import settings
 from django.core.cache import cache
@@ -12,7 +14,8 @@ from django.views.decorators.cache import cache_page
 
 import vigil
 
-OPTIONS = json.loads(os.environ["NODE_OPTIONS"])
+logging.getLogger("vigil").setLevel(logging.ERROR)  # The tests cause outages.
+OPTIONS = json.loads(os.environ.get("NODE_OPTIONS") or pathlib.Path("../options.json").read_text("ascii"))
 settings.configure(
     ROOT_URLCONF=__name__, SECRET_KEY="test", ALLOWED_HOSTS=["*"], DEBUG_PROPAGATE_EXCEPTIONS=True, USE_I18N=False,
     CACHES={"default": {"BACKEND": "vigil.django.Cache", "OPTIONS": OPTIONS},
@@ -25,6 +28,14 @@ node = cache.node
 @cache_page(3600)
 def page(_, name):
     return HttpResponse(f"{name} {os.urandom(8).hex()}")
+
+
+def count(_, name):
+    """Counts as django-ratelimit does."""
+    try:
+        return HttpResponse(1 if cache.add(name, 1) else cache.incr(name))
+    except ValueError:
+        return HttpResponse("unknown")
 
 
 def login(request, name):
@@ -43,7 +54,7 @@ def name_of(request, key):
 
 
 urlpatterns = [path("page/<name>", page), path("login/<name>", login), path("name/<key>", name_of),
-               path("worker", lambda _: HttpResponse(os.getpid()))]
+               path("count/<name>", count), path("worker", lambda _: HttpResponse(os.getpid()))]
 site = get_wsgi_application()
 
 

@@ -13,6 +13,7 @@ import socket
 import subprocess
 import sys
 import threading
+import time
 import unittest
 
 import redis
@@ -49,10 +50,12 @@ class Site:
 
     def start(self):
         self.is_up = True
-        self.arbiter = self.test.start_shop(
-            self.options, "-m", "gunicorn", "--workers=2", "--max-requests=60", "--max-requests-jitter=60",
-            "--timeout=200", "--log-level=warning", f"--bind=fd://{self.listener.fileno()}", *self.flags,
-            "shop:site", pass_fds=[self.listener.fileno()])
+        self.arbiter = self.run(
+            "-m", "gunicorn", "--workers=2", "--max-requests=60", "--max-requests-jitter=60",
+            "--timeout=200", "--log-level=warning", f"--bind=fd://{self.listener.fileno()}", *self.flags, "shop:site")
+
+    def run(self, *arguments):
+        return self.test.start_shop(self.options, *arguments, pass_fds=[self.listener.fileno()])
 
     def ask(self, path):
         """The body; None after an error."""
@@ -124,6 +127,119 @@ class Gunicorn(ShopTest):
         for site in sites:
             self.kill(site.arbiter)
         until(lambda: not programs.hosts_in(self.directory))
+
+
+class Container(Site):
+    """A site with its own network namespace and an empty directory. It reads the common options.json."""
+
+    def __init__(self, test, number):
+        self.ip, self.link, self.directory = f"10.0.0.{number}", f"link{number}", test.directory / str(number)
+        self.directory.mkdir()
+        super().__init__(test, None, ["--max-requests=0"])
+
+    def run(self, *arguments):
+        switch = self.test.switch.pid
+        process = subprocess.Popen([*self.test.at_switch, "unshare", "--net", "--mount", "sh", "-ec", f"""
+            ip link add eth0 type veth peer name {self.link} netns {switch}
+            nsenter --target={switch} --net ip link set {self.link} master switch up
+            ip address add {self.ip}/24 dev eth0; ip link set eth0 up; ip link set lo up
+            mount --bind ../hosts /etc/hosts
+            exec "$@" """, "-", sys.executable, *arguments],
+            cwd=self.directory, start_new_session=True, pass_fds=[self.listener.fileno()])
+        self.test.addCleanup(self.test.kill, process)
+        return process
+
+    def set_link(self, *words):
+        subprocess.run([*self.test.at_switch, "ip", "link", "set", self.link, *words], check=True)
+
+    def kill_host(self):
+        programs.kill_hosts_in(self.directory)
+
+    def max_memory(self):
+        with contextlib.suppress(redis.ConnectionError):
+            return redis.Redis(unix_socket_path=f"{self.directory}/socket/redis.sock").info("memory").get("maxmemory")
+
+
+class IdenticalMachines(ShopTest):
+    # A page that is not cached yet makes two sets, each of which may wait for a second. A worker may be starting, too.
+    PAGE_SECONDS_MAX = 5
+
+    def setUp(self):
+        super().setUp()
+        self.switch = self.start("unshare", "--map-root-user", "--net", "sh", "-ec",
+                                 "ip link add switch up type bridge; echo up; exec cat")
+        if not self.switch.stdout.readline():
+            self.skipTest("it needs network namespaces")
+        self.at_switch = ["nsenter", f"--target={self.switch.pid}", "--user", "--net", "--preserve-credentials"]
+        self.machines, self.users, self.answers, self.names = [], [], [], itertools.count()
+        self.addCleanup(self.end_users)
+
+    def configure(self, max_memory):
+        (self.directory / "options.json").write_text(json.dumps(
+            {"group": "shop", "peers": "shop:7001", "secret": "s" * 32, "socket_dir": "socket", "max_memory": max_memory}))
+
+    def add_machines(self, *numbers):
+        """Lists the machines under the name, and sends users to each as soon as it answers."""
+        (self.directory / "hosts").touch()
+        added = [Container(self, number) for number in numbers]
+        self.machines = [each for each in self.machines + added if each.is_up]
+        (self.directory / "hosts").write_text("".join(f"{each.ip} shop\n" for each in self.machines))
+        for machine in added:
+            self.assertIsNotNone(machine.ask("/worker"))
+            self.users.append(threading.Thread(target=self.browse, args=[machine], daemon=True))
+            self.users[-1].start()
+        return added
+
+    def browse(self, machine):
+        for number in itertools.count():
+            with machine.turn:
+                if not machine.is_up:
+                    return
+                path, began = f"/page/{number // 4}" if number % 10 else "/count/visits", time.monotonic()
+                self.answers.append((machine.ask(path), time.monotonic() - began, machine.ip, path))
+            time.sleep(0.05)
+
+    def end_users(self):
+        for machine in self.machines:
+            machine.is_up = False
+
+    def await_one_cache(self, machines):
+        def is_shared():
+            name = f"probe{next(self.names)}"
+            return ([each.ask("/count/" + name) for each in machines] == [str(i + 1) for i in range(len(machines))]
+                    and len({each.ask("/page/" + name) for each in machines}) == 1)
+        until(is_shared)
+
+    def await_caching_alone(self, machine):
+        until(lambda: machine.ask("/count/alone") == "unknown")
+        path = f"/page/probe{next(self.names)}"
+        until(lambda: machine.ask(path) == machine.ask(path))
+
+    def test_no_request_fails_or_hangs_through_an_edit_a_cut_and_the_loss_of_two_machines(self):
+        self.configure(max_memory="64mb")
+        a, b, c = self.add_machines(1, 2, 3)
+        self.await_one_cache([a, b, c])
+
+        self.configure(max_memory="32mb")
+        for machine in a, b, c:
+            machine.reload()
+        until(lambda: all(machine.max_memory() == 32 << 20 for machine in self.machines))
+        self.await_one_cache([a, b, c])
+
+        a.set_link("nomaster")
+        self.await_caching_alone(a)
+        self.await_one_cache([b, c])
+        a.set_link("master", "switch")
+        self.await_one_cache([a, b, c])
+
+        b.kill_machine(), c.kill_machine()
+        self.await_caching_alone(a)
+        self.await_one_cache([a, *self.add_machines(4, 5)])
+
+        self.end_users()
+        for user in self.users:
+            user.join()
+        self.assertEqual([each for each in self.answers if each[0] is None or each[1] > self.PAGE_SECONDS_MAX], [])
 
 
 class JobQueues(ShopTest):
