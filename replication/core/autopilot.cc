@@ -67,7 +67,7 @@ std::vector<ConfigurationChange> Autopilot::Propose(const Configuration& members
   bool has_spare = false;
   for (const auto& [link, node] : links_) {
     if (!node.opened.autopilot || node.leaving || members.Find(node.id) != nullptr) continue;
-    has_spare = true;
+    has_spare |= options_.leaving || master_.replicas().at(node.id).formed;
     if (KeepsUp(link, now) && gives_votes) propose(Promotion(members, node, now), node);
     if (awaits) propose({.kind = ChangeRequest::Kind::kAddReader, .name = node.name}, node);
   }
@@ -80,7 +80,8 @@ std::vector<ConfigurationChange> Autopilot::Propose(const Configuration& members
   }
   // At min_members all closing nodes stop waiting (AwaitsRemoval), and they may be the only voters.
   // So the last removal waits until each spare has its vote. After a change of master, it also gives
-  // the spares time to reconnect.
+  // the spares time to reconnect. A master that stays does not wait for a spare's full sync, because
+  // the closing node would give up first, and end with its vote.
   const bool is_last = members.size() == options_.autopilot->min_members + 1;
   for (const auto& [link, node] : links_) {
     if (!node.leaving || members.Find(node.id) == nullptr) continue;

@@ -353,6 +353,14 @@ TEST_F(OnAutopilot, TheLastRemovalOfALeavingMemberWaitsForTheSpares) {
   EXPECT_EQ(RunUntil(5'000, {"b", "c", "d", "e", "f"}), "aef");
 }
 
+TEST_F(OnAutopilot, ALeavingMemberDoesNotWaitForTheFullSyncOfASpare) {
+  Follow("d");
+  ASSERT_EQ(RunUntil(2'000, {"b", "c", "d"}), "abcd");
+  Follow("e");
+  leaving_ = "b";
+  EXPECT_EQ(RunUntil(2'300, {"b", "c", "d"}), "acd");
+}
+
 TEST_F(OnAutopilot, AClosingNodeWaitsOnlyIfItsRemovalIsPossible) {
   const auto waits = [&](const std::string& name, int min_members, const std::string& up) {
     return AwaitsRemoval(IdOf(name), a->configuration(), {.min_members = min_members},
