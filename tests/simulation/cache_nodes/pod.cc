@@ -148,7 +148,15 @@ void Pod::LeaveGroup() {
   Warn("leaves");
   Detach(*service_);
   const MonoTime deadline = clock().Mono() + CloseStepTimeout();
-  node_.member().SetLeaving(true);
+  Member& member = node_.member();
+  member.SetLeaving(true);
+  if (!member.view().linked) return HandOver(deadline);
+  member.AskRead(clock().Mono() + member.core().options().link_timeout,
+                 [=, this](const auto&) { Post({}, [=, this] { HandOver(deadline); }); });
+}
+
+void Pod::HandOver(MonoTime deadline) {
+  if (!alive()) return;
   const auto await_removal = [=, this] {
     WaitWhile([this] { return AwaitsRemoval(); }, deadline, [this] { Kill(); });
   };

@@ -71,6 +71,7 @@ class Pod final : public ReplaceableBackend {
   void OpenNode(const Formation::ReplaceNode& plan);
   void EndNode();
   void LeaveGroup();
+  void HandOver(MonoTime deadline);
   bool AwaitsRemoval() const;
   // Calls `then` once `waits` returns false, or at `deadline`, unless the pod ends first.
   void WaitWhile(std::function<bool()> waits, MonoTime deadline, std::function<void()> then);

@@ -21,6 +21,7 @@
 #include "vigil/internal/config/server_route.h"
 #include "vigil/internal/control/group_probe.h"
 #include "vigil/internal/forward/write_session.h"
+#include "vigil/internal/tasks/one_shot.h"
 #include "vigil/internal/watch/dropped_feed.h"
 #include "vigil/internal/write/write_errors.h"
 
@@ -268,6 +269,14 @@ void NodeParts::LeaveGroup(MonoTime deadline) {
     replication::Options changed = ReplicationOptionsOf(*live_options->get());
     changed.leaving = true;
     replicator->SetOptions(changed);
+    // The master may have given this node a vote a moment ago. A read tells the master that this
+    // node is leaving, and ends when this node has all that the master had logged until then.
+    if (replicator->view().linked) {
+      const auto answered = std::make_shared<OneShot<bool>>();
+      const MonoTime until = std::min(deadline, clock.Mono() + changed.link_timeout);
+      replicator->AskRead(until, [answered](const auto&) { answered->Set(true); });
+      answered->Await({until, {}});
+    }
   }
   HandOver(deadline - clock.Mono());
   while (gives_up_vote && AwaitsRemoval() && clock.Mono() < deadline)
