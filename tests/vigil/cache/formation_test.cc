@@ -210,6 +210,14 @@ TEST(Formation, AClosingNodeFoundsNothingAndInvitesNobody) {
   EXPECT_EQ(member.formation.note(), (PeerNote{kOwnId, true, {}}));
 }
 
+TEST(InnerNodeFacts, ANodeInAFullSyncFollowsAQuorum) {
+  replication::ReplicatorStatus status;
+  status.view.healthy = true;
+  EXPECT_FALSE(InnerNodeFacts::Of(status, {}, /*reaches_quorum=*/true).follows_quorum);
+  status.syncing = true;
+  EXPECT_TRUE(InnerNodeFacts::Of(status, {}, /*reaches_quorum=*/true).follows_quorum);
+}
+
 TEST(PeerNote, KeepsItsTextAndAllowsFurtherWords) {
   EXPECT_EQ((PeerNote{5, true, {7}}).Encode(), "cache-node 5 1 7");
   EXPECT_EQ(PeerNote::Decode("cache-node 5 1 7 more"), (PeerNote{5, true, {7}}));

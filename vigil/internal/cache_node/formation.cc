@@ -29,7 +29,8 @@ InnerNodeFacts InnerNodeFacts::Of(const replication::ReplicatorStatus& status,
                        .epoch = view.epoch,
                        .is_master = status.settled_master};
   if (!view.healthy) return facts;
-  facts.follows_quorum = reaches_quorum && (facts.is_master ? !status.isolated : view.linked);
+  const bool has_stream = view.linked || status.syncing;
+  facts.follows_quorum = reaches_quorum && (facts.is_master ? !status.isolated : has_stream);
   facts.confirmed_at = confirmed_at;
   for (const auto& [replica, progress] : status.replicas) {
     if (progress.linked) facts.replicas.insert(replica.address);
