@@ -268,6 +268,13 @@ TEST_F(CacheNodesViewTest, ANewGroupAtNewAddressesIsFollowedDespiteItsLowerEpoch
   EXPECT_THAT(view_.addresses(), ElementsAre("shop", "x", "y", "z"));
 }
 
+TEST_F(CacheNodesViewTest, AListedStrangerDoesNotHideTheGroup) {
+  view_.OnFailure("shop", absl::UnauthenticatedError("another secret"));
+  Lists({"a", "b"});
+  Says("b", "b", {"b"}, 1);
+  EXPECT_EQ(view_.route()->address, "b");
+}
+
 TEST_F(CacheNodesViewTest, ANodeWithoutAGroupDoesNotHideTheGroup) {
   Says("shop", "a", {}, 0);
   Lists({"a", "b"});

@@ -55,11 +55,18 @@ void GroupView::OnFailure(const std::string& address, absl::Status why, bool ten
 }
 
 void GroupView::ListSeeds(absl::FunctionRef<std::vector<std::string>(const std::string&)> list) {
-  if (!best_.cache_node) return;
+  // Until a node has answered, the first address of a name may belong to a stranger.
+  const auto has_refused = [](const auto& each) {
+    const absl::Status& why = each.second.reachable;
+    return !why.ok() && !absl::IsUnavailable(why);
+  };
+  if (!best_.cache_node && !(best_.name.empty() && std::ranges::any_of(peers_, has_refused)))
+    return;
   std::set<std::string> listed;
   for (const std::string& seed : seeds_) {
     for (std::string& address : list(seed)) listed.insert(std::move(address));
   }
+  for (const std::string& address : listed) peers_[address];
   if (std::exchange(listed_, listed) != listed) ChooseBest();
 }
 
