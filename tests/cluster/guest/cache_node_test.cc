@@ -118,7 +118,6 @@ TEST_F(CacheNodes, ABusyNodeSharesItsThreadsWithItsInnerNode) {
 
 TEST_F(CacheNodes, AHundredInnerNodesLeaveNothingBehind) {
   InFreshProcess([&] {
-    const auto group = OpenReady(0);
     const auto node = CacheNode::Open().value();
     InnerNode& inner = CacheNodeParts::Of(*node).supervisor.inner();
     options_.listen = addresses_[1];
@@ -131,7 +130,7 @@ TEST_F(CacheNodes, AHundredInnerNodesLeaveNothingBehind) {
         ASSERT_TRUE(Cache<std::string>(*node, "c").Set("k", std::string(100'000, 'v')).ok());
         OneShot<bool> answered;
         inner.parts()->network->to_sentinels().Ask(
-            addresses_[0], PeerSurvey::Probe("shop"), absl::Seconds(30),
+            addresses_[1], PeerSurvey::Probe("shop"), absl::Seconds(30),
             [&](const sentinel::AskResult& result) { answered.Set(result.answer.ok()); });
         ASSERT_TRUE(answered.Get());
       }
@@ -153,7 +152,14 @@ TEST_F(CacheNodes, AHundredInnerNodesLeaveNothingBehind) {
 TEST_F(CacheNodes, AForkedChildIsRefusedAndExitClosesAnOpenNode) {
   InFreshProcess([&] {
     static std::unique_ptr<CacheNode> node;
-    node = Open(0);
+    // This node is older, so exit() closes it later. Until then it can see the other one leave.
+    static const CacheNode* const other = OpenReady(1).release();
+    std::atexit([] {
+      if (other->status().members.size() != 1) _exit(1);
+    });
+    options_.advertise = absl::StrCat("localhost:", *PortOf(addresses_[0]));
+    node = OpenReady(0);
+    ASSERT_TRUE(Eventually([] { return node->status().kind == MemberKind::kMember; }));
     const pid_t child = fork();
     if (child == 0) {
       const bool is_refused = absl::IsFailedPrecondition(Cache<int>(*node, "c").Clear().status()) &&

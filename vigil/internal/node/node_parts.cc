@@ -281,6 +281,12 @@ void NodeParts::LeaveGroup(MonoTime deadline) {
   HandOver(deadline - clock.Mono());
   while (gives_up_vote && AwaitsRemoval() && clock.Mono() < deadline)
     role_published_.WaitPast(role_published_.Seen(), clock.Mono() + kPollInterval);
+  if (gives_up_vote && AwaitsRemoval()) {
+    LogMessage(
+        callbacks.logger, LogSeverity::kWarning,
+        "closing without having given up this node's vote, so the group may lose its quorum. "
+        "A longer close_timeout may help");
+  }
 }
 
 // Continues the shutdown after steps 1 and 2 in EndCallbacks(). Each step stops a part that could
@@ -289,7 +295,7 @@ absl::Status NodeParts::StopOnce() {
   const absl::Duration half = options.close_timeout / 2;
   const MonoTime halfway = clock.Mono() + (half - drained_for_);
   // At this point new writes are refused, but the other nodes are still connected.
-  if (started_ && handovers) LeaveGroup(clock.Mono() + (half - drained_for_) / 2);
+  if (started_ && handovers) LeaveGroup(owner ? halfway : clock.Mono() + (half - drained_for_) / 2);
   if (started_) AwaitQuorumBeforeClose(*engine, *replicator, clock, halfway);
   if (shortage_ != nullptr) {
     if (started_) AwaitEndOfShortage(*engine, *shortage_, clock, halfway);
@@ -619,6 +625,7 @@ void NodeParts::Tick() {
   security->Tick();
   callbacks.reporter.Retry();
   callbacks.executor.Retry();
+  if (owner) owner->callbacks.Retry();
   changes->Retry();
   commands->acks()->Retry();
 }
