@@ -105,7 +105,9 @@ absl::StatusOr<std::vector<std::string>> Resolver::LatestAnswer(const std::strin
   const std::string failure = DescribeDnsFailure(address, now);
   const std::shared_ptr<Host> host = HostAt(address);
   MutexLock lock(host->mu);
-  if (failure.empty() || (host->last_look_up.ok() && !host->endpoints.empty()))
+  // One lost packet delays a look-up by five seconds, so only a longer wait counts as a failure.
+  const bool hangs = host->asking && now - *host->asked_at > absl::Seconds(7);
+  if (failure.empty() || (!hangs && host->last_look_up.ok() && !host->endpoints.empty()))
     return host->endpoints;
   return absl::UnavailableError(failure);
 }

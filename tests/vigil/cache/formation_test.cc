@@ -115,6 +115,7 @@ TEST(Formation, ANodeFoundsAGroupOrWarnsWhyItDoesNot) {
       {{}, {.own = 1}, ""},
       {{{"a", Refuses()}, {"b", Refuses()}}, {.own = 1}, ""},
       {{{"a", Says({51})}, {"b", Silent()}}, {.own = 1}, ""},
+      {{{"a", Silent()}, {"b", Silent()}}, {.own = 3}, "too few peers"},
       {{{"a", Says({49})}}, {.own = 1}, "waits for a"},
       {{{"a", Says({51, true})}}, {.own = 1}, "a group that has no quorum"},
       {{{"a", Silent()}}, {.own = 1}, "1 of 2 addresses are silent (a: another secret)"},
@@ -237,6 +238,17 @@ TEST(PeerNames, ANameThatStopsResolvingListsNobody) {
   EXPECT_EQ(later.own, 0u);
   EXPECT_THAT(later.others, IsEmpty());
   EXPECT_THAT(later.failures, ElementsAre(HasSubstr("SERVFAIL")));
+}
+
+TEST(PeerNames, AnOldAnswerExpiresWhileTheNameServerHangs) {
+  replication::Resolver resolver([is_first = true](const auto&, auto found) mutable {
+    if (std::exchange(is_first, false)) found(std::vector<std::string>{"127.0.0.1:7001"});
+  });
+  PeerNames names({.peers = {"shop:7001"}}, resolver);
+  for (const int second : {0, 2, 8, 10})
+    EXPECT_EQ(names.List(MonoTime{} + absl::Seconds(second)).own, second < 10) << second;
+  EXPECT_FALSE(names.HasLost("127.0.0.2:7001"));
+  EXPECT_TRUE(names.HasLost("203.0.113.9:7001"));
 }
 
 TEST(CacheNodeOptions, ErrorsNameTheOption) {

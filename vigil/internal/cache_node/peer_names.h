@@ -24,12 +24,13 @@ class PeerNames {
   // Returns the address to advertise, as of the last List(). If the options do not determine the
   // address, it is a loopback address until a name has resolved.
   const std::string& own_address() const { return own_address_; }
+  // Returns true if `address`, an earlier own_address(), no longer belongs to this machine.
+  bool HasLost(const std::string& address) const;
 
  private:
   bool ListensOnAllInterfaces() const;
   // Returns the address of this node's port on the route to `endpoint`, or "" if there is none.
   std::string AddressTowards(const std::string& endpoint) const;
-  bool ListensAt(const std::string& endpoint) const;
 
   const std::vector<std::string> peers_;
   const std::string advertise_;

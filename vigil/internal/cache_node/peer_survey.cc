@@ -89,7 +89,10 @@ std::string PeerSurvey::ObstacleToFounding() const {
                         ", and the option peers does not list this node. The name must list the "
                         "replicas themselves, as a headless service does, and not a load balancer");
   }
-  if (const size_t silent = awaited_.size() + failures_.size(); own_ + answers_.size() <= silent) {
+  // A node counts once, so that one with many addresses cannot found a group while it is cut off.
+  std::set<uint64_t> nodes = {id_};
+  for (const auto& [address, answer] : answers_) nodes.insert(answer.note.id);
+  if (const size_t silent = awaited_.size() + failures_.size(); nodes.size() <= silent) {
     return absl::StrCat("too few peers answer to found one: ", silent, " of ",
                         own_ + answers_.size() + silent, " addresses are silent", example);
   }

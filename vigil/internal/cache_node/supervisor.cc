@@ -65,7 +65,7 @@ absl::Status Supervisor::Stop() {
   inner_.Leave();
   if (const MutexLock lock(mu_); !formation_.owes_clear()) return absl::OkStatus();
   const std::string warning =
-      "closing in the middle of a merge of two groups. Old values may be served until they expire; "
+      "closing on the way from one group to another. Old values may be served until they expire; "
       "to prevent that, clear the caches on another node";
   backend_.Warn(warning);
   return absl::UnavailableError(warning);
@@ -88,11 +88,13 @@ void Supervisor::Run() {
 bool Supervisor::Tick() {
   backend_.reporter().Retry();
   backend_.executor().Retry();
+  InnerNodeFacts facts;
   if (NodeParts* const parts = inner_.parts()) {
     backend_.set_free_memory(parts->engine->free_memory());
     parts->ReportReads();
+    // A node whose address is gone counts as failed. The only voter would never notice otherwise.
+    if (!names_->HasLost(parts->options.members.front().address)) facts = inner_.facts();
   }
-  const InnerNodeFacts facts = inner_.facts();
   const MonoTime now = backend_.clock().Mono();
   std::vector<Formation::Action> actions;
   {
