@@ -237,7 +237,9 @@ class Port:
 
     def close(self) -> None:
         self.is_closed = True
-        self._idle.clear()
+        with contextlib.suppress(IndexError):
+            while True:
+                self._idle.pop().close()
         while self._by_ack:
             self._by_ack.popitem()[1].close()
 
@@ -247,13 +249,7 @@ class Port:
 
     def take(self, seconds: float) -> Connection:
         try:
-            if (connection := self._take_idle()) is None:
-                connection = Connection(self.connect(seconds))
-                known = connection.call("COMMAND", "INFO", "CACHE.MSET", seconds=seconds, raises=False)
-                connection.is_version_0_5 = known == [None]
-                if self._ack is not None:
-                    connection.call("CLIENT", "ACK", self._ack, seconds=seconds)
-            return connection
+            return self._take_idle() or self._open(seconds)
         except errors.Error as error:
             if not errors.is_transient(error):
                 raise
@@ -261,6 +257,18 @@ class Port:
 
     async def take_async(self, seconds: float) -> Connection:
         return self._take_idle() or await in_executor(self.take, seconds)
+
+    def _open(self, seconds):
+        connection = Connection(self.connect(seconds))
+        try:
+            known = connection.call("COMMAND", "INFO", "CACHE.MSET", seconds=seconds, raises=False)
+            connection.is_version_0_5 = known == [None]
+            if self._ack is not None:
+                connection.call("CLIENT", "ACK", self._ack, seconds=seconds)
+        except BaseException:
+            connection.close()
+            raise
+        return connection
 
     def _take_idle(self):
         with contextlib.suppress(IndexError):
