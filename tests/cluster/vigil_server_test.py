@@ -499,6 +499,18 @@ class WithoutSentinels(Test):
         late.redis.execute_command("REPLICAOF", "127.0.0.1", master.port)
         until(lambda: late.redis.mget("key", "backup") == ["value", None])
 
+    def test_a_server_answers_loading_while_it_founds_a_group_from_a_small_dump(self):
+        server = self.backup_into(self.server("--replicaof", "127.0.0.1", str(self.deployment.free_port()))).start()
+        until(lambda: "master_link_status" in server.redis.info())
+        (server.folder / "dump.rdb").unlink()
+        os.mkfifo(server.folder / "dump.rdb")  # Reading it blocks, like a very slow disk.
+        with socket.create_connection(("127.0.0.1", server.port)) as operator:
+            operator.sendall(b"REPLICAOF NO ONE\r\n")
+            # A connection from before the load gets no answer until the load ends.
+            until(lambda: "role" not in redis.Redis("127.0.0.1", server.port, socket_timeout=0.5).info())
+            self.assertIn("LOADING", redis_cli(server.port, "ping"))
+        server.stop()
+
     def test_a_manual_failover_may_repoint_the_others_before_the_promotion(self):
         old = self.server().start().ready()
         new, other = self.replica(old).start(), self.replica(old).start()

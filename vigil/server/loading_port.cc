@@ -43,7 +43,11 @@ absl::Status LoadingPort::OpenFor(uint64_t bytes) {
   // Keep the port closed while loading less data than this. Other servers then see immediately that
   // this server is down, and clients that wait for the port to open get no LOADING error.
   constexpr uint64_t kBytesMin = 4 << 20;
-  if (server_ || bytes < kBytesMin) return absl::OkStatus();
+  return bytes < kBytesMin ? absl::OkStatus() : Open(bytes);
+}
+
+absl::Status LoadingPort::Open(uint64_t bytes) {
+  if (server_) return absl::OkStatus();
   const auto sockets = port_.DuplicateSockets();
   if (!sockets.ok()) return sockets.status();
   progress_ = std::make_shared<Progress>();

@@ -24,7 +24,9 @@ class LoadingPort {
               const Process& process)
       : host_(host), config_(config), port_(port), process_(process) {}
 
-  // Opens the port, unless `bytes` is small enough to load almost instantly. Idempotent.
+  // Opens the port for a load of `bytes`. Idempotent.
+  absl::Status Open(uint64_t bytes);
+  // Like Open(), unless `bytes` is small enough to load almost instantly.
   absl::Status OpenFor(uint64_t bytes);
   // Returns a callback that updates the progress shown by INFO, or null if the port is not open.
   // The callback may be called on any thread, and may outlive this object.

@@ -102,13 +102,19 @@ Options Membership::OptionsFor(const Config& config) {
 
 absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
   const MutexLock lock(mutex_);
-  if (absl::Status s = driver_ ? absl::OkStatus() : Place(config); !s.ok()) return s;
+  const bool reopens = driver_.has_value();
+  if (absl::Status s = reopens ? absl::OkStatus() : Place(config); !s.ok()) return s;
   if (!driver_->original().empty()) return CopiedFolderError(folder_, driver_->original());
   if (absl::Status s = driver_->BeforeOpen(); !s.ok()) return s;
   const PlacementState& placement_state = driver_->placement().state();
   const Options options = OptionsFor(config);
   LoadingPort port(as_read_, config, *port_, process_);
   if (absl::Status s = port.OpenFor(folder_.DataBytes()); !s.ok()) return s;
+  // Other servers may be waiting for this one to found their group from its dump. On a slow disk
+  // even a small dump takes seconds, and they would take that silence for a reason to begin empty.
+  if (reopens && driver_->placement().route().origin != Origin::kEmpty) {
+    if (absl::Status s = port.Open(/*bytes=*/0); !s.ok()) return s;
+  }
   const LoadContext loading{config, process_, port};
   std::string dump;
   if (!options.data_dir.empty()) {
