@@ -219,9 +219,18 @@ TEST(InnerNodeFacts, ANodeInAFullSyncFollowsAQuorum) {
   EXPECT_TRUE(InnerNodeFacts::Of(status, {}, /*reaches_quorum=*/true).follows_quorum);
 }
 
+TEST(PeerSurvey, ALowerIdThatOnlyAPeerHearsPreventsAFounding) {
+  for (const uint64_t heard : {4, 5}) {
+    PeerSurvey survey(5, {.own = 1, .others = {"cut:1", "peer:1"}}, {});
+    survey.OnProbed("peer:1", Says({.id = 6, .lowest_peer = heard}));
+    EXPECT_EQ(survey.ObstacleToFounding().empty(), heard == 5);
+    EXPECT_EQ(survey.LowestPeer(), 6u);
+  }
+}
+
 TEST(PeerNote, KeepsItsTextAndAllowsFurtherWords) {
-  EXPECT_EQ((PeerNote{5, true, {7}}).Encode(), "cache-node 5 1 7");
-  EXPECT_EQ(PeerNote::Decode("cache-node 5 1 7 more"), (PeerNote{5, true, {7}}));
+  EXPECT_EQ((PeerNote{5, true, {7}}).Encode(), "cache-node 5 1 7 0");
+  EXPECT_EQ(PeerNote::Decode("cache-node 5 1 7 3 more"), (PeerNote{5, true, {7}, 3}));
   EXPECT_FALSE(PeerNote::Decode("cache-node 5 1"));
 }
 

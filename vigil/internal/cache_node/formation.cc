@@ -176,6 +176,7 @@ void Formation::Conclude(const PeerSurvey& survey, MonoTime now) {
     return Replace({.seeds = survey.SeedsOf(lowest)}, lowest,
                    {LogSeverity::kNotice, "this node joins lineage " + ToString(lowest)});
   }
+  inner_.lowest_peer = survey.LowestPeer();
   inner_.obstacle = survey.ObstacleToFounding();  // Rule 2.
   if (!inner_.obstacle.empty()) return inner_.may_found_since.reset();
   if (!inner_.may_found_since) inner_.may_found_since = began;
@@ -190,7 +191,8 @@ void Formation::Conclude(const PeerSurvey& survey, MonoTime now) {
 PeerNote Formation::note() const {
   return {.id = id_,
           .has_group = state_ != State::kLocal,
-          .lineage = HasQuorum() && !is_closing_ ? inner_.lineage : Lineage{}};
+          .lineage = HasQuorum() && !is_closing_ ? inner_.lineage : Lineage{},
+          .lowest_peer = inner_.lowest_peer};
 }
 
 std::string Formation::WhyLocal() const {

@@ -140,6 +140,7 @@ class Formation {
     uint64_t survey_request = 0;
     std::optional<MonoTime> surveyed_at;  // The beginning of the last survey.
     std::optional<MonoTime> may_found_since;
+    uint64_t lowest_peer = 0;
     std::string obstacle;  // Why the last survey allowed no founding.
   } inner_;
   uint64_t last_request_ = 0;

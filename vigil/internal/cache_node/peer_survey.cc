@@ -14,15 +14,17 @@ constexpr char kPeerNotePrefix[] = "cache-node";
 }  // namespace
 
 std::string PeerNote::Encode() const {
-  return absl::StrCat(kPeerNotePrefix, " ", id, has_group ? " 1 " : " 0 ", lineage.value);
+  return absl::StrCat(kPeerNotePrefix, " ", id, has_group ? " 1 " : " 0 ", lineage.value, " ",
+                      lowest_peer);
 }
 
 std::optional<PeerNote> PeerNote::Decode(const std::string& text) {
   const std::vector<std::string> words = absl::StrSplit(text, ' ');
   PeerNote note;
-  if (words.size() < 4 || words[0] != kPeerNotePrefix || !absl::SimpleAtoi(words[1], &note.id) ||
+  if (words.size() < 5 || words[0] != kPeerNotePrefix || !absl::SimpleAtoi(words[1], &note.id) ||
       !absl::SimpleAtob(words[2], &note.has_group) ||
-      !absl::SimpleAtoi(words[3], &note.lineage.value))
+      !absl::SimpleAtoi(words[3], &note.lineage.value) ||
+      !absl::SimpleAtoi(words[4], &note.lowest_peer))
     return std::nullopt;
   return note;
 }
@@ -58,6 +60,14 @@ Lineage PeerSurvey::LowestLineage() const {
   for (const auto& [address, answer] : answers_) {
     const Lineage lineage = answer.note.lineage;
     if (lineage && (!lowest || lineage < lowest)) lowest = lineage;
+  }
+  return lowest;
+}
+
+uint64_t PeerSurvey::LowestPeer() const {
+  uint64_t lowest = 0;
+  for (const auto& [address, answer] : answers_) {
+    if (lowest == 0 || answer.note.id < lowest) lowest = answer.note.id;
   }
   return lowest;
 }
@@ -99,6 +109,8 @@ std::string PeerSurvey::ObstacleToFounding() const {
   for (const auto& [address, answer] : answers_) {
     if (answer.note.has_group) return address + " is still in a group that has no quorum";
     if (answer.note.id < id_) return "it waits for " + address + " to found or join one";
+    if (answer.note.lowest_peer != 0 && answer.note.lowest_peer < id_)
+      return "it waits for a peer of " + address + " to found or join one";
   }
   return {};
 }

@@ -24,7 +24,7 @@ namespace vigil {
 
 // What a CacheNode says about itself in Pong::note.
 struct PeerNote {
-  // The text is "cache-node" and the three fields in decimal. A later version may append words.
+  // The text is "cache-node" and the four fields in decimal. A later version may append words.
   std::string Encode() const;
   static std::optional<PeerNote> Decode(const std::string& text);
   friend bool operator==(const PeerNote&, const PeerNote&) = default;
@@ -32,6 +32,9 @@ struct PeerNote {
   uint64_t id = 0;  // Random. It lasts as long as the CacheNode.
   bool has_group = false;
   Lineage lineage = {};  // Zero unless the group has a quorum and can be joined through this node.
+  // The lowest id that has answered the last survey of a node without a group, or zero. It keeps
+  // two nodes from both founding a group if only the link between them is cut.
+  uint64_t lowest_peer = 0;
 };
 
 // The result of resolving CacheNodeOptions::peers.
@@ -56,6 +59,8 @@ class PeerSurvey {
 
   // Returns the lowest lineage that has a quorum, or zero.
   Lineage LowestLineage() const;
+  // Returns the lowest id that has answered, or zero.
+  uint64_t LowestPeer() const;
   // Maps the listed address of each node of `lineage` to the address that the node advertises.
   std::map<std::string, std::string> NodesOf(Lineage lineage) const;
   // Returns a value for Options::join.
