@@ -22,7 +22,7 @@ absl::Status Fragment{number}([[maybe_unused]] vigil::Node& node,
 
 def cpp_blocks():
     """Each begins with #line, so that the compiler's errors point into the document."""
-    for document in [ROOT / "README.md", *sorted(ROOT.glob("docs/*.md"))]:
+    for document in [ROOT / "README.md", *sorted(ROOT.glob("docs/**/*.md"))]:
         text = document.read_text(encoding="utf-8")
         for block in re.finditer(r"^ *```(?:cpp|c\+\+)\n(.*?)^ *```$", text, re.M | re.S):
             line = text.count("\n", 0, block.start(1)) + 1

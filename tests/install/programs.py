@@ -18,7 +18,8 @@ def import_vigil():
     """The package of this repository with the library that the first argument names, also for child processes."""
     here = pathlib.Path(__file__).resolve().parent
     package = here.parents[1] / "vigil/python"
-    os.environ.update(VIGIL_LIBRARY=os.path.abspath(sys.argv[1]), PYTHONPATH=f"{package}:{here}", PYTHONDONTWRITEBYTECODE="1")
+    os.environ.update(VIGIL_LIBRARY=os.path.abspath(sys.argv[1]), PYTHONPATH=f"{package}:{here}:{here.parent / 'python'}",
+                      PYTHONDONTWRITEBYTECODE="1")
     sys.path.append(str(package))
     return importlib.import_module("vigil")
 

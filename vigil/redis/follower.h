@@ -1,5 +1,5 @@
 // RedisFollower: makes a store the replica of a running Redis or Valkey, so that an application can
-// move to Vigil without stopping. docs/migrating.md has the procedure.
+// move to Vigil without stopping. docs/server/migrating.md has the procedure.
 //
 //   auto follower = vigil::RedisFollower::Attach(*node, {.password = "secret"});
 //   follower->Follow("10.0.0.1:6379");  // once, on the master

@@ -89,7 +89,7 @@ enum class RdbVersion {
   kRedis62 = 9,   // Loses the streams' counters of entries added, read and deleted.
   kRedis70 = 10,  // Valkey can also load this version and kRedis62.
   kRedis74 = 12,  // Supports expiring hash fields. Valkey cannot load it.
-  kRedis88 = 14,  // Needed only for unusual streams. See docs/migrating.md.
+  kRedis88 = 14,  // Needed only for unusual streams. See docs/server/migrating.md.
   kValkey9 = 80,  // Supports expiring hash fields. Redis cannot load it.
 };
 

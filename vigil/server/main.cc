@@ -1,5 +1,5 @@
 // vigil-server: a node with a Redis port, or a sentinel, with redis-server's command line and
-// files. docs/server.md is its manual.
+// files. docs/server/README.md is its manual.
 #include <malloc.h>
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// The C API on private stores. tests/install/c_test.py has groups, fork and exit.
+// The C API on private stores. tests/python/node_test.py has groups, fork and exit.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <unistd.h>

@@ -1,4 +1,4 @@
-// The calls of vigil/redis/rdb.h. tests/cluster/rdb_files_test.py compares files with the real
+// The calls of vigil/redis/rdb.h. tests/server/rdb_files_test.py compares files with the real
 // Redis.
 #include "vigil/redis/rdb.h"
 

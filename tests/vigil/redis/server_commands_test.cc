@@ -1,5 +1,5 @@
 // The server group, on an application's port. What needs a group or a process is in
-// tests/cluster/vigil_server_test.py.
+// tests/server/vigil_server_test.py.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Several openers of one directory, within one process. The nodes keep their data in memory, so
-// that ThreadSanitizer can run this. tests/install/c_test.py has real hosts and directories.
+// that ThreadSanitizer can run this. tests/python/node_test.py has real hosts and directories.
 #include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

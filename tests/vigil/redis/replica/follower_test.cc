@@ -1,4 +1,4 @@
-// A group that follows a scripted Redis. tests/cluster/migration_test.py has real ones.
+// A group that follows a scripted Redis. tests/server/migration_test.py has real ones.
 #include "vigil/redis/follower.h"
 
 #include <netinet/in.h>

@@ -8,6 +8,7 @@ import http.client
 import itertools
 import json
 import os
+import pathlib
 import signal
 import socket
 import subprocess
@@ -18,6 +19,7 @@ import unittest
 
 import redis
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "install"))
 import programs
 from programs import until
 

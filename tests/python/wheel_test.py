@@ -11,6 +11,7 @@ import tarfile
 import tempfile
 import unittest
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "install"))
 import programs
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]

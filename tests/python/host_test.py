@@ -9,6 +9,7 @@ import socket
 import sys
 import unittest
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "install"))
 import programs
 from programs import hosts_in, kill_hosts_in, until
 

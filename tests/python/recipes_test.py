@@ -1,6 +1,6 @@
 """The queue, the lock, the rate limiter and asyncio of the Python module.
 
-    python_recipes_test.py LIBRARY PUSH_JOBS
+    recipes_test.py LIBRARY PUSH_JOBS
 """
 
 import asyncio
@@ -17,6 +17,7 @@ import unittest.mock
 
 import redis
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "install"))
 import programs
 from programs import until
 

@@ -2,15 +2,17 @@
 
     host_upgrade_test.py LIBRARY OLD_FOLDER
 
-OLD_FOLDER is a result of tests/cluster/upgrade/build_old_version.
+OLD_FOLDER is a result of tests/server/upgrade/build_old_version.
 """
 
 import contextlib
 import os
+import pathlib
 import socket
 import sys
 import unittest
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "install"))
 import programs
 from programs import until
 

@@ -1,6 +1,6 @@
 """vigil.Cache and the backends for Django, on a shared node.
 
-    python_cache_test.py LIBRARY
+    cache_test.py LIBRARY
 """
 
 import asyncio
@@ -9,6 +9,7 @@ import importlib
 import json
 import logging
 import os
+import pathlib
 import re
 import signal
 import sys
@@ -21,6 +22,7 @@ import unittest.mock
 import redis
 from django.utils.module_loading import import_string
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "install"))
 import documents
 import programs
 from programs import until
