@@ -31,10 +31,16 @@ std::vector<std::string> WordsOf(const ApiRequest& request, MonoTime deadline) {
 
 Attempt Attachment::Connect(MonoTime deadline, std::optional<OwnerConnection>& connection) {
   // Check the directory each time, because it may have been removed, and made again by another user.
-  if (absl::Status s = CheckSharedDirectory(config_.dir); !s.ok()) return {s};
+  absl::StatusOr<uid_t> user = CheckSharedDirectory(config_.dir);
+  // Do not make a missing data_dir again, because that would hide the loss of its data.
+  if (absl::IsUnavailable(user.status()) && config_.options.data_dir.empty() &&
+      MakeSharedDirectory(config_.dir).ok())
+    user = CheckSharedDirectory(config_.dir);
+  if (!user.ok()) return {user.status()};
   absl::StatusOr<OwnerConnection> opened = OwnerConnection::Open(config_.dir);
   const bool is_absent = absl::IsUnavailable(opened.status());
   if (!opened.ok()) return {opened.status(), is_absent, is_absent};
+  if (absl::Status s = opened->CheckListener(*user); !s.ok()) return {s};
   const auto answer = opened->Ask({kAttachCommand, config_.lines}, {deadline, closed_});
   if (!answer.ok()) return {answer.status(), /*repeat=*/true};
   std::string result = answer->result.value_or("");
@@ -45,6 +51,7 @@ Attempt Attachment::Connect(MonoTime deadline, std::optional<OwnerConnection>& c
     if (host->may_be_replaced && !accepts_former_host_)
       return {absl::UnavailableError(result), /*repeat=*/true, /*needs_host=*/true};
     if (!host->is_same_node) return {OtherNodeError("another group, node_id or data_dir")};
+    if (!host->has_ack) return {OtherNodeError("a weaker default_ack")};
   } else {
     accepts_former_host_ = false;
     if (!answer->status.ok()) return {answer->status};

@@ -4,6 +4,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "vigil/c/owner.h"
+#include "vigil/internal/option_text.h"
 
 namespace vigil::c {
 
@@ -24,11 +25,17 @@ absl::StatusOr<FormerHost> FormerHost::Inspect(OwnerConnection& host, const std:
     is_empty |=
         line.substr(0, line.find_first_of("{ ")) == "vigil_keys" && absl::EndsWith(line, " 0");
 
+  const auto ack_text = host.Exchange({"client", "ack"}, wait);
+  if (!ack_text.ok()) return ack_text.status();
+  Ack ack = Ack::kMemory;
+  const bool has_ack =
+      !option_text::Parse(ack_text->text(), ack) && CombineAcks(ack, options.default_ack) == ack;
+
   const bool has_disk = shows("aof_enabled:1");
   const bool is_same_node = shows("group:" + options.group) &&
                             shows("node_id:" + options.node_id) &&
                             has_disk == !options.data_dir.empty();
-  return FormerHost{is_same_node,
+  return FormerHost{is_same_node, has_ack,
                     /*may_be_replaced=*/!result.ends_with(" foreground") &&
                         (has_disk || is_empty) && (is_same_node || shows("connected_clients:1"))};
 }

@@ -19,6 +19,7 @@ struct FormerHost {
                                             const Options& options, OwnerConnection::Wait wait);
 
   bool is_same_node = false;
+  bool has_ack = false;  // Its default_ack gives all that this process asks for.
   bool may_be_replaced = false;
 };
 

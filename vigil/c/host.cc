@@ -137,7 +137,7 @@ absl::StatusOr<std::unique_ptr<Owner>> OpenAsHost(NodeConfig config, bool foregr
 std::string AwaitEnd(Owner& owner, const NodeConfig& config, bool foreground) {
   MonoTime next_warning;
   for (MonoTime used_at = SystemClock().Mono();; absl::SleepFor(kHostTick)) {
-    owner.journal().Maintain();
+    owner.MaintainJournal();
     if (is_terminated || owner.is_asked_to_stop()) return "it was asked to";
     if (!owner.IsReachable()) return "its socket or its directory was removed";
     if (absl::Status s = owner.ReasonToRestart(); !s.ok()) return std::string(s.message());
@@ -166,7 +166,7 @@ absl::Status ServeAndClose(Owner& owner, const NodeConfig& config, bool foregrou
   LogLine(LogSeverity::kNotice, "the host closes: " + AwaitEnd(owner, config, foreground));
   absl::Status status = owner.ReasonToRestart();
   const absl::Status closed = owner.Close();
-  if (absl::IsUnavailable(closed))
+  if (!owner.journal().is_delivered())
     LogLine(LogSeverity::kNotice, "the journal keeps the invalidations for the next host");
   status.Update(closed);
   return status;
@@ -206,13 +206,21 @@ absl::Status RunInForeground(const std::string& path) {
   return ServeAndClose(**owner, *config, /*foreground=*/true);
 }
 
+// A container takes the journal with it, so its last command must not succeed if deletes remain.
+absl::Status StopAndCheckJournal(const std::string& dir) {
+  if (absl::Status s = StopHost(dir); !s.ok() || !HasUndeliveredDeletes(dir)) return s;
+  return absl::UnavailableError(absl::StrCat(
+      "the host has closed, but the group has not confirmed the deletes in ", dir, "/",
+      kJournalFolder, ". Start a host there again, or clear the cache on another machine"));
+}
+
 }  // namespace
 
 absl::Status RunHostProgram(const std::vector<std::string>& arguments) {
   const std::string verb = arguments.size() == 2 ? arguments[0] : "";
   if (verb == kSpawnedArgument) return RunSpawned();
   if (verb == "run") return RunInForeground(arguments[1]);
-  if (verb == "stop") return StopHost(arguments[1]);
+  if (verb == "stop") return StopAndCheckJournal(arguments[1]);
   return absl::InvalidArgumentError(kHostUsage);
 }
 

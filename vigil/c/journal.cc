@@ -24,6 +24,16 @@ namespace {
 constexpr const char* kJournalVerbs[] = {"CACHE.INVALIDATE", "CACHE.INVALIDATETAG", "CACHE.CLEAR"};
 // A journal with fewer lines takes about a megabyte, and is not worth compacting.
 constexpr size_t kCompactedLinesMin = 10'000;
+constexpr size_t kGroupBytesInName = 100;  // The name of a file has at most 255 bytes.
+
+// A process locks its file before it writes the first line, so no process appends to a file that
+// is unlocked and not empty.
+bool IsReleased(const std::filesystem::path& path) {
+  const Descriptor file(open(path.c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW));
+  return lseek(file.get(), 0, SEEK_END) > 0 && lockf(file.get(), F_TEST, 0) == 0;
+}
+
+}  // namespace
 
 std::string FormatJournalLine(const KeptInvalidation& kept) {
   return absl::StrCat(kJournalVerbs[static_cast<int>(kept.kind)], " ",
@@ -31,7 +41,6 @@ std::string FormatJournalLine(const KeptInvalidation& kept) {
                       kept.is_set ? " SET\n" : "\n");
 }
 
-// A truncated line is harmless: at worst it invalidates other entries.
 std::optional<KeptInvalidation> ParseJournalLine(const std::string& line) {
   std::vector<std::string> words = absl::StrSplit(line, ' ');
   words.resize(4);
@@ -44,20 +53,25 @@ std::optional<KeptInvalidation> ParseJournalLine(const std::string& line) {
   return kept;
 }
 
-// A process locks its file before it writes the first line, so no process appends to a file that
-// is unlocked and not empty.
-bool IsReleased(const std::filesystem::path& path) {
-  const Descriptor file(open(path.c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW));
-  return lseek(file.get(), 0, SEEK_END) > 0 && lockf(file.get(), F_TEST, 0) == 0;
+bool HasUndeliveredDeletes(const std::string& dir) {
+  std::error_code ignored;
+  for (const auto& each :
+       std::filesystem::directory_iterator(dir + "/" + kJournalFolder, ignored)) {
+    if (!is_regular_file(each.symlink_status(ignored))) continue;
+    std::ifstream file(each.path());
+    for (std::string line; std::getline(file, line);) {
+      if (const auto kept = ParseJournalLine(line); kept && !kept->is_set) return true;
+    }
+  }
+  return false;
 }
 
-}  // namespace
-
-std::shared_ptr<Journal> Journal::Open(std::shared_ptr<CacheService> caches,
-                                       const std::string& dir) {
+std::shared_ptr<Journal> Journal::Open(std::shared_ptr<CacheService> caches, const std::string& dir,
+                                       const std::string& group) {
   const std::shared_ptr<Journal> journal(
-      new Journal(std::move(caches), Path(dir) / kJournalFolder));
-  journal->ReplayFiles(/*including_locked=*/true);
+      new Journal(std::move(caches), Path(dir) / kJournalFolder,
+                  "." + absl::BytesToHexString(group.substr(0, kGroupBytesInName))));
+  journal->ReplayFiles(/*including_locked=*/true, [] { return false; });
   journal->kept_.SetJournal([weak = std::weak_ptr(journal)](const KeptInvalidation& failed) {
     const std::shared_ptr<Journal> self = weak.lock();
     if (self == nullptr) return absl::InternalError("the host has closed its journal");
@@ -68,8 +82,8 @@ std::shared_ptr<Journal> Journal::Open(std::shared_ptr<CacheService> caches,
   return journal;
 }
 
-void Journal::Maintain() {
-  ReplayFiles(/*including_locked=*/false);
+void Journal::Maintain(absl::FunctionRef<bool()> has_closed_connections) {
+  ReplayFiles(/*including_locked=*/false, has_closed_connections);
   Compact();
 }
 
@@ -90,20 +104,24 @@ void Journal::Compact() {
   }
 }
 
-void Journal::ReplayFiles(bool including_locked) {
+void Journal::ReplayFiles(bool including_locked, absl::FunctionRef<bool()> has_closed_connections) {
   std::error_code ignored;
   if (!is_directory(symlink_status(folder_, ignored))) return;
   for (const auto& each : std::filesystem::directory_iterator(folder_, ignored)) {
     const Path& path = each.path();
+    if (path.has_extension() && path.extension() != suffix_) continue;
     if (Owns(path) || !is_regular_file(each.symlink_status(ignored))) continue;
     const bool is_released = IsReleased(path);
     if (!is_released && !including_locked) continue;
+    const bool is_early = has_closed_connections();
+    if (is_early && !replayed_early_.insert(path).second) continue;
     std::ifstream file(path);
     size_t lines = 0;
     for (std::string line; std::getline(file, line); ++lines) {
       if (const auto kept = ParseJournalLine(line)) kept_.Add(*kept);
     }
-    if (!is_released || !file.eof()) continue;
+    if (is_early || !is_released || !file.eof()) continue;
+    replayed_early_.erase(path);
     const Path renamed = NewPath();
     const MutexLock lock(mu_);
     owned_.insert(::rename(path.c_str(), renamed.c_str()) == 0 ? renamed : path);
@@ -117,7 +135,7 @@ bool Journal::Owns(const Path& path) {
 }
 
 Journal::Path Journal::NewPath() const {
-  return folder_ / absl::StrCat("host-", absl::Hex(RandomFromSystem()));
+  return folder_ / absl::StrCat("host-", absl::Hex(RandomFromSystem()), suffix_);
 }
 
 absl::Status Journal::Append(absl::Span<const KeptInvalidation> failed) {

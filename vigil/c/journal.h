@@ -6,6 +6,9 @@
 // when it reconnects or exits. The host then replays the file and renames it, which tells the
 // process that the host no longer serves the old values.
 //
+// The name of a file ends with a dot and the group's name in hexadecimal, except in version 0.5. A
+// host leaves the files of another group to the next host of that group.
+//
 // Each line has the name of a command and its arguments in Base64. A failed set ends with the word
 // SET, which version 0.5 ignores. The files are not synced, so they survive the death of a process
 // but not a power cut.
@@ -17,10 +20,12 @@
 #include <cstddef>
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/types/span.h"
 #include "engine/base/descriptor.h"
@@ -29,16 +34,26 @@
 
 namespace vigil::c {
 
+std::string FormatJournalLine(const KeptInvalidation& kept);
+// `line` lacks its line break. A truncated line is harmless: at worst it invalidates other entries.
+std::optional<KeptInvalidation> ParseJournalLine(const std::string& line);
+// Whether the journal in `dir` has any other invalidations than failed sets.
+bool HasUndeliveredDeletes(const std::string& dir);
+
 class Journal {
  public:
   // Replays all files, including those of living processes, and begins to save the failed writes of
   // `caches`. `dir` is the directory of the node's socket.
-  static std::shared_ptr<Journal> Open(std::shared_ptr<CacheService> caches,
-                                       const std::string& dir);
+  static std::shared_ptr<Journal> Open(std::shared_ptr<CacheService> caches, const std::string& dir,
+                                       const std::string& group);
 
   // Replays the files that processes have released, and calls Compact(). A process that reconnects
   // waits for this call. REQUIRES: the node is open.
-  void Maintain();
+  //
+  // A write that has timed out may still be unread in a connection that its process has closed, and
+  // would undo that process' later invalidations. So a file is replayed again, and only then
+  // renamed, once `has_closed_connections` returns false.
+  void Maintain(absl::FunctionRef<bool()> has_closed_connections);
   // Removes the files if all their lines are delivered, and rewrites them if they have grown much.
   void Compact();
   // Returns true if the group has acknowledged all invalidations that were appended or replayed.
@@ -47,15 +62,17 @@ class Journal {
  private:
   using Path = std::filesystem::path;
 
-  Journal(std::shared_ptr<CacheService> caches, Path folder)
-      : kept_(std::move(caches)), folder_(std::move(folder)) {}
-  void ReplayFiles(bool including_locked);
+  Journal(std::shared_ptr<CacheService> caches, Path folder, std::string suffix)
+      : kept_(std::move(caches)), folder_(std::move(folder)), suffix_(std::move(suffix)) {}
+  void ReplayFiles(bool including_locked, absl::FunctionRef<bool()> has_closed_connections);
   bool Owns(const Path& path);
   Path NewPath() const;
   absl::Status Append(absl::Span<const KeptInvalidation> failed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   const KeptInvalidations kept_;
   const Path folder_;
+  const std::string suffix_;
+  std::set<Path> replayed_early_;  // The files that wait for their second replay.
 
   Mutex mu_;  // Serializes the writes to the files.
   Descriptor file_ ABSL_GUARDED_BY(mu_){-1};

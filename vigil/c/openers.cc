@@ -13,11 +13,40 @@ constexpr absl::Duration kRefusedWait = absl::Seconds(2);
 
 }  // namespace
 
+std::optional<Ack> CombineAcks(Ack present, Ack wanted) {
+  if (wanted == present || wanted.level() == Ack::kMemory) return present;
+  if (present.level() == Ack::kReplicas && wanted.level() == Ack::kReplicas)
+    return wanted.replicas() > present.replicas() ? wanted : present;
+  if (present.level() == Ack::kReplicas || wanted.level() == Ack::kReplicas) return std::nullopt;
+  return present.level() == Ack::kMemory ? wanted : Ack(Ack::kQuorumDurable);
+}
+
+bool Openers::RaiseAck(Ack wanted) {
+  const MutexLock lock(mutex_);
+  const std::optional<Ack> both = CombineAcks(ack_, wanted);
+  if (both == ack_) return true;
+  Options raised = config_.options;
+  raised.default_ack = both.value_or(ack_);
+  if (!both || !raised.Validate().ok()) return false;
+  ack_ = *both;
+  return true;
+}
+
+Ack Openers::ack() {
+  const MutexLock lock(mutex_);
+  return ack_;
+}
+
 absl::StatusOr<std::string> Openers::Admit(uint64_t client, const std::string& lines,
                                            MonoTime now) {
   auto differences = CompareOptions(config_.lines, lines);
+  if (differences.ok() && !RaiseAck(DefaultAckOf(lines)))
+    differences = OtherNodeError("another default_ack");
   const std::string version = VersionOf(lines), own_version = VersionOf(config_.lines);
   if (config_.sharing.shared) {
+    const std::string idle = IdleTimeoutOf(lines), own_idle = IdleTimeoutOf(config_.lines);
+    if (differences.ok() && !idle.empty() && idle != own_idle)
+      differences->push_back(absl::StrCat("idle_timeout '", own_idle, "', not '", idle, "'"));
     // A process of the spawner's version would only start this same program again.
     const bool has_version = version == own_version || version == config_.spawner_version;
     const Kind kind = !differences.ok()                     ? Kind::kRefused

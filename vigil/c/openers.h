@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -16,6 +17,10 @@
 #include "vigil/c/option_lines.h"
 
 namespace vigil::c {
+
+// Returns the weakest level that gives both `present` and `wanted`. A number of replicas cannot be
+// combined with another level, because it also changes what locks and queues wait for.
+std::optional<Ack> CombineAcks(Ack present, Ack wanted);
 
 class Openers {
  public:
@@ -29,6 +34,9 @@ class Openers {
   // Handles the request of the connection `client` to attach with the options `lines`. Returns a
   // warning that says how the owner differs, or an empty text. Returns the errors of CompareOptions.
   absl::StatusOr<std::string> Admit(uint64_t client, const std::string& lines, MonoTime now);
+
+  // Returns the level that satisfies the default_ack of the owner and of all admitted processes.
+  Ack ack();
 
   struct Survey {
     bool is_used =
@@ -45,8 +53,12 @@ class Openers {
     bool is_new = false;  // The client has asked to attach since the last survey.
   };
 
+  // Returns false if the node cannot give `wanted`.
+  bool RaiseAck(Ack wanted);
+
   const NodeConfig& config_;
   Mutex mutex_;
+  Ack ack_ ABSL_GUARDED_BY(mutex_) = config_.options.default_ack;
   std::map<uint64_t, Client> clients_ ABSL_GUARDED_BY(mutex_);
   // A refused process holds no connection, so it counts as waiting until this time.
   MonoTime refused_until_ ABSL_GUARDED_BY(mutex_);

@@ -26,6 +26,7 @@ using option_text::Allowed;
 
 // The version is in a comment, because a host of version 0.5 refuses lines that it does not know.
 constexpr char kVersionComment[] = "# version ";
+constexpr char kIdleTimeoutComment[] = "# idle_timeout ";
 
 std::vector<std::string> ItemsOf(const std::string& list) {
   std::vector<std::string> items = absl::StrSplit(list, ',', absl::SkipEmpty());
@@ -236,6 +237,8 @@ absl::StatusOr<NodeConfig> NodeConfig::Of(const std::string& text) {
   });
   InferFailoverMode(text, config.options.sentinel);
   if (!valid.ok()) return valid;
+  absl::StrAppend(&config.lines, kIdleTimeoutComment,
+                  absl::FormatDuration(config.sharing.idle_timeout), "\n");
   if (given.erase("revision") > 0)
     config.Warn("remove the option revision: a host now follows the options of its processes");
   if (given.contains("peers")) {
@@ -258,7 +261,7 @@ absl::StatusOr<NodeConfig> NodeConfig::Of(const std::string& text) {
         "a shared node needs a data_dir, or a socket_dir if it has peers or is to store nothing");
   if (dir.empty()) return config;
   const absl::StatusOr<std::string> made =
-      config.sharing.shared ? MakeSharedDirectory(dir, !data_dir.empty()) : MakeDataDir(dir);
+      config.sharing.shared ? MakeSharedDirectory(dir) : MakeDataDir(dir);
   if (!made.ok()) return made.status();
   config.dir = dir = *made;
   return config;
@@ -280,6 +283,21 @@ std::string VersionOf(const std::string& lines) {
   absl::string_view rest = lines;
   if (!absl::ConsumePrefix(&rest, kVersionComment)) return "0.5";
   return std::string(rest.substr(0, rest.find('\n')));
+}
+
+std::string IdleTimeoutOf(const std::string& lines) {
+  for (absl::string_view line : absl::StrSplit(lines, '\n')) {
+    if (absl::ConsumePrefix(&line, kIdleTimeoutComment)) return std::string(line);
+  }
+  return "";
+}
+
+Ack DefaultAckOf(const std::string& lines) {
+  Ack ack = Ack::kMemory;
+  ParseLines(lines, [&](const std::string& name, const std::string& value) {
+    return name == "default_ack" ? option_text::Parse(value, ack) : Allowed();
+  }).IgnoreError();
+  return ack;
 }
 
 absl::StatusOr<std::vector<std::string>> CompareOptions(const std::string& owners_lines,

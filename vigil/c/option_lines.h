@@ -33,8 +33,8 @@ struct NodeConfig {
   void Warn(const std::string& text) const;
 
   // The text of `options`, which is sent to the process that runs a shared node. It omits
-  // log_descriptor and the options in Sharing, which are not options of the node. It begins with a
-  // comment that names Vigil's version.
+  // log_descriptor and the options in Sharing, which are not options of the node. Comments in it name
+  // Vigil's version and the idle_timeout.
   std::string lines;
   // In a spawned host, the version of the process that has spawned it. That differs from the host's
   // version if the package was replaced on disk while the process ran.
@@ -54,6 +54,9 @@ absl::StatusOr<Options> ParseOptionLines(const std::string& text);
 
 // Returns the version of the process whose NodeConfig::lines these are.
 std::string VersionOf(const std::string& lines);
+// Likewise for two of its options. The idle_timeout is empty if the lines do not name it.
+std::string IdleTimeoutOf(const std::string& lines);
+Ack DefaultAckOf(const std::string& lines);
 
 // Returns a phrase for each option in which a node that runs with `owners_lines` differs from
 // `others_lines`, which may come from a later version. No phrase shows a secret. Returns

@@ -1,9 +1,11 @@
 #include "vigil/c/owner.h"
 
+#include <poll.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <functional>
 #include <optional>
 #include <set>
@@ -30,6 +32,7 @@ namespace {
 // How long Close waits for clients to read their last replies. Only a client that has stopped
 // reading takes this long.
 constexpr absl::Duration kLastRepliesTime = absl::Seconds(1);
+constexpr absl::Duration kJournalPeriod = absl::Milliseconds(20);
 
 redis::WriteReply ReplyOf(const absl::Status& status, std::optional<std::string> result = {}) {
   return [status, bytes = std::move(result)](redis::Reply& reply) {
@@ -80,6 +83,9 @@ void CallCommand(Owner* owner, redis::Call& call) {
   if (absl::Status s = received->Read(call); !s.ok()) return ReplyOf(s)(call.reply);
   if (!MayRun(call, received->verb))
     return ReplyOf(absl::PermissionDeniedError("the port's ACL forbids this call"))(call.reply);
+  if (std::optional<Ack>& ack = received->options.ack;
+      received->request().writes() && (!ack || ack->level() == Ack::kDefault))
+    ack = call.service().options()->ack;
   const auto run = [received, owner] {
     std::optional<std::string> result;
     const absl::Status status = owner->Run(received->request(), received->deadline,
@@ -126,8 +132,8 @@ absl::Status Owner::Open(const TaskOptions& task) {
   }
   if (absl::Status s = OpenNode(task); !s.ok()) return s;
   if (!config_.dir.empty())
-    journal_ =
-        Journal::Open(node_ ? Hooks(node_->async()).caches() : CachesOf(*cache_node_), config_.dir);
+    journal_ = Journal::Open(node_ ? Hooks(node_->async()).caches() : CachesOf(*cache_node_),
+                             config_.dir, config_.options.group);
   return OpenPort();
 }
 
@@ -169,10 +175,7 @@ absl::Status Owner::OpenPort() {
     // Refuse new attachments while closing. Close waits only until no client is connected, so a
     // process that attached later could send a write and never learn its outcome.
     if (closing_) return call.reply.Error("TRYAGAIN the owner is closing");
-    // A host does this periodically.
-    if (kind_ == OwnerKind::kApplication && journal_) journal_->Maintain();
-    const absl::StatusOr<std::string> warning =
-        openers_.Admit(call.session().mailbox().id(), std::string(call[1]), SystemClock().Mono());
+    const auto warning = Attach(call.session().mailbox().id(), std::string(call[1]));
     ReplyOf(warning.status(), warning.value_or(""))(call.reply);
   };
   const auto stop = [this](redis::Call& call) {
@@ -189,6 +192,42 @@ absl::Status Owner::OpenPort() {
   if (!port.ok()) return port.status();
   port_ = *std::move(port);
   return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> Owner::Attach(uint64_t client, const std::string& lines) {
+  // From now on, another process may write to the journal. A host watches it in its main loop.
+  if (kind_ == OwnerKind::kApplication && journal_ && !watches_journal_) {
+    watches_journal_ =
+        service_->workers()
+            .TryPost([this] {
+              for (; !closing_; absl::SleepFor(kJournalPeriod)) {
+                try {
+                  MaintainJournal();
+                } catch (const std::exception&) {  // The files stay for the next attempt.
+                }
+              }
+            })
+            .ok();
+  }
+  absl::StatusOr<std::string> warning = openers_.Admit(client, lines, SystemClock().Mono());
+  // Raise the level of the whole port, because Redis clients connect without attaching.
+  if (const Ack ack = openers_.ack();
+      ack != config_.options.default_ack && ack != service_->options()->ack) {
+    const absl::Status raised = service_->ChangeOptions([&](auto& port) { port.ack = ack; });
+    if (!raised.ok()) return raised;
+  }
+  return warning;
+}
+
+void Owner::MaintainJournal() {
+  const MutexLock lock(maintaining_);
+  if (closing_) return;
+  journal_->Maintain([this] {
+    return std::ranges::any_of(service_->clients().List(), [](const auto& client) {
+      pollfd socket{client->peer().descriptor, 0, 0};
+      return poll(&socket, 1, 0) != 0;
+    });
+  });
 }
 
 absl::Status Owner::AskToStop(std::string_view successor) {
@@ -218,7 +257,10 @@ bool Owner::IsReachable() const {
 }
 
 absl::Status Owner::Close() {
-  closing_ = true;
+  {
+    const MutexLock lock(maintaining_);
+    closing_ = true;
+  }
   // Remove the socket file only if it is still ours. If the directory was replaced, the socket at
   // this path belongs to another process.
   if (IsReachable()) unlink(socket_.text.c_str());

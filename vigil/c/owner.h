@@ -54,12 +54,16 @@ class Owner {
   // errors of Node::Open and RedisServer::Start.
   absl::Status Open(const TaskOptions& task = {});
 
+  ~Owner() { closing_ = true; }
+
   // See Execute in request.h.
   absl::Status Run(const ApiRequest& request, MonoTime deadline, TakeResult take);
   // See HookedNode::ReasonToRestart. A CacheNode restarts by itself.
   absl::Status ReasonToRestart() const;
   // REQUIRES: this process is a host.
   Journal& journal() { return *journal_; }
+  // See Journal::Maintain. Does nothing once Close has begun. REQUIRES: the node has a directory.
+  void MaintainJournal();
   absl::StatusOr<int> Connect() { return port_->Connect(); }
   Openers::Survey TakeSurvey();
   // Whether the node has keys, locks or jobs that would end with this process.
@@ -76,12 +80,15 @@ class Owner {
   RedisServerOptions PortOptions() const;
   absl::Status OpenNode(const TaskOptions& task);
   absl::Status OpenPort();
+  absl::StatusOr<std::string> Attach(uint64_t client, const std::string& lines);
   absl::Status AskToStop(std::string_view successor);
 
   const NodeConfig config_;
   const OwnerKind kind_;
   std::atomic<bool> closing_ = false;
   std::atomic<bool> is_asked_to_stop_ = false;
+  bool watches_journal_ = false;  // Only the port's thread uses it.
+  Mutex maintaining_;             // Keeps the node open during MaintainJournal.
   Openers openers_{config_};
   std::unique_ptr<OwnerLock> lock_;
   SocketPath socket_{"", Descriptor(-1)};

@@ -79,6 +79,18 @@ absl::StatusOr<redis::Response> OwnerConnection::Exchange(const std::vector<std:
   return absl::DeadlineExceededError("the owner has not answered in time");
 }
 
+absl::Status OwnerConnection::CheckListener(uid_t user) const {
+  ucred peer = {};
+  socklen_t size = sizeof peer;
+  if (getsockopt(socket_.get(), SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0)
+    return absl::ErrnoToStatus(errno, "cannot tell who listens on the node's socket");
+  if (peer.uid == 0 || peer.uid == user) return absl::OkStatus();
+  return absl::PermissionDeniedError(
+      absl::StrCat("the user ", peer.uid,
+                   " listens on the node's socket. Run as that user, or use a directory that other "
+                   "users cannot write"));
+}
+
 bool OwnerConnection::HasEnded() const {
   pollfd socket{socket_.get(), POLLIN, 0};
   return poll(&socket, 1, 0) > 0;

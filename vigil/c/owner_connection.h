@@ -5,6 +5,8 @@
 #ifndef VIGIL_C_OWNER_CONNECTION_H_
 #define VIGIL_C_OWNER_CONNECTION_H_
 
+#include <sys/types.h>
+
 #include <atomic>
 #include <optional>
 #include <string>
@@ -38,6 +40,8 @@ class OwnerConnection {
   // Like Ask, for any Redis command.
   absl::StatusOr<redis::Response> Exchange(const std::vector<std::string>& words, Wait wait);
 
+  // Returns kPermissionDenied unless the process that listens runs as `user` or as root.
+  absl::Status CheckListener(uid_t user) const;
   // Returns whether the owner has closed the connection, without waiting. Call it only between
   // commands.
   bool HasEnded() const;

@@ -20,12 +20,11 @@ absl::Status UnsafeError(const std::string& dir, const auto&... why) {
       absl::StrCat("the directory '", dir, "' is not safe for a shared node, because ", why...));
 }
 
-absl::Status CheckMayCreate(const std::string& dir, bool holds_data) {
+absl::Status CheckMayCreate(const std::string& dir) {
   if (geteuid() != 0 || access(dir.c_str(), F_OK) == 0) return absl::OkStatus();
   const auto above = (std::filesystem::absolute(dir) / "..").lexically_normal();
   struct stat parent = {};
-  if (stat(above.c_str(), &parent) != 0 ||
-      !(IsOfStranger(parent) || (holds_data && (parent.st_mode & S_IWOTH))))
+  if (stat(above.c_str(), &parent) != 0 || !(IsOfStranger(parent) || (parent.st_mode & S_IWOTH)))
     return absl::OkStatus();
   return absl::PermissionDeniedError(absl::StrCat(
       "root does not create '", dir,
@@ -36,13 +35,15 @@ absl::Status CheckMayCreate(const std::string& dir, bool holds_data) {
 
 }  // namespace
 
-absl::Status CheckSharedDirectory(const std::string& dir) {
+absl::StatusOr<uid_t> CheckSharedDirectory(const std::string& dir) {
   std::filesystem::path path;
   struct stat directory = {}, entry = {};
+  bool anybody_can_rename = false;
   for (const auto& part : std::filesystem::absolute(dir)) {
     if (part.empty()) continue;
     path /= part;
     const bool anybody_could_create = directory.st_mode & S_IWOTH;
+    anybody_can_rename |= anybody_could_create && !(directory.st_mode & S_ISVTX);
     if (lstat(path.c_str(), &entry) != 0 || stat(path.c_str(), &directory) != 0) {
       const absl::Status error = absl::ErrnoToStatus(errno, path.string());
       return absl::IsPermissionDenied(error) ? error : absl::UnavailableError(error.message());
@@ -54,8 +55,10 @@ absl::Status CheckSharedDirectory(const std::string& dir) {
           "of a directory that other users cannot write");
   }
   if (directory.st_mode & S_IWOTH)
-    return UnsafeError(dir, "everybody may write it. Use a subfolder, such as '", dir,
-                       "/vigil'. If the directory has data, run chmod o-w on it instead");
+    return UnsafeError(dir,
+                       "everybody may write it. Use a subfolder, which you can create with: "
+                       "install -d -m 700 -o USER '",
+                       dir, "/vigil'. If the directory has data, run chmod o-w on it instead");
   if (IsOfStranger(directory) && geteuid() != 0)
     return UnsafeError(dir, "it belongs to the user ", directory.st_uid,
                        ". Run as that user, or use a subfolder of your own");
@@ -63,16 +66,16 @@ absl::Status CheckSharedDirectory(const std::string& dir) {
     if (lstat((path / name).c_str(), &entry) == 0 && S_ISLNK(entry.st_mode))
       return UnsafeError(dir, "'", name, "' in it is a symbolic link. Remove the link");
   }
-  return absl::OkStatus();
+  return geteuid() == 0 && !anybody_can_rename ? directory.st_uid : geteuid();
 }
 
-absl::StatusOr<std::string> MakeSharedDirectory(const std::string& dir, bool holds_data) {
-  if (absl::Status s = CheckMayCreate(dir, holds_data); !s.ok()) return s;
+absl::StatusOr<std::string> MakeSharedDirectory(const std::string& dir) {
+  if (absl::Status s = CheckMayCreate(dir); !s.ok()) return s;
   absl::StatusOr<std::string> real = MakeDataDir(dir);
   if (!real.ok()) return real;
   // The given path may lead through a stranger's link, which the real path does not show.
   for (const std::string& path : {dir, *real}) {
-    if (absl::Status s = CheckSharedDirectory(path); !s.ok()) return s;
+    if (absl::Status s = CheckSharedDirectory(path).status(); !s.ok()) return s;
   }
   return real;
 }

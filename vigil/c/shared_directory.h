@@ -3,6 +3,8 @@
 #ifndef VIGIL_C_SHARED_DIRECTORY_H_
 #define VIGIL_C_SHARED_DIRECTORY_H_
 
+#include <sys/types.h>
+
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -15,12 +17,14 @@ namespace vigil::c {
 //   - A stranger owns a part of the path that anybody could have created, as in /tmp.
 //   - One of the host's files in the directory is a symbolic link.
 // Returns kUnavailable if the directory does not exist.
-absl::Status CheckSharedDirectory(const std::string& dir);
+//
+// Otherwise returns the user who may listen on the directory's socket, besides root. That is this
+// process' user. For root it is the directory's owner, unless anybody can rename a part of the path.
+absl::StatusOr<uid_t> CheckSharedDirectory(const std::string& dir);
 
-// Like MakeDataDir (owner_lock.h), with the checks above. It also returns kPermissionDenied if this process is root, and by creating `dir` would lock out the user
-// who is likely to need it. That is the owner of the parent directory. For a directory that `holds_data`,
-// and so cannot simply be removed later, it is anybody who may write the parent.
-absl::StatusOr<std::string> MakeSharedDirectory(const std::string& dir, bool holds_data);
+// Like MakeDataDir (owner_lock.h), with the checks above. It also returns kPermissionDenied if this
+// process is root, and by creating `dir` would lock out another user who could have created it.
+absl::StatusOr<std::string> MakeSharedDirectory(const std::string& dir);
 
 }  // namespace vigil::c
 

@@ -212,6 +212,8 @@ TEST(Openers, AHostIsOutdatedAfterOnlyOthersHaveWantedItForAWhile) {
                {"# version 99", true, true},
                {"", true, true},
                {config.lines + "max_memory 1gb", true, true},
+               {"# version spawner\n# idle_timeout 1s", true, true},
+               {config.lines + "default_ack 1", false, true},
                {config.lines + "group other", false, true},
                {config.lines + "peers", false, true},
                {config.lines + "data_dir /d", false, true}};
