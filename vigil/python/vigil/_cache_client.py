@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import atexit
 import contextlib
+import ctypes
 import logging
+import os
 import threading
 import time
 import typing
@@ -13,10 +16,24 @@ from ._arguments import to_ms
 from ._errors import ClosedError, Error, InvalidArgumentError, PermissionDeniedError, error_of, is_transient
 from ._journal import OF_KEY, Invalidation, Journal
 from ._local_copy import LocalCopy
-from ._port import HOST_DOWN, REPLY_SECONDS, NoHostError, Port
+from ._port import HOST_DOWN, REPLY_SECONDS, WORD_BYTES_MAX, NoHostError, Port
 from ._waiting import BACK_OFF_SECONDS, When
 
 _log = logging.getLogger("vigil")
+_EXIT_SECONDS = 10  # How long an exiting process waits for its deletes. A new node must first join its group.
+# The clients whose deletes have failed, with the id of their process.
+_awaited_at_exit: dict[CacheClient, int] = {}
+
+
+@atexit.register
+def _await_deletes():
+    """A node with peers needs no volume, so its journal may end with this process, as in the container of a job."""
+    clients = [client for client, process in list(_awaited_at_exit.items()) if process == os.getpid()]
+    if not When(lambda: all(client.is_delivered() for client in clients)).wait(_EXIT_SECONDS):
+        _log.error("the group has not confirmed a delete or a clear, which is lost if the socket_dir is removed now")
+        # Python's exit handlers cannot set the status. C's handlers can, and they run after Python has cleaned up.
+        libc = ctypes.CDLL(None)
+        libc["__cxa_atexit"](libc.exit, ctypes.c_void_p(os.EX_TEMPFAIL), None)
 
 
 class CacheClient:
@@ -26,15 +43,15 @@ class CacheClient:
     appends a write that the host has not answered. The host then counts as down: no call waits for it, and each read
     is a miss, until a thread has reconnected and the host has replayed the journal."""
 
-    def __init__(self, port: Port, host_directory: str | None, copy_bytes: int, host_seconds: float):
-        self.port, self.host_seconds = port, host_seconds
+    def __init__(self, port: Port, journal: Journal, copy_bytes: int, host_seconds: float, awaits_deletes: bool):
+        self.port, self.host_seconds, self._awaits_deletes = port, host_seconds, awaits_deletes
         self._copy = LocalCopy(port, copy_bytes)
         # Detects reentry: while the copy's mutex is held, only a signal handler can find this flag set.
         self._is_reading = False
         # Weak references to the redis-py pipelines that contain invalidations, and may be executed at any time.
         self._pipelines: list[typing.Callable[[], typing.Any]] = []
         self._mutex = threading.RLock()  # Guards the journal, and the changes of _is_host_down.
-        self._journal, self._is_host_down = Journal(host_directory), False
+        self._journal, self._is_host_down = journal, False
 
     def close(self) -> None:
         self.port.close()
@@ -43,6 +60,9 @@ class CacheClient:
         with self._copy.mutex:
             if not self._is_reading:
                 self._copy.disconnect()
+
+    def is_delivered(self) -> bool:
+        return self._journal.is_delivered()
 
     def may_ask(self) -> bool:
         if self.port.is_closed:
@@ -96,6 +116,18 @@ class CacheClient:
         """Runs the command `verb` with the arguments in each of `items`. Returns a reply for each item. That reply is
         an Error if the write is kept as an invalidation, or if its arguments are invalid. Raises if the writes can be
         neither delivered nor kept."""
+        fits = [max(map(len, item), default=0) <= WORD_BYTES_MAX for item in items]
+        if not all(fits):  # Such an item cannot be sent, but the old value of its key must go.
+            keys = [item[:1] for item, fit in zip(items, fits) if not fit and len(item[0]) <= WORD_BYTES_MAX]
+            self.write(OF_KEY, cache, keys, seconds, ack=ack)
+            rest = iter(self.write(verb, cache, [item for item, fit in zip(items, fits) if fit], seconds, options, ack))
+            return [next(rest) if fit else InvalidArgumentError("the key or the value exceeds 64 MiB") for fit in fits]
+        replies = self._send_or_keep(verb, cache, items, seconds, options, ack) if items else []
+        if self._awaits_deletes and verb != b"CACHE.SET" and any(isinstance(reply, Error) for reply in replies):
+            _awaited_at_exit[self] = os.getpid()
+        return replies
+
+    def _send_or_keep(self, verb, cache, items, seconds, options, ack):
         is_set = verb == b"CACHE.SET"
         invalidations = [(OF_KEY if is_set or verb == b"CACHE.UPDATE" else verb, cache, *item[:1]) for item in items]
         try:
@@ -176,8 +208,11 @@ class CacheClient:
             try:
                 self._journal.append(invalidations, are_sets)
             except OSError as failure:
-                raise error_of(error.code, f"{error}; the write cannot be kept for later either: {failure}",
-                               error.may_have_been_applied) from None
+                if not are_sets or not isinstance(failure, FileNotFoundError):
+                    raise error_of(error.code, f"{error}; the write cannot be kept for later either: {failure}",
+                                   error.may_have_been_applied) from None
+                # The directory has vanished under a running site, whose cached pages must not fail.
+                self._journal.forgotten_sets += len(invalidations)
             if self.port.is_closed or not self._is_host_down:  # No thread will release the file.
                 self._journal.release()
         return [error] * len(invalidations)
@@ -193,13 +228,12 @@ class CacheClient:
             with self._mutex:
                 forgotten, self._journal.forgotten_sets = self._journal.forgotten_sets, 0
             if forgotten:
-                _log.warning("too many sets of cache entries have failed, so the oldest %d are forgotten", forgotten)
+                _log.warning("%d failed sets are forgotten, because the journal is full or its directory is gone", forgotten)
             time.sleep(0 if is_back else BACK_OFF_SECONDS)
 
     def _hand_over(self):
         """Lets the host replay the journal. Writers wait briefly, because otherwise there might always be more lines."""
         with self._mutex:
             self._journal.release()
-            self.port.connect(self.host_seconds).close()  # An embedded node replays only when a process attaches.
             self._is_host_down = not When(self._journal.is_replayed).wait(self.host_seconds / 2)
             return not self._is_host_down

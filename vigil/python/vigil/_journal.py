@@ -12,6 +12,7 @@ import typing
 Invalidation = typing.Tuple[bytes, ...]
 OF_KEY, OF_TAG, OF_CACHE = b"CACHE.INVALIDATE", b"CACHE.INVALIDATETAG", b"CACHE.CLEAR"
 
+_GROUP_BYTES_IN_NAME = 100
 _SET = b" SET"
 _SETS_MAX = 50_000  # How many sets a compaction keeps. They take a few megabytes.
 
@@ -19,8 +20,9 @@ _SETS_MAX = 50_000  # How many sets a compaction keeps. They take a few megabyte
 class Journal:
     """This process' file in the journal that vigil/c/journal.h describes. Thread-compatible."""
 
-    def __init__(self, directory: str | None):
+    def __init__(self, directory: str | None, group: bytes):
         self._directory = directory  # None if the node is embedded, and so has no host.
+        self._suffix = "." + group[:_GROUP_BYTES_IN_NAME].hex()
         self._file: typing.BinaryIO | None = None
         self._lines_until_compaction = 0
         self._released: list[str] = []
@@ -28,6 +30,7 @@ class Journal:
 
     def append(self, invalidations: typing.Sequence[Invalidation], are_sets: bool) -> None:
         """Raises OSError if the invalidations cannot be saved."""
+        self._restore()
         if self._file is None:
             self._file, self._lines_until_compaction = self._create(), 2 * _SETS_MAX
         _write(self._file, [b" ".join([verb, *map(base64.b64encode, arguments)]) + (_SET if are_sets else b"")
@@ -39,6 +42,8 @@ class Journal:
 
     def release(self) -> None:
         """Leaves the file to the host."""
+        with contextlib.suppress(OSError):
+            self._restore()
         file, self._file = self._file, None
         if file is not None:
             with file:
@@ -50,6 +55,19 @@ class Journal:
         self._released = list(filter(os.path.exists, self._released))
         return not self._released
 
+    def is_delivered(self) -> bool:
+        """Whether the group has confirmed the files of all processes."""
+        try:
+            with os.scandir(f"{self._directory}/invalidations") as files:
+                return not any(each.name.endswith(self._suffix) and each.stat().st_size for each in files)
+        except OSError:  # The host has just renamed a file, or the folder is gone.
+            return not os.path.exists(f"{self._directory}/invalidations")
+
+    def _restore(self):
+        """Writes the file again if somebody has removed it."""
+        if self._file is not None and os.fstat(self._file.fileno()).st_nlink == 0:
+            self._compact(self._file)
+
     def _compact(self, old):
         """Removes repeated lines and the oldest sets."""
         old.seek(0)
@@ -59,19 +77,23 @@ class Journal:
         self._lines_until_compaction = max(len(lines), _SETS_MAX)
         _write(new := self._create(), lines)
         self._file = new
-        with old:
+        with old, contextlib.suppress(FileNotFoundError):
             os.unlink(old.name)
         self.forgotten_sets += len(forgotten)
 
     def _create(self):
         if self._directory is None:
             raise OSError("an embedded node has no journal")
-        if os.lstat(self._directory + "/host-log.txt").st_uid != os.geteuid():
+        try:
+            user = os.lstat(self._directory + "/host-log.txt").st_uid
+        except FileNotFoundError:  # Any user may run a node in a directory of root.
+            user = os.lstat(self._directory).st_uid or os.geteuid()
+        if user != os.geteuid():
             raise PermissionError("the host runs as another user, who could not use a journal of this process")
         os.makedirs(folder := self._directory + "/invalidations", 0o700, exist_ok=True)
         if os.path.islink(folder):
             raise NotADirectoryError(folder + " is a link")
-        file = open(f"{folder}/{os.urandom(8).hex()}", "xb+", buffering=0)
+        file = open(f"{folder}/{os.urandom(8).hex()}{self._suffix}", "xb+", buffering=0)
         fcntl.lockf(file, fcntl.LOCK_EX)  # Unlike flock(), this lock is not inherited by a forked child.
         return file
 

@@ -21,6 +21,7 @@ from . import _library as library
 from ._arguments import Ack, Bytes, Path, Time, option_line, option_text, time_text, to_bytes, to_ms, to_seconds
 from ._cache_client import CacheClient
 from ._errors import DeadlineExceededError, Error, InvalidArgumentError, error_of
+from ._journal import Journal
 from ._log import Log
 from ._port import Port
 from ._waiting import in_executor
@@ -141,7 +142,7 @@ class Node:
                    if each.default is _DEFAULT and given[name] is not _DEFAULT}
         if local_cache_bytes < 0 or not 0 < to_seconds(host_timeout) <= 60:
             raise InvalidArgumentError("local_cache_bytes is 0 or more, and host_timeout from over 0 to 60 seconds")
-        self._cache_options = local_cache_bytes, to_seconds(host_timeout)
+        self._cache_options = local_cache_bytes, to_seconds(host_timeout), shared and bool(options.get("peers"))
         self._node, self._shared, self._process = c_void_p(), shared, os.getpid()
         # Keyed by process id, because a forked child needs its own connections.
         self._clients: dict[int, CacheClient] = {}
@@ -154,6 +155,7 @@ class Node:
         self._open({**options, **({"log_descriptor": self._log.descriptor} if self._log else {"shared": True})})
         directory = options.get("data_dir", options.get("socket_dir"))
         self._dir = directory and os.path.realpath(option_text("", directory).strip())
+        self._group = os.fsencode(option_text("", group).strip()) if "group" in options else b""
         _open_nodes.add(self)
         # Close the node explicitly at the end of a multiprocessing child. Such a child does not
         # call C's exit(), which closes the node in other processes.
@@ -278,7 +280,8 @@ class Node:
     @property
     def _caches(self) -> CacheClient:
         if (client := self._clients.get(process := os.getpid())) is None:
-            client = CacheClient(Port(self.connect), self._dir if self._shared else None, *self._cache_options)
+            client = CacheClient(Port(self.connect), Journal(self._dir if self._shared else None, self._group),
+                                 *self._cache_options)
             client = self._clients.setdefault(process, client)
             self._clients = {process: client}
         return client

@@ -25,7 +25,7 @@ from ._waiting import POLL_SECONDS, When, in_executor, now
 REPLY_SECONDS = 10  # twice the port's time-out for a write
 _CONNECT_SECONDS = 5
 _IDLE_MAX = 16
-_WORD_BYTES_MAX = 64 << 20  # The largest value that any node accepts.
+WORD_BYTES_MAX = 64 << 20  # The largest value that any node accepts.
 # Maps the first word of an error reply to its exception.
 _ERRORS = {
     "CACHEONLY": errors.FailedPreconditionError,
@@ -70,7 +70,7 @@ def fields(reply):
 
 def _encode(words):
     words = [str(each).encode() if isinstance(each, (int, float)) else to_bytes(each) for each in words]
-    if max(map(len, words)) > _WORD_BYTES_MAX:
+    if max(map(len, words)) > WORD_BYTES_MAX:
         raise errors.InvalidArgumentError("the key or the value exceeds 64 MiB")
     return b"".join([b"*%d\r\n" % len(words), *(b"$%d\r\n%b\r\n" % (len(each), each) for each in words)])
 

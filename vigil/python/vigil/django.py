@@ -20,7 +20,7 @@ from django.core.cache.backends.base import DEFAULT_TIMEOUT, BaseCache
 
 from . import _cache
 from ._arguments import to_ms, to_seconds
-from ._errors import Error, InvalidArgumentError, UnavailableError, is_transient
+from ._errors import Error, InvalidArgumentError, PermissionDeniedError, UnavailableError, is_transient
 from ._journal import OF_CACHE, OF_KEY
 from ._local_copy import DEFAULT_MAX_STALENESS
 from ._node import Node
@@ -37,6 +37,7 @@ _MISSING = object()
 _log = logging.getLogger("vigil")
 # Django makes a backend for each thread and task, so the nodes are kept here, by their options.
 _nodes: dict[str, Node] = {}
+_logged_refusals: set[str] = set()
 
 
 def _dumps(value):
@@ -146,7 +147,8 @@ class _Backend(BaseCache):
 
 
 class Cache(_Backend):
-    """A cache backend whose entries are evicted at max_memory. In an outage only incr and decr raise an error."""
+    """A cache backend whose entries are evicted at max_memory. In an outage incr and decr raise an error, and so
+    does a write that can be neither delivered nor kept."""
 
     def __init__(self, location: str, params: dict[str, typing.Any]):
         super().__init__(location, params)
@@ -155,14 +157,18 @@ class Cache(_Backend):
             raise InvalidArgumentError(f"MAX_STALENESS is {self._max_staleness}; allowed: 3 seconds or more")
 
     def get(self, key, default=None, version=None):
-        data = self.node._caches.read(self._name, self._key(key, version), self._max_staleness, counts_miss=True)
+        if (caches := self._reader()) is None:
+            return default
+        data = caches.read(self._name, self._key(key, version), self._max_staleness, counts_miss=True)
         return self._decode(key, data, default)
 
     def get_many(self, keys, version=None):
+        if (caches := self._reader()) is None:
+            return {}
         names, found = {key: self._key(key, version) for key in keys}, {}
         for batch in _batches(zip(names.values())):
-            found.update(self.node._caches.read_many(self._name, [name for name, in batch], self._max_staleness,
-                                                     counts_miss=True))
+            found.update(caches.read_many(self._name, [name for name, in batch], self._max_staleness,
+                                          counts_miss=True))
         return {key: value for key, name in names.items()
                 if (value := self._decode(key, found.get(name), _MISSING)) is not _MISSING}
 
@@ -201,8 +207,20 @@ class Cache(_Backend):
             return value
         return await in_executor(self._get_or_add, key, default() if callable(default) else default, timeout, version)
 
+    def _reader(self):
+        """Returns the node's CacheClient, or None if the node's directory is refused. Each read is then a miss."""
+        try:
+            return self.node._caches
+        except PermissionDeniedError as error:
+            if str(error) not in _logged_refusals:
+                _logged_refusals.add(str(error))
+                _log.error("each read of the cache is a miss: %s", error)
+            return None
+
     def _get_or_add(self, key, value, timeout, version):
-        caches, name, ttl, data = self.node._caches, self._key(key, version), self._ttl_ms(timeout), _dumps(value)
+        if (caches := self._reader()) is None:
+            return value
+        name, ttl, data = self._key(key, version), self._ttl_ms(timeout), _dumps(value)
         try:
             caches.update(self._name, name, ("ADD", ttl, data), caches.host_seconds)
         except Error:
