@@ -35,6 +35,15 @@ bool WatchList::IsBetterGroup(const std::string& address, MonoTime now) const {
   const replication::Configuration& theirs = node.view->configuration;
   if (theirs.version == 0) return false;
   if (!group_.lineage) {
+    // A node that is alone in its group may be a master that has restarted empty. Give the other
+    // addresses time to answer first, because they may have the data.
+    const auto may_yet_answer = [&](const auto& each) {
+      return !each.second.view &&
+             now - each.second.detector.quiet_since() < std::max(kGrace, options_.down_after);
+    };
+    if (theirs.everybody().size() == 1 && !theirs.recovery &&
+        std::ranges::any_of(nodes_, may_yet_answer))
+      return false;
     // No group is watched yet. Choose this node's group if it contains the first address of
     // Options::join, or if that address is down or has long answered without a group. The wait is
     // needed because a server without data looks for others before it founds a group.

@@ -108,6 +108,7 @@ class Deployment : public testing::TestWithParam<int>, private Seed, protected S
     for (Server* server : all()) server->Kill();
     a().Wipe();
     a().Start();
+    if (Toss()) std::ranges::for_each(sentinels_, &VirtualWitness::Restart);
     Run(1);
     ASSERT_TRUE(a().Set("new"));
   }
@@ -543,6 +544,14 @@ TEST_P(Caches, ReplicasWithLeftoverDumpsFollowAMasterThatHasNoWrites) {
   StartAll();
   Run(3);
   EXPECT_EQ(Master(), &a());
+}
+
+TEST_P(Caches, AMasterThatRestartsWithTheSentinelsYieldsToItsReplicas) {
+  Deploy();
+  a().Kill(), a().Start();
+  for (int i = 0; i < 100 && !a().Set("new"); ++i) Run(0.01);
+  for (VirtualWitness& sentinel : sentinels_) sentinel.RestartWith({"a", "b", "c"});
+  EXPECT_TRUE(BecomesOneGroupWith("old"));
 }
 
 TEST_P(Caches, FailOverByHand) {

@@ -130,6 +130,7 @@ class Restart : Site {
     const auto known = Toss() ? std::vector<std::string>{"a"}
                               : std::vector<std::string>{last_master_, "a", "b", "c"};
     for (VirtualWitness& sentinel : sentinels_) sentinel.RestartWith(known);
+    sentinels_know_all_ = known.size() > 1;
   }
 
   void StartAgain() {
@@ -146,9 +147,17 @@ class Restart : Site {
   void RunWithClient(uint64_t seconds) {
     for (uint64_t i = 0; i < 4 * seconds; ++i) {
       const std::string name = sentinels_[i % 3].master();
-      if (has_client_ && !name.empty()) servers_[static_cast<size_t>(name[0] - 'a')].Set("new");
+      if (has_client_ && !name.empty() && servers_[static_cast<size_t>(name[0] - 'a')].Set("new"))
+        wrote_while_data_were_away_ |= seconds_with_data_ < 1;  // The sentinels need one ping.
+      if (DataAnswerTheSentinels()) seconds_with_data_ += 0.25;
       Run(0.25);
     }
+  }
+
+  bool DataAnswerTheSentinels() {
+    return std::ranges::any_of(all(), [&](const Server* server) {
+      return (sentinels_know_all_ || server == &a()) && server->serves() && server->Has("old");
+    });
   }
 
   int64_t Count(Combination::Directory directory) const {
@@ -186,8 +195,8 @@ class Restart : Site {
         given_.strict ? Count(Combination::kBackup) > 0 : has_backup_to_restore_;
     if (is_whole && backup_counts && !has_data && !master->Has("new"))
       return "BAD: a backup is replaced by nothing";
-    // In available mode, an empty master that the sentinels have offered to a client may stay.
-    const bool may_stay = !given_.strict && master->Has("new");
+    // In available mode, an empty master may stay if it took a write before the data were back.
+    const bool may_stay = !given_.strict && master->Has("new") && wrote_while_data_were_away_;
     if (!has_data && !may_stay && (kept > 0 || (given_.stores && has_backup_to_restore_)))
       return "BAD: a master that started empty has won";
     return is_whole ? kOneGroup : "one master, and a refusal";
@@ -199,6 +208,9 @@ class Restart : Site {
   bool has_waiting_backup_ = false;  // In strict mode it follows no empty master
   bool has_client_ = false;
   bool has_backup_to_restore_ = false;
+  bool sentinels_know_all_ = true;
+  double seconds_with_data_ = 0;
+  bool wrote_while_data_were_away_ = false;
 };
 
 // Runs each `stride`th combination, on all cores. With VIGIL_PART="I N", the Ith of N parts of
