@@ -103,9 +103,14 @@ bool WatchList::OnAnswer(const std::string& address, MonoTime now) {
                                        IsDeserted()
                                  : IsBetterGroup(address, now);
   if (changes) {
-    // If the node has an unexpected name, its group is unrelated to the former one. Then clear the
-    // expected names, so that ClaimOn() does not invite the former group's nodes to join it.
-    const bool is_unrelated = node.expected.value_or(view.name) != view.name;
+    // A new name alone may mean a recreated container. If the node also has peers at unknown
+    // addresses, its group is unrelated to the former one. Then clear the expected names, so that
+    // ClaimOn() does not invite the former group's nodes to join it.
+    const auto is_unknown_peer = [&](const Member& member) {
+      return member.id != view.id && !nodes_.contains(member.address);
+    };
+    const bool is_unrelated = node.expected.value_or(view.name) != view.name &&
+                              std::ranges::any_of(view.configuration.everybody(), is_unknown_peer);
     for (auto& [each, other] : nodes_) {
       other.ours = &other == &node;
       other.recorded = {};

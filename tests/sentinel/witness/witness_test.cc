@@ -228,6 +228,13 @@ TEST_F(WitnessOfThree, MembersThatReturnLateAreToldOfAWipedMaster) {
   EXPECT_THAT(claims_, ElementsAre(Pair("b", AddressOf("a")), Pair("c", AddressOf("a"))));
 }
 
+TEST_F(WitnessOfThree, MembersThatReturnLateAreToldOfAMasterWithANewName) {
+  EXPECT_EQ(MasterAmong({OtherMaster({"d"})}, 7), "d");
+  claims_.clear();
+  MasterAmong({OtherMaster({"d"}), b_, c_});
+  EXPECT_THAT(claims_, ElementsAre(Pair("b", AddressOf("a")), Pair("c", AddressOf("a"))));
+}
+
 TEST_F(WitnessOfThree, MembersThatReturnLateAreNotNotifiedOfAForeignGroup) {
   const MemberView stranger = OtherMaster({"d", "e", "f"});
   EXPECT_EQ(MasterAmong({stranger}, 7), "d");
