@@ -270,6 +270,16 @@ TEST(Bootstrap, ABackupWaitsBesideAGroupWithWritesWhicheverIsOlder) {
   EXPECT_EQ(Bootstrap(settings, {Server("a", 3)}), "joins a:1") << "it has no disk";
 }
 
+TEST(Bootstrap, ABackupKeepsWaitingIfTheGroupWithWritesFallsSilent) {
+  ServerB b({.replicaof = "a:1",
+             .replicaof_is_generated = true,
+             .dump = Origin::kBackup,
+             .backup_ms = 2});
+  EXPECT_EQ(b.Run(Server("b", 0), {Server("a", 1)}), kStay);
+  EXPECT_EQ(b.Run(Server("b", 0), {}, 60), kStay);
+  EXPECT_EQ(b.Request("", Server("b", 0)), kReplace);
+}
+
 TEST(Bootstrap, AStrictServerFoundsOnlyWithAllInitialMembers) {
   const PlacementSettings settings{.strict = true, .initial_members = {"b:1", "c:1", "d:1"}};
   EXPECT_EQ(Bootstrap({.strict = true}, {}), "waits");

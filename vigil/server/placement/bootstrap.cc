@@ -118,10 +118,11 @@ BootstrapPlan PlanBootstrap(const PlacementSettings& settings, const PlacementSt
   const bool has_list = !settings.initial_members.empty();
   if (const std::string group = own.FindGroup(); !group.empty()) {
     if (own.BackupConflictsWith(*probes.at(group))) {
-      return {kDefer, "this server has a backup in its dir, but the group of " + group +
-                          " already has writes. To ignore the backup, send this server REPLICAOF "
-                          "with that address. To restore it, stop all servers, move the other "
-                          "servers' folders and dump files away, and start this server first"};
+      return {kConflict,
+              "this server has a backup in its dir, but the group of " + group +
+                  " already has writes. To ignore the backup, send this server REPLICAOF "
+                  "with that address. To restore it, stop all servers, move the other "
+                  "servers' folders and dump files away, and start this server first"};
     }
     if (!own.DumpOutranks(*probes.at(group))) return {kJoin, group};
     if (has_list || !own.MayFound()) {

@@ -31,9 +31,10 @@ namespace vigil::redis {
 
 struct BootstrapPlan {
   enum Kind {
-    kWait,   // `text` is the reason, or empty if the server just waits for its master.
-    kDefer,  // Like kWait, but waits for a server that has a group or will soon have one.
-    kJoin,   // Join the group of the server at the address `text`.
+    kWait,      // `text` is the reason, or empty if the server just waits for its master.
+    kDefer,     // Like kWait, but waits for a server that has a group or will soon have one.
+    kConflict,  // Like kWait, but an operator must choose between a backup and a group's writes.
+    kJoin,      // Join the group of the server at the address `text`.
     kFound,
   };
   Kind kind = kWait;

@@ -299,6 +299,11 @@ Step Placement::Bootstrap(const Turn& turn) {
   const std::string seed = route().seeds.front();
   const BootstrapPlan plan =
       PlanBootstrap(settings_, state_, turn.probes, turn.now - node_.waiting_since);
+  // The group's silence does not settle a conflict with a backup. Initial members are exempt,
+  // because they found no group while one of them is silent.
+  if (bootstrap_.kind == BootstrapPlan::kConflict && plan.kind != BootstrapPlan::kJoin &&
+      plan.kind != BootstrapPlan::kConflict && settings_.initial_members.empty())
+    return {};
   if (plan.kind == BootstrapPlan::kFound) {
     bootstrap_.may_found = true;
     return turn.own.may_found ? Found() : Step{};
