@@ -192,6 +192,16 @@ TEST(Placement, AWatchedReplicaMovesWithAMasterThatFollowsAForkOfItsGroup) {
   EXPECT_EQ(with(syncing), kStay);
 }
 
+TEST(Placement, AReplicaWithoutSentinelsKeepsItsDataWhileItsMasterSyncsFromAFork) {
+  const ServerFacts replica = Server("b", 1, {kOrphan, Members("a", "bc")});
+  const ServerFacts fork = Server("c", 1, {kDetached});
+  ServerFacts syncing = Server("a", 0);
+  syncing.replicaof = "c:1";
+  ServerB b({.replicaof = "a:1"});
+  EXPECT_EQ(b.Run(replica, {syncing, fork}, 60), kStay);
+  EXPECT_EQ(b.Run(replica, {Server("a", 1, {kDetached, Follows("c")}), fork}), kReplace);
+}
+
 TEST(Placement, ReplicaOfInTheConfigFileIsObeyedDependingOnTheTargetsState) {
   const auto with = [](const ServerFacts& target) {
     return ServerB({.replicaof = "c:1"})

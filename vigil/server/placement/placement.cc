@@ -557,8 +557,9 @@ Step Placement::FollowReplicaOf(const Turn& turn) {
   // during its full sync, so its own `replicaof` then tells where it is going.
   const ServerFacts* const moved =
       target->has_group() ? target : ProvenAnswerOf(turn.probes, target->replicaof);
-  if (!own.strict && !own.has_master() && !target->is_master() && moved && moved->has_master() &&
-      !moved->pending && moved->lineage != own.lineage && AreForks(own, *moved))
+  if (fails_over && !own.strict && !own.has_master() && !target->is_master() && moved &&
+      moved->has_master() && !moved->pending && moved->lineage != own.lineage &&
+      AreForks(own, *moved))
     return Join(moved->address);
   // Before following the `replicaof` server into another group, give this server's own group time
   // to fail over. Sentinels need down_after plus two grace periods to promote a single survivor.
