@@ -177,6 +177,11 @@ TEST(Placement, AReplicaWithoutSentinelsOrQuorumWritesFollowsAMasterThatIsBackEm
   }
 }
 
+TEST(Placement, AStrictReplicaWithoutAVoteFollowsNoMasterThatIsBackEmpty) {
+  const ServerFacts replica = Server("b", 1, {kOrphan, Members("a", "b"), kStrict});
+  EXPECT_EQ(ServerB({.replicaof = "a:1"}).Run(replica, {Server("a", 2, {kNoWrites})}, 60), kStay);
+}
+
 TEST(Placement, AWatchedReplicaMovesWithAMasterThatFollowsAForkOfItsGroup) {
   ServerFacts replica = Server("b", 1, {kOrphan, Members("abc"), kWitnessed});
   const auto with = [&](const ServerFacts& master) {

@@ -576,12 +576,13 @@ Step Placement::FollowReplicaOf(const Turn& turn) {
   // move with it.
   const bool target_has_moved = !target->is_master() && !own.Find(target->master);
   // A replica that no sentinel watches follows even an empty master, as in Redis. The grace period
-  // gives sentinels time to reach a replica that has just started.
+  // gives sentinels time to reach a replica that has just started. A strict replica stays even if it
+  // has no vote, because it may have the last copy of a quorum's writes.
   const bool is_abandoned = waited >= kGracePeriod;
   const bool is_chosen = is_fork || target_has_moved || target->origin == Origin::kBackup ||
                          (target->witnessed && is_abandoned);
-  const bool follows =
-      !own.has_writes || (target->has_writes && is_chosen) || (!own.watched && is_abandoned);
+  const bool follows = !own.has_writes || (target->has_writes && is_chosen) ||
+                       (!own.strict && !own.watched && is_abandoned);
   return follows ? Join(state_.master) : Step{};
 }
 
