@@ -482,6 +482,9 @@ class WithoutSentinels(Test):
         replica = self.backup_into(self.replica(master)).start()
         until(lambda: master.redis.set("key", "value"))
         until(lambda: replica.redis.mget("key", "backup") == ["value", None])
+        replica.redis.save()
+        kept, = replica.folder.glob("dump.rdb.kept-*")
+        self.assertIn(b"backup", kept.read_bytes())
 
     def test_a_dump_without_keys_is_no_backup(self):
         master = self.server().start().ready()

@@ -10,6 +10,7 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "engine/base/durable_file.h"
 #include "engine/base/input_file.h"
 #include "engine/concurrency/clock.h"
@@ -180,6 +181,18 @@ uint64_t ArrivalMsOf(const fs::path& file) {
   return static_cast<uint64_t>(absl::ToUnixMillis(absl::TimeFromTimespec(status.st_ctim)));
 }
 
+// Gives the RDB file a second name, so that its keys outlast the next save.
+void KeepDump(const std::string& dump, const Process& process) {
+  const std::string kept =
+      dump + absl::FormatTime(".kept-%Y%m%d-%H%M%E3S", absl::Now(), absl::UTCTimeZone());
+  std::error_code error;
+  fs::create_hard_link(dump, kept, error);
+  process.Warn(absl::StrCat(
+      "The next save replaces ", dump,
+      error ? ". Copy it if you need it, because linking it has failed: " + error.message()
+            : ". It is kept as " + kept + ", which you may remove"));
+}
+
 absl::Status MakeDataDir(const Options& node, bool replaces, const LoadContext& context) {
   const Process& process = context.process;
   const TaskOptions work{absl::InfiniteDuration(), process.stopping()};
@@ -257,6 +270,7 @@ absl::Status AdoptRedisFiles(const Options& node, const PlacementState& placemen
                ? "this server gets its data from its master"
                : "not before this server knows that its group has no data"));
     }
+    if (!has_data && seen.IsNew(dump) && MayHaveKeys(dump)) KeepDump(dump, context.process);
     // Record the files as seen. Ignore a failure if the server has data, so that it can start on a
     // full disk.
     const absl::Status saved = seen.Save(files);
