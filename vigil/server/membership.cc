@@ -33,7 +33,8 @@ absl::Status CopiedFolderError(const NodeFolder& folder, const std::string& orig
       "$0 is a copy of the folder of the server $1, which is running. To make this server an "
       "independent master with these data, remove the original's group from its configuration, and "
       "run `mv '$0' '$0.copied' && vigil-cli restore '$0.copied/data' '$0' --to-index last`. To "
-      "make it a replica, run only the mv",
+      "make it a replica, run only the mv. If this server has moved here, and that one is new, "
+      "stop that one first",
       folder.path().string(), original));
 }
 
