@@ -10,6 +10,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/reason.h"
 #include "vigil/node.h"
 
 namespace vigil {
@@ -671,6 +672,16 @@ TEST_F(ForwardCoreTest, PausesGrowUpToTheirBoundAndVary) {
     send = TheSend();
   }
   EXPECT_GE(last, options_.retry_max / 2);
+}
+
+TEST_F(ForwardCoreTest, AWriteWaitsBrieflyForTheReplicasOfANewMaster) {
+  const absl::Status lack = engine::WithReason(Reason::kNoReplicas, absl::UnavailableError("few"));
+  const MonoTime began = now_;
+  Begin();
+  for (int retry = 0; retry < 6; ++retry, Wait()) Answer(TheSend(), Refused(lack));
+  Answer(TheSend(), Refused(lack));
+  EXPECT_EQ(Ended(), lack);
+  EXPECT_LT(now_ - began, absl::Milliseconds(333));
 }
 
 }  // namespace

@@ -16,6 +16,10 @@ using Kind = ForwardReply::Kind;
 // The pause before a retry is doubled at most this many times.
 constexpr int kDoublingsMax = 10;
 
+// A new master lacks its min_replicas_to_write until the replicas have connected. A write that is
+// refused for that reason is retried this often, so that a handover only delays it.
+constexpr int kRetriesForReplicas = 6;
+
 // The pause before a write that came out of order is resent. It does not grow, because the write is
 // held back during the back-off of its predecessor anyway.
 constexpr absl::Duration kOutOfOrderPause = absl::Milliseconds(1);
@@ -246,6 +250,8 @@ void ForwardCore::TakeReply(uint64_t number, Write& write, ForwardReply reply, M
       return End(number, write.last);
     case Kind::kRefused:
       write.last = std::move(reply.status);
+      if (engine::ReasonIn(write.last) == Reason::kNoReplicas && write.tries < kRetriesForReplicas)
+        return Retry(number, write, now);
       if (!write.in_doubt) return End(number, write.last);
       if (IsTransientRefusal(write.last)) return Retry(number, write, now);
       return EndUnknown(number, write, write.last);
