@@ -2,11 +2,16 @@ cmake_minimum_required(VERSION 3.25)
 project(vigil VERSION 0.5.0 LANGUAGES CXX
   DESCRIPTION "Embedded, replicated, in-memory key-value store: Redis with Sentinel, as a library")
 
+if(NOT CMAKE_SYSTEM_NAME STREQUAL "Linux")
+  message(FATAL_ERROR "Vigil runs only on Linux, but this build is for ${CMAKE_SYSTEM_NAME}. "
+    "Build it in a Linux container or virtual machine.")
+endif()
+
 option(VIGIL_BUILD_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(VIGIL_BUILD_EXAMPLES "Build the examples" ${PROJECT_IS_TOP_LEVEL})
 option(VIGIL_BUILD_TOOLS "Build vigil-cli and vigil-server; needs CLI11" ${PROJECT_IS_TOP_LEVEL})
 option(VIGIL_BUILD_REDIS "Build vigil::redis; needs asio" ${PROJECT_IS_TOP_LEVEL})
-option(VIGIL_BUILD_LUA "Give vigil::redis scripts; needs Lua 5.1 with cjson and bit" ON)
+option(VIGIL_BUILD_LUA "Give vigil::redis scripts, if Lua 5.1 with cjson and bit is found" ON)
 option(VIGIL_BUILD_BENCHMARKS "Build the benchmarks" OFF)
 option(VIGIL_INSTALL "Add the install rules" ${PROJECT_IS_TOP_LEVEL})
 option(VIGIL_HARDEN "Build with Debian's hardening flags; needs an optimised build" OFF)

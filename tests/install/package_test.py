@@ -280,18 +280,33 @@ class Sources(PackageTest):
             elif re.search(r" -o \S*(vigil-server|vigil-host|libvigil-c.so)", line):
                 self.assertIn("-Wl,-z,relro -Wl,-z,now", line)
 
+    def configure_the_library(self, *options):
+        return subprocess.run(
+            [CMAKE, "-S", ROOT, "-B", self.directory / "build", "-G", "Ninja", "-DVIGIL_BUILD_TESTS=OFF",
+             f"-DCMAKE_PREFIX_PATH={LIBRARIES}", f"-DCMAKE_CXX_COMPILER={COMPILER}", *options],
+            capture_output=True, text=True, check=False)
+
+    def test_another_system_is_refused(self):
+        self.assertIn("Vigil runs only on Linux", self.configure_the_library("-DCMAKE_SYSTEM_NAME=FreeBSD").stderr)
+
+    def test_an_old_grpc_is_refused(self):
+        (self.directory / "gRPCConfig.cmake").touch()
+        (self.directory / "gRPCConfigVersion.cmake").write_text("set(PACKAGE_VERSION 1.30.2)")
+        self.assertIn("Vigil needs gRPC 1.51", self.configure_the_library(f"-DgRPC_DIR={self.directory}").stderr)
+
+    def test_without_lua_the_build_goes_on_and_says_so(self):
+        done = self.configure_the_library("-DVIGIL_LUA_CJSON_ARCHIVE=OFF")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("Vigil is built without scripts", done.stderr)
+
     def test_a_rocksdb_that_is_not_known_to_work_is_refused_unless_it_is_named(self):
         (self.directory / "RocksDBConfig.cmake").write_text(
             "add_library(RocksDB::rocksdb INTERFACE IMPORTED)")
         (self.directory / "RocksDBConfigVersion.cmake").write_text("set(PACKAGE_VERSION 11.9.0)")
-        done = subprocess.run(
-            [CMAKE, "-S", ROOT, "-B", self.directory / "build", "-G", "Ninja",
-             f"-DCMAKE_PREFIX_PATH={LIBRARIES}", f"-DCMAKE_CXX_COMPILER={COMPILER}",
-             f"-DRocksDB_DIR={self.directory}"], capture_output=True, text=True, check=False)
+        done = self.configure_the_library(f"-DRocksDB_DIR={self.directory}")
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("Vigil needs RocksDB 7.8 to 11.8", done.stderr)
-        run(*done.args, "-DVIGIL_TESTED_ROCKSDB=11.9.0", "-DVIGIL_BUILD_TESTS=OFF",
-                "-DVIGIL_BUILD_LUA=OFF")
+        run(*done.args, "-DVIGIL_TESTED_ROCKSDB=11.9.0")
 
 
 class Fetched(PackageTest):

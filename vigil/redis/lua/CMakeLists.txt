@@ -6,18 +6,6 @@ if(NOT VIGIL_BUILD_LUA)
   return()
 endif()
 
-# Lua must be compiled as C++, so that its errors run destructors.
-find_path(VIGIL_LUA_INCLUDE lua5.1/lua.hpp)
-find_library(VIGIL_LUA_ARCHIVE liblua5.1-c++.a)
-find_library(VIGIL_LUA_CJSON_ARCHIVE liblua5.1-cjson.a)
-find_library(VIGIL_LUA_BITOP_ARCHIVE liblua5.1-bitop.a)
-if(NOT (VIGIL_LUA_INCLUDE AND VIGIL_LUA_ARCHIVE AND VIGIL_LUA_CJSON_ARCHIVE
-        AND VIGIL_LUA_BITOP_ARCHIVE))
-  message(FATAL_ERROR "The scripts of vigil::redis need Lua 5.1 compiled as C++, with cjson and "
-    "bit (Debian: liblua5.1-0-dev lua-cjson-dev lua-bitop-dev). "
-    "To build without EVAL, set VIGIL_BUILD_LUA=OFF.")
-endif()
-
 # The Lua archives are merged into one object of vigil::redis, with the symbols below redirected to
 # sandbox/string_table.cc. Lua's shared library would not allow these symbols to be replaced.
 set(replaced _Z12luaS_newlstrP9lua_StatePKcm stdin stdout stderr)
