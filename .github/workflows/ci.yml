@@ -51,7 +51,7 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: git config --global safe.directory "$PWD" && .ci/setup test
+      - run: git config --global safe.directory "$PWD" && .ci/setup integration
 
       - if: matrix.suite == 'change'
         run: .ci/run

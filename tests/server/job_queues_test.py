@@ -2,7 +2,7 @@
 
     job_queues_test.py VIGIL-SERVER [Class[.test] ...]
 
-DebianQueues needs `.ci/setup test`, NpmQueues `.ci/setup slow` and `.ci/setup slow_tools`.
+DebianQueues needs `.ci/setup integration`, NpmQueues `.ci/setup slow` and `.ci/setup slow_tools`.
 
 A producer reads numbers, enqueues a job for each until it is accepted, and prints the number.
 (A new master answers NOREPLICAS until a replica follows it, because of min-replicas-to-write.)

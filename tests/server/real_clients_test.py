@@ -2,7 +2,7 @@
 
     real_clients_test.py VIGIL-SERVER [Class[.test] ...]
 
-DebianClients needs `.ci/setup test`, Exporter and Twemproxy also `.ci/setup tools`, and
+DebianClients needs `.ci/setup integration`, Exporter and Twemproxy also `.ci/setup tools`, and
 NpmClients `.ci/setup slow` and `.ci/setup slow_tools`.
 """
 
