@@ -231,13 +231,13 @@ class Exporter(Clients):
 
 
 class Twemproxy(ToolTest):
-    """The set-up of "More data than one machine holds" in docs/operations.md."""
+    """The set-up of "More data than one machine holds" in docs/server/operations.md."""
 
     def proxy(self, servers):
         port, stats = self.deployment.free_port(), self.deployment.free_port()
         proxy = self.tool(port, "nutcracker", "-c", "nutcracker.yml", "-o", "/dev/stderr",
                           "-p", "pid", "-a", "127.0.0.1", "-s", stats, password=PASSWORD)
-        guide = (CLIENTS.parents[2] / "docs/operations.md").read_text()
+        guide = (CLIENTS.parents[2] / "docs/server/operations.md").read_text()
         text = re.search(r"```yaml\n(shop:\n  listen.*?)```", guide, re.S)[1]
         text = re.sub(r"10\.0\.(\d)\.1:6379",
                       lambda m: f"127.0.0.1:{servers[int(m[1]) - 1].port}", text)

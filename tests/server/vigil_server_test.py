@@ -675,8 +675,8 @@ class WithFiles(Test):
 class UndoAMistake(WithFiles):
     def follow_the_guide(self, servers):
         """Runs the commands that recovery.md has for servers."""
-        guide = (pathlib.Path(__file__).parents[2] / "docs/recovery.md").read_text()
-        blocks = guide.split("### With vigil-server")[1].split("```")
+        guide = (pathlib.Path(__file__).parents[2] / "docs/server/recovery.md").read_text()
+        blocks = guide.split("## Undoing a mistake")[1].split("```")
         move, find, restore = (block.removeprefix("sh") for block in blocks[1:6:2])
 
         def run(server, script):
