@@ -14,7 +14,9 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 FRAGMENT = """
 absl::Status Fragment{number}([[maybe_unused]] vigil::Node& node,
                               [[maybe_unused]] vigil::Options& options) {{
+  {{  // In this scope, a block may declare its own node or options.
 {code}
+  }}
   return absl::OkStatus();
 }}
 """

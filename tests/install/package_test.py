@@ -46,7 +46,8 @@ class PackageTest(programs.ProgramTest):
         return build
 
     def expect_three_shops_share_their_pages(self, program):
-        a, b, c = [self.start(program, name) for name in "abc"]
+        addresses = re.findall(r"127\.0\.0\.1:\d+", program.with_suffix(".cc").read_text())
+        a, b, c = [self.start(program, address) for address in addresses]
 
         def page(shop, path):
             print(path, file=shop.stdin)
@@ -55,13 +56,13 @@ class PackageTest(programs.ProgramTest):
         # Each shop renders for itself until the group has formed.
         for path in itertools.count():
             rendered = page(a, path)
-            self.assertEqual(rendered, f"{path}, rendered by a\n")
+            self.assertEqual(rendered, f"{path}, rendered by {addresses[0]}\n")
             time.sleep(0.1)
             if page(c, path) == rendered:
                 break
         a.kill()
         b.kill()
-        self.assertEqual([page(c, path), page(c, "new")], [rendered, "new, rendered by c\n"])
+        self.assertEqual([page(c, path), page(c, "new")], [rendered, f"new, rendered by {addresses[2]}\n"])
         self.assertEqual(self.finish(c), "")
 
     def expect_hello_builds_with_pkg_config(self, prefix):
