@@ -25,6 +25,7 @@ constexpr const char* kJournalVerbs[] = {"CACHE.INVALIDATE", "CACHE.INVALIDATETA
 // A journal with fewer lines takes about a megabyte, and is not worth compacting.
 constexpr size_t kCompactedLinesMin = 10'000;
 constexpr size_t kGroupBytesInName = 100;  // The name of a file has at most 255 bytes.
+constexpr char kPrivateSuffix[] = "-private";
 
 // A process locks its file before it writes the first line, so no process appends to a file that
 // is unlocked and not empty.
@@ -67,10 +68,11 @@ bool HasUndeliveredDeletes(const std::string& dir) {
 }
 
 std::shared_ptr<Journal> Journal::Open(std::shared_ptr<CacheService> caches, const std::string& dir,
-                                       const std::string& group) {
+                                       const std::string& group, bool is_private) {
   const std::shared_ptr<Journal> journal(
       new Journal(std::move(caches), Path(dir) / kJournalFolder,
-                  "." + absl::BytesToHexString(group.substr(0, kGroupBytesInName))));
+                  "." + absl::BytesToHexString(group.substr(0, kGroupBytesInName)) +
+                      (is_private ? kPrivateSuffix : "")));
   journal->ReplayFiles(/*including_locked=*/true, [] { return false; });
   journal->kept_.SetJournal([weak = std::weak_ptr(journal)](const KeptInvalidation& failed) {
     const std::shared_ptr<Journal> self = weak.lock();
@@ -109,7 +111,9 @@ void Journal::ReplayFiles(bool including_locked, absl::FunctionRef<bool()> has_c
   if (!is_directory(symlink_status(folder_, ignored))) return;
   for (const auto& each : std::filesystem::directory_iterator(folder_, ignored)) {
     const Path& path = each.path();
-    if (path.has_extension() && path.extension() != suffix_) continue;
+    if (path.has_extension() && path.extension() != suffix_ &&
+        path.extension() != suffix_ + kPrivateSuffix)
+      continue;
     if (Owns(path) || !is_regular_file(each.symlink_status(ignored))) continue;
     const bool is_released = IsReleased(path);
     if (!is_released && !including_locked) continue;

@@ -7,7 +7,8 @@
 // process that the host no longer serves the old values.
 //
 // The name of a file ends with a dot and the group's name in hexadecimal, except in version 0.5. A
-// host leaves the files of another group to the next host of that group.
+// host leaves the files of another group to the next host of that group. With empty peers, "-private" follows.
+// The group's host also takes those files, because such a process may attach to it.
 //
 // Each line has the name of a command and its arguments in Base64. A failed set ends with the word
 // SET, which version 0.5 ignores. The files are not synced, so they survive the death of a process
@@ -45,7 +46,7 @@ class Journal {
   // Replays all files, including those of living processes, and begins to save the failed writes of
   // `caches`. `dir` is the directory of the node's socket.
   static std::shared_ptr<Journal> Open(std::shared_ptr<CacheService> caches, const std::string& dir,
-                                       const std::string& group);
+                                       const std::string& group, bool is_private);
 
   // Replays the files that processes have released, and calls Compact(). A process that reconnects
   // waits for this call. REQUIRES: the node is open.

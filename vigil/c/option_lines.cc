@@ -306,6 +306,9 @@ absl::StatusOr<std::vector<std::string>> CompareOptions(const std::string& owner
   if (const bool has_peers = owners.hidden.contains("peers");
       has_peers != others.hidden.contains("peers"))
     return OtherNodeError(has_peers ? "the option peers" : "no option peers");
+  // A private cache would confirm writes that the group never gets. The reverse does no harm.
+  if (owners.hidden["peers"] == "\n" && others.hidden["peers"] != "\n")
+    return OtherNodeError("empty peers");
   std::vector<std::string> differences;
   for (const auto& [name, text] : owners.shown) {
     if (others.shown[name] == text) continue;

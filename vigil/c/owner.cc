@@ -132,8 +132,9 @@ absl::Status Owner::Open(const TaskOptions& task) {
   }
   if (absl::Status s = OpenNode(task); !s.ok()) return s;
   if (!config_.dir.empty())
-    journal_ = Journal::Open(node_ ? Hooks(node_->async()).caches() : CachesOf(*cache_node_),
-                             config_.dir, config_.options.group);
+    journal_ =
+        Journal::Open(node_ ? Hooks(node_->async()).caches() : CachesOf(*cache_node_), config_.dir,
+                      config_.options.group, cache_node_ && config_.cache_node->peers.empty());
   return OpenPort();
 }
 

@@ -20,9 +20,9 @@ _SETS_MAX = 50_000  # How many sets a compaction keeps. They take a few megabyte
 class Journal:
     """This process' file in the journal that vigil/c/journal.h describes. Thread-compatible."""
 
-    def __init__(self, directory: str | None, group: bytes):
+    def __init__(self, directory: str | None, group: bytes, is_private: bool):
         self._directory = directory  # None if the node is embedded, and so has no host.
-        self._suffix = "." + group[:_GROUP_BYTES_IN_NAME].hex()
+        self._suffix = "." + group[:_GROUP_BYTES_IN_NAME].hex() + ("-private" if is_private else "")
         self._file: typing.BinaryIO | None = None
         self._lines_until_compaction = 0
         self._released: list[str] = []

@@ -6,6 +6,7 @@ LOCATION names the cache. OPTIONS are those of vigil.Node, which is always share
 from __future__ import annotations
 
 import contextlib
+import hashlib
 import logging
 import math
 import pickle
@@ -24,7 +25,7 @@ from ._errors import Error, InvalidArgumentError, PermissionDeniedError, Unavail
 from ._journal import OF_CACHE, OF_KEY
 from ._local_copy import DEFAULT_MAX_STALENESS
 from ._node import Node
-from ._waiting import in_executor
+from ._waiting import in_executor, now
 
 __all__ = ["Cache", "DurableCache", "IncrementError", "SessionStore"]
 
@@ -33,6 +34,7 @@ _OPEN_SECONDS = 2  # How long a worker waits for the host process to start, befo
 _FAILOVER_SECONDS = 2
 # The limits of one request. A larger batch would delay the other workers' requests.
 _BATCH_KEYS_MAX, _BATCH_BYTES_MAX = 1000, 4 << 20
+_KEY_BYTES_MAX = 65_000  # By default a node accepts 64 KiB, including the name of the cache.
 _MISSING = object()
 _log = logging.getLogger("vigil")
 # Django makes a backend for each thread and task, so the nodes are kept here, by their options.
@@ -152,6 +154,7 @@ class Cache(_Backend):
 
     def __init__(self, location: str, params: dict[str, typing.Any]):
         super().__init__(location, params)
+        self._next_warning = 0.0
         self._max_staleness = float(to_seconds(params.get("MAX_STALENESS", DEFAULT_MAX_STALENESS)))
         if not self._max_staleness >= 3:
             raise InvalidArgumentError(f"MAX_STALENESS is {self._max_staleness}; allowed: 3 seconds or more")
@@ -207,6 +210,11 @@ class Cache(_Backend):
             return value
         return await in_executor(self._get_or_add, key, default() if callable(default) else default, timeout, version)
 
+    def _key(self, key, version):
+        """Hashes a key that the node would refuse, because a visitor may have chosen it."""
+        name = super()._key(key, version)
+        return name if len(name) <= _KEY_BYTES_MAX else b"\xff" + hashlib.sha256(name).digest()
+
     def _reader(self):
         """Returns the node's CacheClient, or None if the node's directory is refused. Each read is then a miss."""
         try:
@@ -244,7 +252,9 @@ class Cache(_Backend):
         except Error as error:
             if not is_transient(error) and not error.may_have_been_applied:
                 raise
-            _log.warning("the update of %r has failed: %s", key, error)
+            if now() >= self._next_warning:  # Django's sessions repeat a failed add 10,000 times.
+                self._next_warning = now() + 1
+                _log.warning("the update of %r has failed: %s", key, error)
             return error
 
     def _write(self, verb, items, *options):
