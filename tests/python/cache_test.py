@@ -11,6 +11,7 @@ import logging
 import os
 import pathlib
 import re
+import shutil
 import signal
 import sys
 import threading
@@ -202,12 +203,16 @@ class Outages(CacheTest):
         until(lambda: self.assertIsNone(django.get("set")) or django.get("kept"))
         until(lambda: patient.get_if_present("k") is None and not patient_django.get_many(["set", "deleted"]))
 
-    def test_a_worker_of_another_group_gets_misses_and_leaves_the_host_alone(self):
+    def test_a_worker_of_another_group_gets_misses_and_keeps_its_deletes_for_its_own_group(self):
         self.backend().set("k", "v")
         cache = self.backend(group="g", node_id="a", members={"a": "127.0.0.1:1"}, open_timeout=0)
         self.assertEqual((cache.get("k"), cache.set("l", "v"), self.backend().get("k")), (None, None, "v"))
         self.assertRaisesRegex(vigil.UnavailableError, "another node", cache.node.get, "k")
-        self.assertNotIn("closes", (self.directory / "data/host-log.txt").read_text())
+        cache.delete("k"), cache.node.close()
+        [file] = (self.directory / "data/invalidations").iterdir()
+        vigil.stop_host(self.directory / "data")  # The next host replays its files before it serves.
+        self.open()
+        self.assertEqual((file.exists(), self.backend().get("k")), (True, "v"))
 
     def test_invalidations_outlast_a_process_that_is_killed_while_the_host_is_away(self):
         cache, other = (vigil.Cache(self.node, name, ack="disk", ttl=3600) for name in ("c", "other"))
@@ -264,16 +269,105 @@ os.kill(os.getpid(), signal.SIGSTOP)  # The process keeps the lock on its file.
         for write in lambda: cache.delete("k"), lambda: cache.set("k", 1), cache.clear:
             self.assertRaisesRegex(vigil.Error, "cannot be kept", write)
 
-    def test_an_embedded_node_replays_the_journal_of_a_worker_that_reconnects(self):
-        self.node.close(), vigil.stop_host(self.directory / "data")
+    def test_an_embedded_node_replays_the_journal_of_a_worker_that_has_left(self):
+        self.node.close(), vigil.stop_host(self.directory / "data"), os.remove(self.directory / "data/host-log.txt")
         owner = self.start_python("node = vigil.Node(data_dir='data'); print(flush=True); sys.stdin.read()")
         owner.stdout.readline()
-        self.backend().set_many({"deleted": 1, "kept": 1})
-        cache = self.backend(host_timeout=0.1)
+        reader, cache = self.backend(), self.backend(host_timeout=0.1)
+        reader.set_many({"deleted": 1, "kept": 1}), reader.get("deleted")
         owner.send_signal(signal.SIGSTOP), os.waitpid(owner.pid, os.WUNTRACED)
         cache.get("any"), cache.delete("deleted")
-        owner.send_signal(signal.SIGCONT)
+        with unittest.mock.patch.object(cache.node._caches, "_hand_over", return_value=False) as hand_over:
+            owner.send_signal(signal.SIGCONT)
+            until(lambda: hand_over.called)  # The owner has answered the pending attachments.
+            cache.node.close()
+        until(lambda: reader.get_many(["deleted", "kept"]) == {"kept": 1})
+
+    def test_a_set_that_a_hung_host_reads_late_does_not_undo_a_delete(self):
+        cache, late = self.backend(host_timeout=0.05), self.node.connect()
+        host = programs.pause_host_in(self.directory)
+        with late:  # The script delays the set until the host has seen the journal.
+            late.sendall(b'EVAL_RO "for i = 1, 3e7 do end" 0\r\nCACHE.SET site :1:k 1\r\n')
+        cache.get("any"), cache.delete("k"), cache.node.close()
+        os.kill(host, signal.SIGCONT)
+        until(lambda: self.calls_of("cache.set") and not os.listdir(self.directory / "data/invalidations"))
+        self.assertIsNone(self.backend().get("k"))
+
+    def test_a_site_outlasts_the_removal_of_its_directory(self):
+        (run := self.directory / "run").mkdir()
+        self.options = {"peers": [], "socket_dir": run / "socket", "open_timeout": 200}
+        cache = self.backend(host_timeout=0.1)
+        shutil.rmtree(run), until(lambda: not programs.hosts_in(run))
+        self.assertEqual((cache.get("k"), cache.set("k", 1)), (None, None))
+        self.assertRaisesRegex(vigil.Error, "cannot be kept", cache.delete, "k")
+        run.mkdir()
+        until(lambda: cache.set("k", 1) or cache.get("k"))
+
+    def test_a_worker_writes_a_removed_journal_again(self):
+        self.backend().set_many({"deleted": 1, "kept": 1})
+        cache, host = self.backend(host_timeout=0.1), programs.pause_host_in(self.directory)
+        cache.get("any"), cache.delete("deleted"), shutil.rmtree(self.directory / "data/invalidations")
+        os.kill(host, signal.SIGCONT)
         self.assertEqual(until(lambda: cache.get_many(["deleted", "kept"])), {"kept": 1})
+
+    def test_a_refused_directory_gives_misses(self):
+        self.directory.chmod(0o777)
+        cache = backends.Cache("", {"OPTIONS": {"socket_dir": self.directory}})
+        with self.assertLogs("vigil", "ERROR"):
+            self.assertEqual((cache.get("k", 1), cache.get_many("k"), cache.get_or_set("k", 2)), (1, {}, 2))
+        self.assertRaisesRegex(vigil.PermissionDeniedError, "install -d", cache.delete, "k")
+
+    def test_a_value_that_is_too_large_to_send_is_no_outage(self):
+        (cache := self.backend()).set("large", "old")
+        self.assertEqual(cache.set_many({"a": 1, "large": bytes(64 << 20), "b": 2}), ["large"])
+        self.assertEqual(cache.get_many(["a", "large", "b"]), {"a": 1, "b": 2})
+
+    def test_a_key_may_have_any_length(self):
+        cache, key = self.backend(), "k" * 70_000
+        with self.assertWarns(RuntimeWarning):
+            self.assertEqual((cache.add(key, 1), cache.incr(key), cache.get(key + "l"), cache.delete(key)), (True, 2, None, True))
+
+    def test_a_host_with_empty_peers_takes_no_write_of_the_group(self):
+        self.options = {"group": "g", "secret": "s" * 32, "socket_dir": self.directory / "socket", "shared": True}
+        self.open(peers="")
+        self.enterContext(unittest.mock.patch("vigil._cache_client._awaited_at_exit", {}))
+        cache = self.backend(peers=programs.free_addresses(1))
+        self.assertEqual((cache.add("lock", 1), cache.delete("k"), cache.node.close()), (False, False, None))
+        [file] = (self.directory / "socket/invalidations").iterdir()
+        vigil.stop_host(self.directory / "socket"), self.open(peers="")
+        self.assertTrue(file.exists())
+
+    def test_a_job_with_a_new_cache_node_delivers_its_delete_or_fails(self):
+        site_address, job_address = programs.free_addresses(2)
+        self.options = {"group": "g", "peers": site_address, "secret": "s" * 32, "open_timeout": 200}
+        site = self.backend(socket_dir=self.directory / "site", listen=site_address, host_timeout=60)
+        until(lambda: not site.set_many({"first": 1, "second": 1, "kept": 1}))
+
+        def run_job(key, seconds):
+            status = self.start_python(f"""
+import logging, vigil.django
+logging.disable()
+vigil._cache_client._EXIT_SECONDS = {seconds}
+vigil.django.Cache("site", dict(OPTIONS=dict({self.options}, socket_dir="job", listen="{job_address}"))).delete("{key}")
+""").wait()
+            programs.kill_hosts_in(self.directory / "job")
+            return status, self.start(sys.executable, "-m", "vigil", "stop", "job").wait()
+
+        host = programs.pause_host_in(self.directory / "site")
+        self.assertEqual(run_job("first", 0), (os.EX_TEMPFAIL, 1))
+        os.kill(host, signal.SIGCONT)
+        self.assertEqual(run_job("second", 200), (0, 0))  # Its host also replays the journal of the first job.
+        self.assertEqual(site.get_many(["first", "second", "kept"]), {"kept": 1})
+
+    def test_the_host_keeps_undelivered_lines_when_it_compacts_its_journal(self):
+        (folder := self.directory / "a/invalidations").mkdir(parents=True)
+        lines = ["CACHE.CLEAR ZA== ", "CACHE.INVALIDATETAG Yw== dA==", "CACHE.INVALIDATE Yw== aw==", "CACHE.INVALIDATE Yw== bA== SET"]
+        (folder / "file").write_text("\n".join(lines + lines[-1:] * 10_000))
+        self.open(group="g", node_id="a", members=dict(zip("abc", programs.free_addresses(3))), data_dir=folder.parent,
+                  close_timeout=0.1).close()
+        vigil.stop_host(folder.parent)
+        [file] = folder.iterdir()
+        self.assertCountEqual(filter(None, file.read_text().splitlines()), lines)
 
     def test_a_machine_without_its_group_caches_alone(self):
         cache = self.backend(group="g", node_id="a", members=dict(zip("abc", programs.free_addresses(3))),

@@ -89,6 +89,28 @@ if os.fork() == 0:
         until(lambda: "only in memory" in (self.directory / "socket/host-log.txt").read_text())
         self.assertEqual(new_diskless.get("k"), b"v")
 
+    def test_a_stronger_default_ack_applies_at_once(self):
+        members = dict(zip("ab", programs.free_addresses(2)))
+        old = self.open(group="g", node_id="a", members=members, down_after=10)
+        self.enterContext(vigil.Node(group="g", node_id="b", members=members, priority=0, data_dir=self.directory / "b", shared=True))
+        old.wait_until_ready(200), old.set("k", "v", ack="quorum", timeout=60)
+        new = self.open(group="g", node_id="a", members=members, down_after=10, default_ack="quorum")
+        programs.pause_host_in(self.directory / "b")
+        self.assertRaises(vigil.OutcomeUnknownError, new.set, "k", "v", timeout=0.05)
+        self.assertEqual(new.redis().execute_command("CLIENT", "ACK"), b"quorum")
+
+    @unittest.skipUnless(os.getuid() == 0, "only root can act as another user")
+    def test_nothing_is_sent_to_the_socket_of_another_user(self):
+        stranger = self.start_python("""
+import socket
+(listener := socket.socket(socket.AF_UNIX)).bind("redis.sock")
+os.setuid(65534), listener.listen(), print(flush=True)
+print(listener.accept()[0].recv(1000))
+""")
+        stranger.stdout.readline()
+        self.assertRaisesRegex(vigil.PermissionDeniedError, "65534 listens", vigil.Node, socket_dir=self.directory, shared=True)
+        self.assertEqual(self.finish(stranger), "b''\n")
+
     def test_an_opener_gets_the_reason_why_it_cannot_start(self):
         with socket.create_server(("127.0.0.1", 0)) as taken, self.assertRaisesRegex(vigil.Error, "is taken"):
             self.open(group="g", node_id="a", members={"a": "%s:%d" % taken.getsockname()})
@@ -121,6 +143,7 @@ if os.fork() == 0:
     def test_a_directory_that_everybody_may_write_or_that_has_a_link_is_refused(self):
         self.directory.chmod(0o777)
         self.assertRaisesRegex(vigil.PermissionDeniedError, "subfolder", vigil.Node, socket_dir=self.directory, shared=True)
+        (self.directory / "subfolder").mkdir(0o700)
         vigil.Node(socket_dir=self.directory / "subfolder", shared=True).close()
         (self.directory / "data").mkdir(0o700)
         (self.directory / "data/invalidations").symlink_to(self.directory)
@@ -130,6 +153,8 @@ if os.fork() == 0:
     def test_where_everybody_may_write_root_neither_trusts_nor_locks_out_another_user(self):
         self.directory.chmod(0o1777)
         self.assertRaisesRegex(vigil.PermissionDeniedError, "root does not create", self.open)
+        self.assertRaisesRegex(vigil.PermissionDeniedError, "root does not create", vigil.Node,
+                               socket_dir=self.directory / "socket", shared=True)
         (self.directory / "own").mkdir(0o700), (self.directory / "folder").mkdir(0o700)
         (self.directory / "link").symlink_to("own")
         for planted in self.directory / "folder", self.directory / "link":

@@ -217,6 +217,13 @@ class IdenticalMachines(ShopTest):
         path = f"/page/probe{next(self.names)}"
         until(lambda: machine.ask(path) == machine.ask(path))
 
+        def seconds_of(view):
+            began = time.monotonic()
+            machine.ask(f"/{view}/probe{next(self.names)}")
+            return time.monotonic() - began
+        for view in "page", "count":  # Most requests take less than the shortest wait for the group.
+            self.assertLess(sorted(seconds_of(view) for _ in range(10))[5], 0.5)
+
     def test_no_request_fails_or_hangs_through_an_edit_a_cut_and_the_loss_of_two_machines(self):
         self.configure(max_memory="64mb")
         a, b, c = self.add_machines(1, 2, 3)
