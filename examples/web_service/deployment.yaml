@@ -11,6 +11,8 @@ kind: Service
 metadata: {name: shop-headless}
 spec:
   clusterIP: None
+  # If replicas that hang were left out, the others could found a second group beside them.
+  publishNotReadyAddresses: true
   selector: {app: shop}
   ports: [{name: vigil, port: 7001}]
 ---
