@@ -151,6 +151,8 @@ TEST(Formation, APauseOfTheProcessIsNoReasonToStartOver) {
   replica.BecomeMemberOf(7);
   replica.is_confirmed = false;
   replica.now = replica.now + absl::Hours(1);
+  replica.Pass(0.1);
+  EXPECT_FALSE(replica.formation.note().lineage) << "the group may have ended meanwhile";
   EXPECT_EQ(replica.Pass(5), "");
 }
 

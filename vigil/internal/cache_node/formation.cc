@@ -13,6 +13,8 @@ constexpr absl::Duration kSearchPeriod = absl::Milliseconds(300);
 constexpr absl::Duration kSettledSurveyPeriod = absl::Seconds(2);
 // A quorum confirms each node once a second.
 constexpr absl::Duration kQuorumValidity = absl::Seconds(2);
+// A node that joins a group without a quorum loses kOutageMax, so an invitation expires sooner.
+constexpr absl::Duration kInvitationValidity = absl::Milliseconds(1500);
 // An ordinary start takes less time than the first warning waits.
 constexpr absl::Duration kFirstWarningAfter = absl::Seconds(5);
 constexpr absl::Duration kWarningPeriod = absl::Minutes(1);
@@ -189,9 +191,12 @@ void Formation::Conclude(const PeerSurvey& survey, MonoTime now) {
 // --- Reports
 
 PeerNote Formation::note() const {
+  // Unlike the outage, the age of the confirmation includes a pause of this process.
+  const bool invites =
+      HasQuorum() && !is_closing_ && ticked_at_ - inner_.confirmed_at < kInvitationValidity;
   return {.id = id_,
           .has_group = state_ != State::kLocal,
-          .lineage = HasQuorum() && !is_closing_ ? inner_.lineage : Lineage{},
+          .lineage = invites ? inner_.lineage : Lineage{},
           .lowest_peer = inner_.lowest_peer};
 }
 
