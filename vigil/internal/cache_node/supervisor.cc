@@ -113,9 +113,10 @@ void Supervisor::Execute(const Formation::SendProbe& action) {
   inner_.parts()->network->to_sentinels().Ask(
       action.address, PeerSurvey::Probe(options_.group), PeerSurvey::kProbeTimeout,
       [this, action](const sentinel::AskResult& result) {
-        const MutexLock lock(mu_);
-        Formation& formation = formation_;
-        CatchBadAlloc([&] { formation.OnProbed(action.request, action.address, result); });
+        CatchBadAlloc([&] {
+          const MutexLock lock(mu_);
+          formation_.OnProbed(action.request, action.address, result);
+        });
       });
 }
 
