@@ -96,11 +96,13 @@ TEST(Simulation, ASecondFaultInARecoveryLosesNothing) {
                                           {"aimed_at_rewind", 0},
                                           {"aimed_at_handover", 0},
                                           {"aimed_at_start", 0}};
+  const auto count = [&](const Outcome& outcome) {
+    for (auto& [kind, times] : seen) times += Count(outcome, kind);
+  };
   RunSeeds(kSlow ? 20 : 100,
-           {"aims", "small_messages", "little_memory", "handovers", "breaks_in_syncs"},
-           [&](const Outcome& outcome) {
-             for (auto& [kind, times] : seen) times += Count(outcome, kind);
-           });
+           {"aims", "small_messages", "little_memory", "handovers", "breaks_in_syncs"}, count);
+  // Random faults rarely make a replica reload its data, whereas this script aims at that.
+  RunSeeds(4, {"master_lost_in_syncs"}, count);
   for (const auto& [kind, times] : seen) EXPECT_GT(times, 0u) << kind;
 }
 
