@@ -29,12 +29,12 @@ struct FlushHold {
   // Decodes the result of Encode(). If `bytes` is empty, the result has no flush (`flush_index` is
   // 0).
   static FlushHold Decode(std::string_view bytes) {
-    TupleReader in(bytes);
+    vigil::internal::TupleReader in(bytes);
     return {in.Unsigned(), in.Unsigned(), in.Read<int64_t>(), in.Read<int64_t>()};
   }
   std::string Encode() const {
     std::string bytes;
-    TupleWriter(bytes).Add(snapshot_index, flush_index, noticed_ms, peak_bytes);
+    vigil::internal::TupleWriter(bytes).Add(snapshot_index, flush_index, noticed_ms, peak_bytes);
     return bytes;
   }
 
