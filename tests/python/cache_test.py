@@ -53,6 +53,10 @@ class CacheTest(programs.ProgramTest):
         self.addCleanup(cache.node.close)
         return cache
 
+    def journal_files(self, directory="data"):
+        return [pathlib.Path(folder, name) for folder, _, names in os.walk(self.directory / directory / "invalidations")
+                for name in names if not os.path.islink(f"{folder}/{name}")]
+
     def calls_of(self, command):
         return self.node.redis().info("commandstats").get("cmdstat_" + command, {"calls": 0})["calls"]
 
@@ -209,10 +213,42 @@ class Outages(CacheTest):
         self.assertEqual((cache.get("k"), cache.set("l", "v"), self.backend().get("k")), (None, None, "v"))
         self.assertRaisesRegex(vigil.UnavailableError, "another node", cache.node.get, "k")
         cache.delete("k"), cache.node.close()
-        [file] = (self.directory / "data/invalidations").iterdir()
+        [file] = self.journal_files()
         vigil.stop_host(self.directory / "data")  # The next host replays its files before it serves.
         self.open()
         self.assertEqual((file.exists(), self.backend().get("k")), (True, "v"))
+
+    def test_a_host_of_version_0_5_finds_a_journal_but_cannot_remove_it(self):
+        members = dict(zip("ab", programs.free_addresses(2)))
+        a, b = ({"group": "g", "node_id": name, "members": members, "data_dir": self.directory / name} for name in "ab")
+        writer, reader = self.backend(host_timeout=0.1, close_timeout=0.1, **a), self.backend(**b)
+        reader.node.wait_until_ready(200), until(lambda: not reader.set_many({"by_host": 1, "by_worker": 1, "kept": 1}))
+        until(lambda: writer.get("kept"))
+        peer = programs.pause_host_in(self.directory / "b")
+        with self.open(close_timeout=0.1, **a) as node:
+            self.assertRaises(vigil.OutcomeUnknownError, vigil.Cache(node, "site", timeout=0.01).invalidate, ":1:by_host")
+        programs.pause_host_in(self.directory / "a")
+        writer.get("any"), writer.delete("by_worker"), writer.node.close()
+        programs.kill_hosts_in(self.directory / "a")
+        found = list(filter(os.path.isfile, (self.directory / "a/invalidations").iterdir()))
+        self.assertEqual(sum(file.read_text().count("CACHE.INVALIDATE") for file in found), 2)
+        for file in found:  # That host does so, whatever its group.
+            file.unlink()
+        self.assertEqual(len(self.journal_files("a")), 2)
+        self.open(**a), os.kill(peer, signal.SIGCONT)
+        until(lambda: reader.get_many(["by_host", "by_worker", "kept"]) == {"kept": 1})
+
+    def test_a_cache_node_and_a_member_leave_each_others_journals(self):
+        [address] = programs.free_addresses(1)
+        self.options = {"group": "g", "secret": "s" * 32, "socket_dir": self.directory / "socket", "shared": True}
+        member, peer = {"node_id": "a", "members": {"a": address}}, {"peers": address, "listen": address}
+        with self.open(**member):
+            (cache := self.backend(host_timeout=0.1, open_timeout=0, **peer)).delete("k"), cache.node.close()
+        vigil.stop_host(self.directory / "socket"), self.open(**member).close(), vigil.stop_host(self.directory / "socket")
+        self.assertEqual(len(self.journal_files("socket")), 1)
+        (former := self.directory / "socket/invalidations/of version 0.5").write_text("CACHE.CLEAR Yw==\n")
+        self.open(**peer)
+        until(lambda: self.journal_files("socket") == [former])
 
     def test_invalidations_outlast_a_process_that_is_killed_while_the_host_is_away(self):
         cache, other = (vigil.Cache(self.node, name, ack="disk", ttl=3600) for name in ("c", "other"))
@@ -229,7 +265,7 @@ for write in lambda: cache.invalidate("a key"), lambda: cache.invalidate_tag("t"
 os._exit(0)
 """)
         programs.kill_hosts_in(self.directory)
-        until(lambda: not os.listdir(self.directory / "data/invalidations"))
+        until(lambda: os.listdir(self.directory / "data/invalidations") == ["members-"] and not self.journal_files())
         self.assertEqual([*map(cache.get_if_present, ["a key", "tagged", "kept"]), other.get_if_present("k")],
                          [None, None, b"v", None])
 
@@ -290,7 +326,7 @@ os.kill(os.getpid(), signal.SIGSTOP)  # The process keeps the lock on its file.
             late.sendall(b'EVAL_RO "for i = 1, 3e7 do end" 0\r\nCACHE.SET site :1:k 1\r\n')
         cache.get("any"), cache.delete("k"), cache.node.close()
         os.kill(host, signal.SIGCONT)
-        until(lambda: self.calls_of("cache.set") and not os.listdir(self.directory / "data/invalidations"))
+        until(lambda: self.calls_of("cache.set") and not self.journal_files())
         self.assertIsNone(self.backend().get("k"))
 
     def test_a_site_outlasts_the_removal_of_its_directory(self):
@@ -316,6 +352,30 @@ os.kill(os.getpid(), signal.SIGSTOP)  # The process keeps the lock on its file.
         with self.assertLogs("vigil", "ERROR"):
             self.assertEqual((cache.get("k", 1), cache.get_many("k"), cache.get_or_set("k", 2)), (1, {}, 2))
         self.assertRaisesRegex(vigil.PermissionDeniedError, "install -d", cache.delete, "k")
+        self.assertRaises(vigil.PermissionDeniedError, cache.set, "k", 1)
+
+    def test_a_refused_directory_fails_no_cached_page(self):
+        self.directory.chmod(0o777)
+        self.assertEqual(self.run_python("""
+import logging, django.conf, django.http, django.test
+from django.views.decorators.cache import cache_page
+logging.disable()
+django.conf.settings.configure(ALLOWED_HOSTS=["*"], USE_I18N=False,
+                               CACHES={"default": {"BACKEND": "vigil.django.Cache", "OPTIONS": {"socket_dir": "."}}})
+print(cache_page(60)(lambda _: django.http.HttpResponse("page"))(django.test.RequestFactory().get("/")).content)
+"""), "b'page'\n")
+
+    def test_a_new_session_fails_at_its_first_attempt(self):
+        self.assertEqual(self.run_python(f"""
+import logging, warnings, django.conf, django.contrib.sessions.backends.cache as sessions
+logging.disable(), warnings.simplefilter("ignore")
+options = dict(group="g", peers="127.0.0.1:1", listen="{programs.free_addresses(1)[0]}", secret="s" * 32, socket_dir="s")
+django.conf.settings.configure(CACHES=dict(default=dict(BACKEND="vigil.django.Cache", OPTIONS=options)))
+try:
+    sessions.SessionStore().create()
+except vigil.UnavailableError:
+    print("unavailable")
+"""), "unavailable\n")
 
     def test_a_value_that_is_too_large_to_send_is_no_outage(self):
         (cache := self.backend()).set("large", "old")
@@ -330,10 +390,9 @@ os.kill(os.getpid(), signal.SIGSTOP)  # The process keeps the lock on its file.
     def test_a_host_with_empty_peers_takes_no_write_of_the_group(self):
         self.options = {"group": "g", "secret": "s" * 32, "socket_dir": self.directory / "socket", "shared": True}
         self.open(peers="")
-        self.enterContext(unittest.mock.patch("vigil._cache_client._awaited_at_exit", {}))
         cache = self.backend(peers=programs.free_addresses(1))
         self.assertEqual((cache.add("lock", 1), cache.delete("k"), cache.node.close()), (False, False, None))
-        [file] = (self.directory / "socket/invalidations").iterdir()
+        [file] = self.journal_files("socket")
         vigil.stop_host(self.directory / "socket"), self.open(peers="")
         self.assertTrue(file.exists())
 
@@ -347,17 +406,33 @@ os.kill(os.getpid(), signal.SIGSTOP)  # The process keeps the lock on its file.
             status = self.start_python(f"""
 import logging, vigil.django
 logging.disable()
-vigil._cache_client._EXIT_SECONDS = {seconds}
-vigil.django.Cache("site", dict(OPTIONS=dict({self.options}, socket_dir="job", listen="{job_address}"))).delete("{key}")
+vigil._cache_client._JOIN_SECONDS = {seconds}
+try:
+    vigil.django.Cache("site", dict(OPTIONS=dict({self.options}, socket_dir="job", listen="{job_address}"))).delete("{key}")
+except vigil.OutcomeUnknownError:
+    os._exit(3)
+os._exit(0)
 """).wait()
             programs.kill_hosts_in(self.directory / "job")
             return status, self.start(sys.executable, "-m", "vigil", "stop", "job").wait()
 
         host = programs.pause_host_in(self.directory / "site")
-        self.assertEqual(run_job("first", 0), (os.EX_TEMPFAIL, 1))
+        self.assertEqual(run_job("first", 0), (3, 1))
         os.kill(host, signal.SIGCONT)
-        self.assertEqual(run_job("second", 200), (0, 0))  # Its host also replays the journal of the first job.
-        self.assertEqual(site.get_many(["first", "second", "kept"]), {"kept": 1})
+        self.assertEqual(run_job("second", 200)[0], 0)
+        self.assertEqual(site.get_many(["second", "kept"]), {"kept": 1})
+
+    def test_a_cache_node_that_has_been_in_its_group_keeps_a_delete(self):
+        [address] = programs.free_addresses(1)
+        self.options = {"group": "g", "peers": address, "listen": address, "secret": "s" * 32,
+                        "socket_dir": self.directory / "socket", "shared": True, "open_timeout": 200}
+        reader, cache = self.backend(host_timeout=60), self.backend(host_timeout=0.1)
+        until(lambda: not reader.set_many({"deleted": 1, "kept": 1}))
+        until(lambda: not (self.directory / "socket/JOINING").exists())
+        host = programs.pause_host_in(self.directory / "socket")
+        self.assertEqual((cache.get("any"), cache.delete("deleted")), (None, False))
+        os.kill(host, signal.SIGCONT)
+        until(lambda: reader.get_many(["deleted", "kept"]) == {"kept": 1})
 
     def test_the_host_keeps_undelivered_lines_when_it_compacts_its_journal(self):
         (folder := self.directory / "a/invalidations").mkdir(parents=True)
@@ -366,7 +441,7 @@ vigil.django.Cache("site", dict(OPTIONS=dict({self.options}, socket_dir="job", l
         self.open(group="g", node_id="a", members=dict(zip("abc", programs.free_addresses(3))), data_dir=folder.parent,
                   close_timeout=0.1).close()
         vigil.stop_host(folder.parent)
-        [file] = folder.iterdir()
+        [file] = self.journal_files("a")
         self.assertCountEqual(filter(None, file.read_text().splitlines()), lines)
 
     def test_a_machine_without_its_group_caches_alone(self):

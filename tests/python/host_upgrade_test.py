@@ -78,6 +78,19 @@ class Reload(programs.ProgramTest):
         self.assertEqual(new("cache.get_many('abc'), cache.node.get('session')"), "({'a': 1}, b's')")
         self.assertTrue(self.has_host(is_old=True))
 
+    def test_an_old_host_delivers_a_new_journal_and_leaves_its_file(self):
+        options = dict(self.member, data_dir="data", default_ack="disk")
+        new = Worker(self, False, **options).await_caching()
+        until(lambda: new("cache.set_many({'deleted': 1, 'kept': 1}), cache.node.set('synced', '', timeout=60)").startswith("([],"))
+        programs.pause_host_in(self.directory)
+        new("cache.get('any'), cache.delete('deleted')"), new.end()
+        programs.kill_hosts_in(self.directory)
+        old = Worker(self, True, **options).await_caching()
+        self.assertEqual(old("cache.get('deleted')"), "None")
+        until(lambda: old("cache.get('kept')") == "1")
+        until(lambda: not any(each.is_file() for each in (self.directory / "data/invalidations").iterdir()))
+        self.assertTrue(any((self.directory / "data/invalidations").glob("members-*/*")))
+
     def test_options_that_cannot_start_stop_an_old_host_only_once(self):
         old = Worker(self, True, **self.member, data_dir="data").await_caching()
         with socket.create_server(("127.0.0.1", 0)) as taken:

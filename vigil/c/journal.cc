@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <fstream>
+#include <iterator>
 #include <optional>
 #include <system_error>
 #include <vector>
@@ -25,13 +26,29 @@ constexpr const char* kJournalVerbs[] = {"CACHE.INVALIDATE", "CACHE.INVALIDATETA
 // A journal with fewer lines takes about a megabyte, and is not worth compacting.
 constexpr size_t kCompactedLinesMin = 10'000;
 constexpr size_t kGroupBytesInName = 100;  // The name of a file has at most 255 bytes.
-constexpr char kPrivateSuffix[] = "-private";
+// Indexed by Journal::Kind.
+constexpr const char* kFolderPrefixes[] = {"members-", "peers-", "private-"};
 
 // A process locks its file before it writes the first line, so no process appends to a file that
 // is unlocked and not empty.
 bool IsReleased(const std::filesystem::path& path) {
   const Descriptor file(open(path.c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW));
   return lseek(file.get(), 0, SEEK_END) > 0 && lockf(file.get(), F_TEST, 0) == 0;
+}
+
+// Returns the regular files in `folder`, and removes the links to files that are gone.
+std::vector<std::filesystem::path> FilesIn(const std::filesystem::path& folder) {
+  std::vector<std::filesystem::path> files;
+  std::error_code ignored;
+  if (is_symlink(folder, ignored) || is_symlink(folder.parent_path(), ignored)) return files;
+  for (const auto& each : std::filesystem::directory_iterator(folder, ignored)) {
+    if (is_regular_file(each.symlink_status(ignored))) {
+      files.push_back(each.path());
+    } else if (each.status(ignored).type() == std::filesystem::file_type::not_found) {
+      unlink(each.path().c_str());
+    }
+  }
+  return files;
 }
 
 }  // namespace
@@ -57,7 +74,7 @@ std::optional<KeptInvalidation> ParseJournalLine(const std::string& line) {
 bool HasUndeliveredDeletes(const std::string& dir) {
   std::error_code ignored;
   for (const auto& each :
-       std::filesystem::directory_iterator(dir + "/" + kJournalFolder, ignored)) {
+       std::filesystem::recursive_directory_iterator(dir + "/" + kJournalFolder, ignored)) {
     if (!is_regular_file(each.symlink_status(ignored))) continue;
     std::ifstream file(each.path());
     for (std::string line; std::getline(file, line);) {
@@ -68,11 +85,15 @@ bool HasUndeliveredDeletes(const std::string& dir) {
 }
 
 std::shared_ptr<Journal> Journal::Open(std::shared_ptr<CacheService> caches, const std::string& dir,
-                                       const std::string& group, bool is_private) {
-  const std::shared_ptr<Journal> journal(
-      new Journal(std::move(caches), Path(dir) / kJournalFolder,
-                  "." + absl::BytesToHexString(group.substr(0, kGroupBytesInName)) +
-                      (is_private ? kPrivateSuffix : "")));
+                                       const std::string& group, Kind kind) {
+  const Path root = Path(dir) / kJournalFolder;
+  const auto folder_of = [&](Kind each) {
+    return root / (kFolderPrefixes[static_cast<int>(each)] +
+                   absl::BytesToHexString(group.substr(0, kGroupBytesInName)));
+  };
+  const std::shared_ptr<Journal> journal(new Journal(std::move(caches), folder_of(kind), kind));
+  if (kind == Kind::kMembers) journal->replayed_folders_.push_back(root);
+  if (kind == Kind::kPeers) journal->replayed_folders_.push_back(folder_of(Kind::kPrivate));
   journal->ReplayFiles(/*including_locked=*/true, [] { return false; });
   journal->kept_.SetJournal([weak = std::weak_ptr(journal)](const KeptInvalidation& failed) {
     const std::shared_ptr<Journal> self = weak.lock();
@@ -107,14 +128,11 @@ void Journal::Compact() {
 }
 
 void Journal::ReplayFiles(bool including_locked, absl::FunctionRef<bool()> has_closed_connections) {
-  std::error_code ignored;
-  if (!is_directory(symlink_status(folder_, ignored))) return;
-  for (const auto& each : std::filesystem::directory_iterator(folder_, ignored)) {
-    const Path& path = each.path();
-    if (path.has_extension() && path.extension() != suffix_ &&
-        path.extension() != suffix_ + kPrivateSuffix)
-      continue;
-    if (Owns(path) || !is_regular_file(each.symlink_status(ignored))) continue;
+  std::vector<Path> paths;
+  for (const Path& folder : replayed_folders_)
+    std::ranges::move(FilesIn(folder), std::back_inserter(paths));
+  for (const Path& path : paths) {
+    if (Owns(path)) continue;
     const bool is_released = IsReleased(path);
     if (!is_released && !including_locked) continue;
     const bool is_early = has_closed_connections();
@@ -128,7 +146,10 @@ void Journal::ReplayFiles(bool including_locked, absl::FunctionRef<bool()> has_c
     replayed_early_.erase(path);
     const Path renamed = NewPath();
     const MutexLock lock(mu_);
-    owned_.insert(::rename(path.c_str(), renamed.c_str()) == 0 ? renamed : path);
+    mkdir(folder_.c_str(), 0700);
+    const bool has_moved =
+        LinkForVersion05(renamed) && ::rename(path.c_str(), renamed.c_str()) == 0;
+    owned_.insert(has_moved ? renamed : path);
     lines_ += lines;
   }
 }
@@ -139,7 +160,12 @@ bool Journal::Owns(const Path& path) {
 }
 
 Journal::Path Journal::NewPath() const {
-  return folder_ / absl::StrCat("host-", absl::Hex(RandomFromSystem()), suffix_);
+  return folder_ / absl::StrCat("host-", absl::Hex(RandomFromSystem()));
+}
+
+bool Journal::LinkForVersion05(const Path& path) const {
+  return kind_ != Kind::kMembers || symlink((folder_.filename() / path.filename()).c_str(),
+                                            (folder_.parent_path() / path.filename()).c_str()) == 0;
 }
 
 absl::Status Journal::Append(absl::Span<const KeptInvalidation> failed) {
@@ -149,14 +175,17 @@ absl::Status Journal::Append(absl::Span<const KeptInvalidation> failed) {
         "the group has not confirmed the write, and the host cannot keep it: ", cause.message()));
   };
   if (file_.get() < 0) {
-    mkdir(folder_.c_str(), 0700);
+    for (const Path& folder : {folder_.parent_path(), folder_}) {
+      mkdir(folder.c_str(), 0700);
+      if (Descriptor(open(folder.c_str(), O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW)).get() < 0)
+        return error();
+    }
     const Path path = NewPath();
-    const Descriptor folder(open(folder_.c_str(), O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW));
-    if (folder.get() < 0) return error();
-    file_ = Descriptor(openat(folder.get(), path.filename().c_str(),
-                              O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-    if (file_.get() < 0) return error();
+    Descriptor file(open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+    if (file.get() < 0) return error();
     owned_.insert(path);
+    if (!LinkForVersion05(path)) return error();
+    file_ = std::move(file);
   }
   std::string text = "\n";  // Ends a line that a full disk may have truncated.
   for (const KeptInvalidation& each : failed) text += FormatJournalLine(each);

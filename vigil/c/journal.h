@@ -1,14 +1,18 @@
 // Journal: saves the failed writes of a node's caches as invalidations, until the group has them.
 //
-// The journal consists of the files in the folder `invalidations`. The host appends a failed write
-// before it answers. While the host is away, an attached process appends to a file of its own, and
+// The journal consists of the files in a subfolder of `invalidations`. The host appends a failed
+// write before it answers. While the host is away, an attached process appends to a file of its own, and
 // holds a POSIX lock on that file (vigil/python/vigil/_journal.py). The process releases the lock
 // when it reconnects or exits. The host then replays the file and renames it, which tells the
 // process that the host no longer serves the old values.
 //
-// The name of a file ends with a dot and the group's name in hexadecimal, except in version 0.5. A
-// host leaves the files of another group to the next host of that group. With empty peers, "-private" follows.
-// The group's host also takes those files, because such a process may attach to it.
+// Each group has its own subfolder: `members-`, `peers-` or, with empty peers, `private-`, followed
+// by the group's name in hexadecimal. A host with peers also takes the files of `private-`, because
+// such a process may attach to it.
+//
+// Version 0.5 has no peers, and keeps its files directly in `invalidations`. Its host replays and
+// removes every file there, whatever its group. So each file of `members-` has only a symbolic link
+// there. That host removes the link, and the file stays for a later host of the file's own group.
 //
 // Each line has the name of a command and its arguments in Base64. A failed set ends with the word
 // SET, which version 0.5 ignores. The files are not synced, so they survive the death of a process
@@ -25,6 +29,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
@@ -43,10 +48,12 @@ bool HasUndeliveredDeletes(const std::string& dir);
 
 class Journal {
  public:
+  enum class Kind { kMembers, kPeers, kPrivate };
+
   // Replays all files, including those of living processes, and begins to save the failed writes of
   // `caches`. `dir` is the directory of the node's socket.
   static std::shared_ptr<Journal> Open(std::shared_ptr<CacheService> caches, const std::string& dir,
-                                       const std::string& group, bool is_private);
+                                       const std::string& group, Kind kind);
 
   // Replays the files that processes have released, and calls Compact(). A process that reconnects
   // waits for this call. REQUIRES: the node is open.
@@ -63,16 +70,18 @@ class Journal {
  private:
   using Path = std::filesystem::path;
 
-  Journal(std::shared_ptr<CacheService> caches, Path folder, std::string suffix)
-      : kept_(std::move(caches)), folder_(std::move(folder)), suffix_(std::move(suffix)) {}
+  Journal(std::shared_ptr<CacheService> caches, Path folder, Kind kind)
+      : kept_(std::move(caches)), folder_(std::move(folder)), kind_(kind) {}
   void ReplayFiles(bool including_locked, absl::FunctionRef<bool()> has_closed_connections);
   bool Owns(const Path& path);
   Path NewPath() const;
+  bool LinkForVersion05(const Path& path) const;
   absl::Status Append(absl::Span<const KeptInvalidation> failed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   const KeptInvalidations kept_;
   const Path folder_;
-  const std::string suffix_;
+  const Kind kind_;
+  std::vector<Path> replayed_folders_ = {folder_};
   std::set<Path> replayed_early_;  // The files that wait for their second replay.
 
   Mutex mu_;  // Serializes the writes to the files.

@@ -1,11 +1,13 @@
 #include "vigil/c/owner.h"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <functional>
 #include <optional>
 #include <set>
@@ -33,6 +35,10 @@ namespace {
 // reading takes this long.
 constexpr absl::Duration kLastRepliesTime = absl::Seconds(1);
 constexpr absl::Duration kJournalPeriod = absl::Milliseconds(20);
+// A host with peers has this file from before it listens until its node is first in a group. Such a
+// host may be that of a job, whose container takes the journal with it. So meanwhile, the Python
+// package does not count a delete in the journal as kept.
+constexpr char kJoiningFile[] = "/JOINING";
 
 redis::WriteReply ReplyOf(const absl::Status& status, std::optional<std::string> result = {}) {
   return [status, bytes = std::move(result)](redis::Reply& reply) {
@@ -120,6 +126,12 @@ absl::StatusOr<std::unique_ptr<Owner>> Owner::TryListen(const NodeConfig& config
       return absl::FailedPreconditionError(
           absl::StrCat(config.dir, "/", kOwnerSocketFile, " is not a socket; move that file away"));
   }
+  if (kind != OwnerKind::kApplication && config.cache_node && !config.cache_node->peers.empty()) {
+    const std::string path = config.dir + kJoiningFile;
+    constexpr int kFlags = O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC;
+    owner->is_joining_ = Descriptor(open(path.c_str(), kFlags, 0600)).get() >= 0;
+    if (!owner->is_joining_) return absl::ErrnoToStatus(errno, path);
+  }
   auto sockets = redis::PortSockets::Open(owner->PortOptions());
   if (!sockets.ok()) return sockets.status();
   owner->listening_ = *std::move(sockets);
@@ -131,10 +143,11 @@ absl::Status Owner::Open(const TaskOptions& task) {
     if (absl::Status s = CheckOneGrpc(LoadedLibraries()); !s.ok()) return s;
   }
   if (absl::Status s = OpenNode(task); !s.ok()) return s;
+  using enum Journal::Kind;
+  const auto kind = node_ ? kMembers : config_.cache_node->peers.empty() ? kPrivate : kPeers;
   if (!config_.dir.empty())
-    journal_ =
-        Journal::Open(node_ ? Hooks(node_->async()).caches() : CachesOf(*cache_node_), config_.dir,
-                      config_.options.group, cache_node_ && config_.cache_node->peers.empty());
+    journal_ = Journal::Open(node_ ? Hooks(node_->async()).caches() : CachesOf(*cache_node_),
+                             config_.dir, config_.options.group, kind);
   return OpenPort();
 }
 
@@ -223,6 +236,10 @@ absl::StatusOr<std::string> Owner::Attach(uint64_t client, const std::string& li
 void Owner::MaintainJournal() {
   const MutexLock lock(maintaining_);
   if (closing_) return;
+  if (is_joining_ && cache_node_->WaitUntilReady(absl::ZeroDuration()).ok()) {
+    is_joining_ = false;
+    unlink((config_.dir + kJoiningFile).c_str());
+  }
   journal_->Maintain([this] {
     return std::ranges::any_of(service_->clients().List(), [](const auto& client) {
       pollfd socket{client->peer().descriptor, 0, 0};

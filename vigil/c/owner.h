@@ -89,6 +89,7 @@ class Owner {
   std::atomic<bool> is_asked_to_stop_ = false;
   bool watches_journal_ = false;  // Only the port's thread uses it.
   Mutex maintaining_;             // Keeps the node open during MaintainJournal.
+  bool is_joining_ = false;       // Whether kJoiningFile exists. See owner.cc.
   Openers openers_{config_};
   std::unique_ptr<OwnerLock> lock_;
   SocketPath socket_{"", Descriptor(-1)};

@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-import atexit
 import contextlib
-import ctypes
 import logging
-import os
+import math
 import threading
 import time
 import typing
@@ -20,20 +18,7 @@ from ._port import HOST_DOWN, REPLY_SECONDS, WORD_BYTES_MAX, NoHostError, Port
 from ._waiting import BACK_OFF_SECONDS, When
 
 _log = logging.getLogger("vigil")
-_EXIT_SECONDS = 10  # How long an exiting process waits for its deletes. A new node must first join its group.
-# The clients whose deletes have failed, with the id of their process.
-_awaited_at_exit: dict[CacheClient, int] = {}
-
-
-@atexit.register
-def _await_deletes():
-    """A node with peers needs no volume, so its journal may end with this process, as in the container of a job."""
-    clients = [client for client, process in list(_awaited_at_exit.items()) if process == os.getpid()]
-    if not When(lambda: all(client.is_delivered() for client in clients)).wait(_EXIT_SECONDS):
-        _log.error("the group has not confirmed a delete or a clear, which is lost if the socket_dir is removed now")
-        # Python's exit handlers cannot set the status. C's handlers can, and they run after Python has cleaned up.
-        libc = ctypes.CDLL(None)
-        libc["__cxa_atexit"](libc.exit, ctypes.c_void_p(os.EX_TEMPFAIL), None)
+_JOIN_SECONDS = 5  # A new node joins or founds its group within the time of a failover, unless there is an outage.
 
 
 class CacheClient:
@@ -43,8 +28,8 @@ class CacheClient:
     appends a write that the host has not answered. The host then counts as down: no call waits for it, and each read
     is a miss, until a thread has reconnected and the host has replayed the journal."""
 
-    def __init__(self, port: Port, journal: Journal, copy_bytes: int, host_seconds: float, awaits_deletes: bool):
-        self.port, self.host_seconds, self._awaits_deletes = port, host_seconds, awaits_deletes
+    def __init__(self, port: Port, journal: Journal, copy_bytes: int, host_seconds: float):
+        self.port, self.host_seconds, self.has_peers = port, host_seconds, journal.kind == "peers"
         self._copy = LocalCopy(port, copy_bytes)
         # Detects reentry: while the copy's mutex is held, only a signal handler can find this flag set.
         self._is_reading = False
@@ -52,6 +37,7 @@ class CacheClient:
         self._pipelines: list[typing.Callable[[], typing.Any]] = []
         self._mutex = threading.RLock()  # Guards the journal, and the changes of _is_host_down.
         self._journal, self._is_host_down = journal, False
+        self._joining_since: float | None = None  # Set while a host that was starting counts as down.
 
     def close(self) -> None:
         self.port.close()
@@ -60,9 +46,6 @@ class CacheClient:
         with self._copy.mutex:
             if not self._is_reading:
                 self._copy.disconnect()
-
-    def is_delivered(self) -> bool:
-        return self._journal.is_delivered()
 
     def may_ask(self) -> bool:
         if self.port.is_closed:
@@ -111,6 +94,15 @@ class CacheClient:
 
     # --- Writes
 
+    def await_group(self, seconds: float = math.inf) -> bool:
+        """Waits for a new node with peers to join its group, and returns whether the node was new. Its journal keeps
+        nothing safely, because it may be that of a job whose container is about to end."""
+        if (since := self._joining_since or self._journal.joining_since()) is None:
+            return False
+        has_joined = When(lambda: self.may_ask() and self._journal.joining_since() is None)
+        has_joined.wait(min(seconds, _JOIN_SECONDS - max(time.time() - since, 0)))
+        return True
+
     def write(self, verb: bytes, cache: bytes, items: typing.Sequence[tuple[bytes, ...]], seconds: float,
               options: typing.Sequence[object] = (), ack: object = None) -> list[typing.Any]:
         """Runs the command `verb` with the arguments in each of `items`. Returns a reply for each item. That reply is
@@ -122,12 +114,8 @@ class CacheClient:
             self.write(OF_KEY, cache, keys, seconds, ack=ack)
             rest = iter(self.write(verb, cache, [item for item, fit in zip(items, fits) if fit], seconds, options, ack))
             return [next(rest) if fit else InvalidArgumentError("the key or the value exceeds 64 MiB") for fit in fits]
-        replies = self._send_or_keep(verb, cache, items, seconds, options, ack) if items else []
-        if self._awaits_deletes and verb != b"CACHE.SET" and any(isinstance(reply, Error) for reply in replies):
-            _awaited_at_exit[self] = os.getpid()
-        return replies
-
-    def _send_or_keep(self, verb, cache, items, seconds, options, ack):
+        if not items:
+            return []
         is_set = verb == b"CACHE.SET"
         invalidations = [(OF_KEY if is_set or verb == b"CACHE.UPDATE" else verb, cache, *item[:1]) for item in items]
         try:
@@ -200,7 +188,7 @@ class CacheClient:
                 with contextlib.suppress(RuntimeError):  # The interpreter is exiting, or cannot start a thread now.
                     threading.Thread(target=self._reconnect, args=[str(error)], name="vigil-reconnect",
                                      daemon=True).start()
-                    self._is_host_down = True
+                    self._is_host_down, self._joining_since = True, self._journal.joining_since()
 
     def _keep(self, invalidations, are_sets, error):
         with self._mutex:
@@ -235,5 +223,6 @@ class CacheClient:
         """Lets the host replay the journal. Writers wait briefly, because otherwise there might always be more lines."""
         with self._mutex:
             self._journal.release()
-            self._is_host_down = not When(self._journal.is_replayed).wait(self.host_seconds / 2)
+            if When(self._journal.is_replayed).wait(self.host_seconds / 2):
+                self._is_host_down, self._joining_since = False, None
             return not self._is_host_down

@@ -6,6 +6,7 @@ import base64
 import contextlib
 import fcntl
 import os
+import time
 import typing
 
 # The words of a command: its name, the cache, and perhaps a key or a tag.
@@ -20,9 +21,10 @@ _SETS_MAX = 50_000  # How many sets a compaction keeps. They take a few megabyte
 class Journal:
     """This process' file in the journal that vigil/c/journal.h describes. Thread-compatible."""
 
-    def __init__(self, directory: str | None, group: bytes, is_private: bool):
-        self._directory = directory  # None if the node is embedded, and so has no host.
-        self._suffix = "." + group[:_GROUP_BYTES_IN_NAME].hex() + ("-private" if is_private else "")
+    def __init__(self, directory: str | None, kind: str, group: bytes):
+        """`directory` is None if the node is embedded, and so has no host. `kind` is members, peers or private."""
+        self._directory, self.kind = directory, kind
+        self._subfolder = f"{kind}-{group[:_GROUP_BYTES_IN_NAME].hex()}"
         self._file: typing.BinaryIO | None = None
         self._lines_until_compaction = 0
         self._released: list[str] = []
@@ -48,20 +50,26 @@ class Journal:
         if file is not None:
             with file:
                 if file.tell() > 0:  # The host ignores an empty file.
-                    self._released.append(file.name)
+                    self._released.append(self._link_to(file.name) or file.name)
 
     def is_replayed(self) -> bool:
         """Whether the host has applied all released files."""
         self._released = list(filter(os.path.exists, self._released))
         return not self._released
 
-    def is_delivered(self) -> bool:
-        """Whether the group has confirmed the files of all processes."""
+    def joining_since(self) -> float | None:
+        """Returns the time since which a node with peers has been starting, or None once it has been in its group."""
+        if self.kind != "peers" or self._directory is None:
+            return None
+        has_host = os.path.exists(self._directory + "/redis.sock")  # A host creates JOINING before its socket.
         try:
-            with os.scandir(f"{self._directory}/invalidations") as files:
-                return not any(each.name.endswith(self._suffix) and each.stat().st_size for each in files)
-        except OSError:  # The host has just renamed a file, or the folder is gone.
-            return not os.path.exists(f"{self._directory}/invalidations")
+            return os.stat(self._directory + "/JOINING").st_mtime
+        except OSError:
+            return None if has_host else time.time()
+
+    def _link_to(self, path):
+        """Returns the path of the link through which a host of version 0.5 finds a file."""
+        return f"{self._directory}/invalidations/{os.path.basename(path)}" if self.kind == "members" else None
 
     def _restore(self):
         """Writes the file again if somebody has removed it."""
@@ -90,11 +98,14 @@ class Journal:
             user = os.lstat(self._directory).st_uid or os.geteuid()
         if user != os.geteuid():
             raise PermissionError("the host runs as another user, who could not use a journal of this process")
-        os.makedirs(folder := self._directory + "/invalidations", 0o700, exist_ok=True)
-        if os.path.islink(folder):
-            raise NotADirectoryError(folder + " is a link")
-        file = open(f"{folder}/{os.urandom(8).hex()}{self._suffix}", "xb+", buffering=0)
+        for folder in self._directory + "/invalidations", f"{self._directory}/invalidations/{self._subfolder}":
+            os.makedirs(folder, 0o700, exist_ok=True)
+            if os.path.islink(folder):
+                raise NotADirectoryError(folder + " is a link")
+        file = open(f"{folder}/{(name := os.urandom(8).hex())}", "xb+", buffering=0)
         fcntl.lockf(file, fcntl.LOCK_EX)  # Unlike flock(), this lock is not inherited by a forked child.
+        if link := self._link_to(name):
+            os.symlink(f"{self._subfolder}/{name}", link)
         return file
 
 

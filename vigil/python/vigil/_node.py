@@ -142,8 +142,7 @@ class Node:
                    if each.default is _DEFAULT and given[name] is not _DEFAULT}
         if local_cache_bytes < 0 or not 0 < to_seconds(host_timeout) <= 60:
             raise InvalidArgumentError("local_cache_bytes is 0 or more, and host_timeout from over 0 to 60 seconds")
-        has_peers = "peers" in options and bool(peers.strip() if isinstance(peers, str) else peers and any(peers))
-        self._cache_options = local_cache_bytes, to_seconds(host_timeout), shared and has_peers
+        self._cache_options = local_cache_bytes, to_seconds(host_timeout)
         self._node, self._shared, self._process = c_void_p(), shared, os.getpid()
         # Keyed by process id, because a forked child needs its own connections.
         self._clients: dict[int, CacheClient] = {}
@@ -156,8 +155,10 @@ class Node:
         self._open({**options, **({"log_descriptor": self._log.descriptor} if self._log else {"shared": True})})
         directory = options.get("data_dir", options.get("socket_dir"))
         self._dir = directory and os.path.realpath(option_text("", directory).strip())
-        self._journal_options = (os.fsencode(option_text("", group).strip()) if "group" in options else b"",
-                                 "peers" in options and not has_peers)
+        has_peers = "peers" in options and (peers.strip() if isinstance(peers, str) else peers and any(peers))
+        self._journal_options = (self._dir if shared else None,
+                                 "peers" if has_peers else "private" if "peers" in options else "members",
+                                 os.fsencode(option_text("", options.get("group", "")).strip()))
         _open_nodes.add(self)
         # Close the node explicitly at the end of a multiprocessing child. Such a child does not
         # call C's exit(), which closes the node in other processes.
@@ -282,8 +283,7 @@ class Node:
     @property
     def _caches(self) -> CacheClient:
         if (client := self._clients.get(process := os.getpid())) is None:
-            client = CacheClient(Port(self.connect), Journal(self._dir if self._shared else None, *self._journal_options),
-                                 *self._cache_options)
+            client = CacheClient(Port(self.connect), Journal(*self._journal_options), *self._cache_options)
             client = self._clients.setdefault(process, client)
             self._clients = {process: client}
         return client

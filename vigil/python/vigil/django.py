@@ -21,20 +21,23 @@ from django.core.cache.backends.base import DEFAULT_TIMEOUT, BaseCache
 
 from . import _cache
 from ._arguments import to_ms, to_seconds
-from ._errors import Error, InvalidArgumentError, PermissionDeniedError, UnavailableError, is_transient
+from ._errors import (Error, InvalidArgumentError, OutcomeUnknownError, PermissionDeniedError, UnavailableError,
+                      is_transient)
 from ._journal import OF_CACHE, OF_KEY
 from ._local_copy import DEFAULT_MAX_STALENESS
 from ._node import Node
-from ._waiting import in_executor, now
+from ._waiting import in_executor
 
 __all__ = ["Cache", "DurableCache", "IncrementError", "SessionStore"]
 
 _OPEN_SECONDS = 2  # How long a worker waits for the host process to start, before serving without it.
-# How long add, incr and touch wait for a new master. A failover may take down_after plus this time.
+# How long add, incr, touch and, with peers, a delete wait for a new master. A failover may take down_after plus this time.
 _FAILOVER_SECONDS = 2
 # The limits of one request. A larger batch would delay the other workers' requests.
 _BATCH_KEYS_MAX, _BATCH_BYTES_MAX = 1000, 4 << 20
 _KEY_BYTES_MAX = 65_000  # By default a node accepts 64 KiB, including the name of the cache.
+# Django sets these keys, of cache_page and of {% cache %}, only after a miss. So such a set invalidates nothing.
+_PAGE_PREFIXES = "views.decorators.cache.", "template.cache."
 _MISSING = object()
 _log = logging.getLogger("vigil")
 # Django makes a backend for each thread and task, so the nodes are kept here, by their options.
@@ -154,7 +157,6 @@ class Cache(_Backend):
 
     def __init__(self, location: str, params: dict[str, typing.Any]):
         super().__init__(location, params)
-        self._next_warning = 0.0
         self._max_staleness = float(to_seconds(params.get("MAX_STALENESS", DEFAULT_MAX_STALENESS)))
         if not self._max_staleness >= 3:
             raise InvalidArgumentError(f"MAX_STALENESS is {self._max_staleness}; allowed: 3 seconds or more")
@@ -176,7 +178,12 @@ class Cache(_Backend):
                 if (value := self._decode(key, found.get(name), _MISSING)) is not _MISSING}
 
     def set(self, key, value, timeout=DEFAULT_TIMEOUT, version=None):
-        self.set_many({key: value}, timeout, version)
+        try:
+            self.set_many({key: value}, timeout, version)
+        except Error as error:
+            if not str(key).startswith(_PAGE_PREFIXES):
+                raise
+            _log.warning("a page is not cached: %s", error)
 
     def set_many(self, data, timeout=DEFAULT_TIMEOUT, version=None):
         if (ttl := self._ttl_ms(timeout)) == 0:
@@ -195,7 +202,10 @@ class Cache(_Backend):
         self._write(OF_CACHE, [()])
 
     def add(self, key, value, timeout=DEFAULT_TIMEOUT, version=None):
-        return self._update(self._key(key, version), "ADD", self._ttl_ms(timeout), _dumps(value)) == 1
+        reply = self._update(self._key(key, version), "ADD", self._ttl_ms(timeout), _dumps(value))
+        if isinstance(reply, Error) and str(key).startswith(cache_sessions.KEY_PREFIX):
+            raise reply  # After False, Django would try 10,000 other session keys.
+        return reply == 1
 
     def touch(self, key, timeout=DEFAULT_TIMEOUT, version=None):
         return self._update(self._key(key, version), "TOUCH", self._ttl_ms(timeout)) == 1
@@ -252,22 +262,26 @@ class Cache(_Backend):
         except Error as error:
             if not is_transient(error) and not error.may_have_been_applied:
                 raise
-            if now() >= self._next_warning:  # Django's sessions repeat a failed add 10,000 times.
-                self._next_warning = now() + 1
-                _log.warning("the update of %r has failed: %s", key, error)
+            _log.warning("the update of %r has failed: %s", key, error)
             return error
 
     def _write(self, verb, items, *options):
         """Returns the replies of CacheClient.write(). An outage costs only one time-out, even with several batches."""
         caches, replies = self.node._caches, []
         errors: list[Error] = []
+        is_delete = verb != b"CACHE.SET"
+        is_new_node = is_delete and caches.await_group()
+        patience = max(caches.host_seconds, _FAILOVER_SECONDS if is_delete and caches.has_peers else 0)
         for batch in _batches(items):
-            seconds = 0.001 if any(error.may_have_been_applied for error in errors) else caches.host_seconds
+            seconds = 0.001 if any(error.may_have_been_applied for error in errors) else patience
             replies += caches.write(verb, self._name, batch, seconds, options)
             errors += [reply for reply in replies[-len(batch):] if isinstance(reply, Error)]
         for error in errors:
-            if isinstance(error, InvalidArgumentError) and verb != b"CACHE.SET":  # A value may just be too large.
+            if isinstance(error, InvalidArgumentError) and is_delete:  # A value may just be too large.
                 raise error
+        if errors and is_new_node:
+            raise OutcomeUnknownError(f"this node has not reached its group since its start ({errors[0]}). The "
+                                      "delete is delivered later only if the socket_dir and its host remain")
         if errors:
             _log.warning("%d failed writes are kept as invalidations: %s", len(errors), errors[0])
         return replies
