@@ -146,6 +146,14 @@ TEST(Simulation, CachesServeNoInvalidatedValueAndWaitForLoadsOnly) {
   for (const auto& [kind, times] : seen) EXPECT_GT(times, kRuns) << kind;
 }
 
+TEST(Simulation, AtTheBoundCachesForgetOnlyFailedSets) {
+  std::map<std::string, uint64_t> seen = {{"cache_forgotten_sets", 0}, {"cache_collapse", 0}};
+  RunSeeds(4, {"caches", "partitions", "few_kept_invalidations"}, [&](const Outcome& outcome) {
+    for (auto& [kind, times] : seen) times += Count(outcome, kind);
+  });
+  for (const auto& [kind, times] : seen) EXPECT_GT(times, 0u) << kind;
+}
+
 TEST(Simulation, AFaultOfOneReplicaMakesNoOtherNodeReload) {
   RunSeeds(2, {"caches_beside_a_fault"}, [](const Outcome&) {});
 }

@@ -12,6 +12,9 @@
 // There are two exceptions, and the API names both. A failover may undo an invalidation that has
 // waited for no quorum, or whose loss QuorumSurvival excuses. And a Set may arrive after a later
 // invalidation, unless the Set was acknowledged first.
+//
+// A process that keeps too much may give up its failed Sets, and may deliver a Clear in place of its
+// other invalidations. It must warn of both.
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_FRESH_VALUES_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_FRESH_VALUES_H_
 
@@ -19,12 +22,14 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "engine/concurrency/clock.h"
+#include "engine/record/cache_marks.h"
 #include "tests/simulation/checks/log_tree.h"
 
 namespace vigil::simulation {
@@ -38,6 +43,8 @@ class FreshValues {
     std::string name;                          // of its key, tag or cache
     std::map<std::string, uint64_t> versions;  // that it demands, by key
     uint64_t time = 0;                         // from Tick()
+    uint64_t set_version = 0;      // The version that a Set stores. 0 for other invalidations.
+    std::string replaced_by = {};  // The name of a Clear that also delivers this invalidation.
   };
   struct Call {
     ProcessId in;
@@ -60,6 +67,20 @@ class FreshValues {
     acked_.push_back({std::move(sent), record, by_quorum, now});
   }
   void OnSetAcked(uint64_t version) { sets_acked_[version] = Tick(); }
+  // `process` has warned that it has forgotten Sets. It still has the invalidations named in `kept`.
+  void OnSetsForgotten(const ProcessId& process, const std::set<std::string>& kept) {
+    std::erase_if(called_, [&](const Invalidation& own) {
+      return own.by == process && own.set_version != 0 && !sets_acked_.contains(own.set_version) &&
+             !kept.contains(own.name) && !IsDelivered(own);
+    });
+  }
+  // `process` has warned that it clears the cache whose Clear has the name `clear`.
+  void OnCollapsed(const ProcessId& process, const std::string& clear) {
+    for (Invalidation& own : called_) {
+      if (own.by == process && engine::CacheNameIn(own.name) == engine::CacheNameIn(clear))
+        own.replaced_by = clear;
+    }
+  }
 
   // `call` has returned `version` for `key`. `data` is what its node has now. Returns what is
   // wrong. Invalidations that were acknowledged before `overdue` bind every node.
@@ -98,16 +119,15 @@ class FreshValues {
 
   // Whether the group has acknowledged all invalidations of `process`.
   bool HasDeliveredAll(const ProcessId& process) const {
-    return std::ranges::all_of(called_, [&](const Invalidation& own) {
-      return own.by != process ||
-             std::ranges::any_of(acked_, [&](const Acked& each) { return each.Delivers(own); });
-    });
+    return std::ranges::all_of(
+        called_, [&](const Invalidation& own) { return own.by != process || IsDelivered(own); });
   }
 
  private:
   struct Acked {
     bool Delivers(const Invalidation& called) const {
-      return sent.by == called.by && sent.time > called.time && sent.name == called.name;
+      return sent.by == called.by && sent.time > called.time &&
+             (sent.name == called.name || sent.name == called.replaced_by);
     }
 
     Invalidation sent;
@@ -115,6 +135,10 @@ class FreshValues {
     bool by_quorum = false;
     MonoTime at;
   };
+
+  bool IsDelivered(const Invalidation& own) const {
+    return std::ranges::any_of(acked_, [&](const Acked& each) { return each.Delivers(own); });
+  }
 
   const std::function<bool(const Position&)> is_excused_;
   uint64_t time_ = 0;

@@ -26,6 +26,19 @@ void CachePath::OnRoleChanged() {
                          {.group_protocol = recorded.version == 0 ? 0 : recorded.protocol});
 }
 
+CacheLimits CachePath::limits() const {
+  CacheLimits limits = CacheLimits::OfNode(with_.engine.limits(), with_.engine.max_memory(),
+                                           with_.engine.free_memory());
+  // An invalidation takes about 220 bytes.
+  if (with_.world.profile.few_kept_invalidations) limits.invalidation_bytes_max = 500;
+  return limits;
+}
+
+void CachePath::Warn(const std::string& text) {
+  with_.world.trace.Say(with_.host.name(), text);
+  if (on_warning) on_warning(text);
+}
+
 void CachePath::Post(absl::Duration delay, std::function<void()> task) {
   if (service_->stopped()) return last_tasks_.push_back(std::move(task));
   if (delay > absl::ZeroDuration()) {

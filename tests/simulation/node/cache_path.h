@@ -48,14 +48,12 @@ class CachePath final : public CacheBackend {
   void CancelWrites();
   // Sees each command of Begin(). It returns what to call with the receipt, if there will be one.
   std::function<std::function<void(const Receipt&)>(const Command&)> on_begin;
+  std::function<void(const std::string&)> on_warning;
 
   // --- CacheBackend
   const Clock& clock() const override { return with_.clock; }
-  CacheLimits limits() const override {
-    return CacheLimits::OfNode(with_.engine.limits(), with_.engine.max_memory(),
-                               with_.engine.free_memory());
-  }
-  void Warn(const std::string& text) override { with_.world.trace.Say(with_.host.name(), text); }
+  CacheLimits limits() const override;
+  void Warn(const std::string& text) override;
   void Post(absl::Duration delay, std::function<void()> task) override;
   const engine::CacheReader* data() const override { return &with_.engine.caches(); }
   std::optional<LogEnd> log_end() const override { return with_.member.log_end(); }

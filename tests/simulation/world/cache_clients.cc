@@ -1,9 +1,11 @@
 #include "tests/simulation/world/cache_clients.h"
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/command/cache_update.h"
 #include "tests/engine/cache/cache_writes.h"
@@ -132,6 +134,9 @@ CacheClients::Application& CacheClients::ApplicationIn(Process& process) {
   }
   process.caches().on_begin = [this, &application](const Command& command) {
     return OnSent(application, command);
+  };
+  process.caches().on_warning = [this, &application](const std::string& text) {
+    OnWarning(application, text);
   };
   return application;
 }
@@ -291,7 +296,8 @@ void CacheClients::ChangeSource(Application& application) {
   update.AddKey({ref.cache->clear_key, {engine::kCacheDatabase}});
   if (world_.random.Uniform(4) == 0 && application.process.caches().CheckDeliverable().ok())
     application.process.caches().Send(update.command(), [](const auto&) {});
-  const uint64_t kind = world_.random.Uniform(12);
+  // With a small bound most writes are Sets, or else a Clear would soon replace the failed ones.
+  const uint64_t kind = world_.random.Uniform(world_.profile.few_kept_invalidations ? 36 : 12);
   const std::string name = kind == 0 ? ref.cache->clear_key
                            : kind < 4
                                ? engine::CacheKeyOf(cache.name, CacheScope::kTag,
@@ -313,7 +319,9 @@ void CacheClients::ChangeSource(Application& application) {
   }
   world_.trace.Say(application.process.name(),
                    absl::StrCat(sets ? "sets" : "invalidates", changed, " for version ", version));
-  fresh_.OnCalled(InvalidationOf(application, name));
+  FreshValues::Invalidation called = InvalidationOf(application, name);
+  if (sets) called.set_version = version;
+  fresh_.OnCalled(std::move(called));
 
   CachePath& backend = application.process.caches();
   Command command{.rule = "cache.invalidate",
@@ -374,6 +382,22 @@ std::function<void(const Receipt&)> CacheClients::OnSent(const Application& appl
     for (const FreshValues::Invalidation& each : sent)
       fresh_.OnAcked(each, record, IsQuorum(receipt.reached), world_.scheduler.now());
   };
+}
+
+void CacheClients::OnWarning(const Application& application, const std::string& text) {
+  if (absl::StrContains(text, "are forgotten")) {
+    ++world_.faults["cache_forgotten_sets"];
+    std::set<std::string> kept;
+    application.process.caches().service()->WithCore([&](CacheCore& core) {
+      for (const Invalidation& each : core.invalidations().ListFailed()) kept.insert(each.key);
+    });
+    fresh_.OnSetsForgotten(application.id, kept);
+  }
+  for (const auto& [name, ref] : application.caches) {
+    if (!absl::StrContains(text, "The cache '" + name + "' has the most")) continue;
+    ++world_.faults["cache_collapse"];
+    fresh_.OnCollapsed(application.id, ref->cache->clear_key);
+  }
 }
 
 void CacheClients::CheckInSyncNodes() {

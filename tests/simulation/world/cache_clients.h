@@ -9,6 +9,7 @@
 //   - A node that the newest master reports as in sync has applied each acknowledged invalidation
 //     that this master has. FreshValues then allows that node no older value.
 //   - After the healing, the living processes deliver all their invalidations, and then keep none.
+//     Only a Set may be forgotten, and only with a warning.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_CACHE_CLIENTS_H_
@@ -77,6 +78,8 @@ class CacheClients {
   FreshValues::Invalidation InvalidationOf(const Application& application, std::string_view name);
   std::function<void(const Receipt&)> OnSent(const Application& application,
                                              const Command& command);
+
+  void OnWarning(const Application& application, const std::string& text);
 
   void CheckInSyncNodes();
 

@@ -43,6 +43,7 @@ constexpr std::pair<std::string_view, bool FaultProfile::*> kKinds[] = {
     {"failing_disks", &FaultProfile::failing_disks},
     {"collections", &FaultProfile::collections},
     {"caches", &FaultProfile::caches},
+    {"few_kept_invalidations", &FaultProfile::few_kept_invalidations},
     {"versions", &FaultProfile::versions},
     {"bursts", &FaultProfile::bursts},
     {"lulls", &FaultProfile::lulls},

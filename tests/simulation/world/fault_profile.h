@@ -132,7 +132,9 @@ struct FaultProfile {
 
   // CollectionClients and RecipeClients run, too. Transactions use a list.
   bool collections = false;
-  bool caches = false;    // CacheClients run, too
+  bool caches = false;  // CacheClients run, too
+  // A process may keep only two failed Sets, and two other invalidations. It needs `caches`.
+  bool few_kept_invalidations = false;
   bool versions = false;  // Delete and Expire with if_version
   bool bursts = false;    // of load
   // For a while there are reads, but no writes.
