@@ -353,6 +353,21 @@ absl::Status CheckAgainstMark(const std::string& dir, const SyncedMark::Content&
                                                 ", but was synced up to ", synced.last_index));
 }
 
+// Sets the failure mark if the write-ahead log has lost unsynced writes. That is no damage, because
+// a power cut may do the same. But the node may lack records that it has acknowledged.
+absl::Status MarkLostWrites(const std::string& dir, const DirectoryLock& lock, const RocksDb& db,
+                            const Logger& logger) {
+  const uint64_t readable = db->GetLatestSequenceNumber();
+  if (readable >= SyncedMark::ReadWritten(dir)) return absl::OkStatus();
+  if (absl::Status s = lock.CreateEmptyFile(schema::kFailureMarkFile); !s.ok()) return s;
+  SyncedMark(dir).SetWritten(readable);
+  LogMessage(logger, LogSeverity::kWarning,
+             absl::StrCat("data_dir '", dir,
+                          "' lacks its last writes, which were not synced. Either the machine went "
+                          "down, or something has truncated a *.log file"));
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(const std::string& dir,
@@ -385,6 +400,7 @@ absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(const std::string& d
   if (!last_index.ok()) return Explain(dir, last_index.status());
   if (absl::Status s = CheckAgainstMark(dir, {superblock->serial, *last_index}); !s.ok())
     return Explain(dir, s);
+  if (absl::Status s = MarkLostWrites(dir, *lock, **db, options.logger); !s.ok()) return s;
   auto storage =
       std::make_unique<RocksDbStorage>(dir, *std::move(lock), *std::move(db), waiting.shortage,
                                        *std::move(superblock), *last_index, options.logger);

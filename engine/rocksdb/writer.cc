@@ -47,6 +47,7 @@ absl::Status RocksDbWriter::Write(rocksdb::WriteBatch& batch, std::optional<uint
     return failure_ = out_of_memory_;
   }
   if (absl::Status s = Keep(written); !s.ok()) return s;
+  if (last_index) synced_.SetWritten(db_->GetLatestSequenceNumber());
   MutexLock lock(mu_);
   last_index_ = last_index.value_or(last_index_);
   return absl::OkStatus();

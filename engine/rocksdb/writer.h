@@ -35,7 +35,7 @@ class RocksDbWriter {
   std::shared_ptr<const Superblock> superblock() const;
 
   // Writes `batch` without syncing. If the batch moves the end of the log, `last_index` must be the
-  // new last index.
+  // new last index. Such calls must not overlap.
   absl::Status Write(rocksdb::WriteBatch& batch, std::optional<uint64_t> last_index = {});
   // Writes a changed superblock in one step with `batch`, and syncs.
   absl::Status Commit(absl::FunctionRef<void(Superblock&)> change,

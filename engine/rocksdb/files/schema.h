@@ -35,7 +35,7 @@ inline constexpr char kStateFamily[] = "state";
 // A file that exists only in backups.
 inline constexpr char kBackupFile[] = "BACKUP";
 
-// An empty file that says that the disk has failed since the last start (Storage::SetFailureMark).
+// An empty file that says that unsynced writes may have been lost (Storage::SetFailureMark).
 inline constexpr char kFailureMarkFile[] = "DISK_FAILED";
 
 // The folder in a data_dir that keeps the files which were most recently found damaged.

@@ -25,6 +25,12 @@ struct MarkWords {
   uint64_t content_check = 0;
 };
 
+// These words follow MarkWords. Version 0.5 neither reads nor writes them.
+struct WrittenWords {
+  uint64_t sequence = 0;
+  uint64_t sequence_check = 0;
+};
+
 std::string MarkPath(const std::string& dir) { return dir + "/" + SyncedMark::kFileName; }
 
 }  // namespace
@@ -38,6 +44,13 @@ std::optional<SyncedMark::Value> SyncedMark::Read(const std::string& dir) {
   if (got < 0 || read.sequence_check != right.sequence_check) return std::nullopt;
   if (read.content_check != right.content_check) value.content = {};
   return value;
+}
+
+uint64_t SyncedMark::ReadWritten(const std::string& dir) {
+  const Descriptor fd(open(MarkPath(dir).c_str(), O_RDONLY | O_CLOEXEC));
+  WrittenWords read;
+  const bool is_whole = pread(fd.get(), &read, sizeof read, sizeof(MarkWords)) == sizeof read;
+  return is_whole && read.sequence_check == ~read.sequence ? read.sequence : 0;
 }
 
 absl::Status SyncedMark::Create(const std::string& dir) {
@@ -72,6 +85,12 @@ void SyncedMark::Advance(const Value& synced) {
     next = value_;
   }
   SyncPeriodically();
+}
+
+void SyncedMark::SetWritten(uint64_t sequence) {
+  const WrittenWords words{sequence, ~sequence};
+  [[maybe_unused]] const ssize_t ignored =
+      pwrite(fd_.get(), &words, sizeof words, sizeof(MarkWords));
 }
 
 void SyncedMark::SyncPeriodically() {

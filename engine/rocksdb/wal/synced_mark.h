@@ -9,9 +9,12 @@
 // power cut it may be a second old, but is never ahead. The stamps in the log cover that second
 // (wal_stamps.h).
 //
-// Thread-safety: thread-safe.
-// Errors: those of Advance() are ignored. The data are as safe with an older mark, but if synced
-// data are lost, that may not be recognised.
+// The file also says how far the log was written, whether synced or not. A killed process loses
+// nothing that it has written, so a log that ends earlier was truncated, or has met a power cut.
+//
+// Thread-safety: thread-safe, but calls of SetWritten() must not overlap.
+// Errors: those of Advance() and SetWritten() are ignored. The data are as safe with an older mark,
+// but if data are lost, that may not be recognised.
 #ifndef VIGIL_ENGINE_ROCKSDB_WAL_SYNCED_MARK_H_
 #define VIGIL_ENGINE_ROCKSDB_WAL_SYNCED_MARK_H_
 
@@ -47,6 +50,9 @@ class SyncedMark {
   // Returns the mark in `dir`; nothing if the file is missing or damaged.
   static std::optional<Value> Read(const std::string& dir);
 
+  // Returns the argument of the last SetWritten() in `dir`, or 0 if that is unknown.
+  static uint64_t ReadWritten(const std::string& dir);
+
   // Durably creates the file with all values zero, unless a valid file exists.
   static absl::Status Create(const std::string& dir);
 
@@ -55,6 +61,9 @@ class SyncedMark {
 
   // Records that everything up to `synced` is synced. Lower values than before are ignored.
   void Advance(const Value& synced);
+
+  // Records that the operating system has all writes up to RocksDB's `sequence`.
+  void SetWritten(uint64_t sequence);
 
   uint64_t sequence() const;
 

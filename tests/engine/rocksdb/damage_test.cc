@@ -145,6 +145,21 @@ TEST(RocksDbDamage, PowerCutAnywhereInTheUnsyncedPartKeepsWhatWasSynced) {
   }
 }
 
+TEST(RocksDbDamage, ALogThatIsTruncatedInItsUnsyncedPartSetsTheFailureMark) {
+  const RunningDirectory running(5, 5);
+  const size_t whole = RecordBytes(running.wal());
+  for (const size_t size : {running.synced_bytes(), whole - 1, whole}) {
+    const CopiedDirectory copy = running.Copy();
+    fs::resize_file(copy.wal(), size);
+    // The first start ends before it has acted on the mark.
+    for (int start = 0; start < 3; ++start) {
+      const auto storage = *OpenRocksDbStorage(copy.path());
+      EXPECT_EQ(storage->HasFailureMark(), size < whole && start < 2) << size << ", " << start;
+      ASSERT_TRUE(start != 1 || storage->SetFailureMark(false).ok());
+    }
+  }
+}
+
 TEST(RocksDbDamage, ATornEndIsLogged) {
   const RunningDirectory running(5, 5);
   for (const size_t torn : {0, 3}) {
