@@ -15,6 +15,7 @@ constexpr std::string_view kMetaName = "member";
 // The metadata entry that marks data restored from a backup. Its name sorts before kMetaName, so it
 // is written first, and an interrupted restore never leaves a member state without it.
 constexpr char kRestoredMeta[] = "from_backup";
+constexpr char kFirstCatchUpMeta[] = "first_catch_up";
 constexpr std::string_view kAllSynced = "-";
 constexpr char kGroupLabel[] = "group";
 // Version 0.5 restores any backup with kStateLabel, whatever its protocol. So a backup that 0.5
@@ -315,8 +316,20 @@ bool AwaitsRestoredGroup(const engine::Engine& engine, const MemberState& state)
 
 bool WasRestored(const engine::Engine& engine) { return !engine.ReadMeta(kRestoredMeta).empty(); }
 
+absl::Status TrackFirstCatchUp(engine::Engine& engine) {
+  const absl::StatusOr<MemberState> state = DecodeMemberState(engine.ReadMeta(kMetaName));
+  const bool was_formed = state.ok() && (state->formed || state->old_copy);
+  const bool awaits = engine.last_index() == 0 || (AwaitsFirstCatchUp(engine) && !was_formed);
+  if (awaits == AwaitsFirstCatchUp(engine)) return absl::OkStatus();
+  return engine.WriteMeta(kFirstCatchUpMeta, awaits ? "pending" : "");
+}
+
+bool AwaitsFirstCatchUp(const engine::Engine& engine) {
+  return !engine.ReadMeta(kFirstCatchUpMeta).empty();
+}
+
 std::vector<std::string> IdentityMeta() {
-  return {std::string(kMetaName), kDroppedMeta, kRestoredMeta};
+  return {std::string(kMetaName), kDroppedMeta, kRestoredMeta, kFirstCatchUpMeta};
 }
 
 engine::MetaMap MemberMeta(const MemberState& state) {

@@ -104,6 +104,11 @@ engine::MetaMap RestoredMeta(const MemberState& state);
 bool AwaitsRestoredGroup(const engine::Engine& engine, const MemberState& state);
 // Whether the data in `engine` have ever been restored from a backup.
 bool WasRestored(const engine::Engine& engine);
+// Records whether the node has started empty, and has not caught up with a master since. Call this
+// before OpenMemberState, which may forget that the node was formed.
+absl::Status TrackFirstCatchUp(engine::Engine& engine);
+// True if the node had not caught up for the first time when TrackFirstCatchUp() was last called.
+bool AwaitsFirstCatchUp(const engine::Engine& engine);
 // Returns the names of the metadata entries that belong to the node rather than to its data.
 std::vector<std::string> IdentityMeta();
 

@@ -103,7 +103,8 @@ TEST(GoldenBytes, OfAMemberState) {
   // The names under which a directory and a backup have it.
   EXPECT_EQ(RestoredMeta(state), (engine::MetaMap{{"member", text}, {"from_backup", "yes"}}));
   EXPECT_EQ(FromBackupLabels({{"member_state", text}}).value(), state);
-  EXPECT_EQ(IdentityMeta(), (std::vector<std::string>{"member", "dropped", "from_backup"}));
+  EXPECT_EQ(IdentityMeta(),
+            (std::vector<std::string>{"member", "dropped", "from_backup", "first_catch_up"}));
 }
 
 TEST(GoldenBytes, OfTheHeadOfDroppedWrites) {

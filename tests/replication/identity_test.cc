@@ -333,6 +333,21 @@ TEST_F(MemberIdentity, IsFormedAfterACleanCloseWhateverTheMachineDid) {
   EXPECT_TRUE(Open(rebooted)->formed);
 }
 
+TEST_F(MemberIdentity, ARebootDoesNotUndoTheFirstCatchUp) {
+  ASSERT_TRUE(TrackFirstCatchUp(*engine_).ok());
+  EXPECT_TRUE(AwaitsFirstCatchUp(*engine_));
+  RecordMembers();
+  engine_->OpenGate({{engine::RecordType::kEpoch, "1"}});
+  engine_->CloseGate();
+  Identity rebooted = Mine();
+  rebooted.boot = "second";
+  for (int start = 0; start < 2; ++start) {
+    ASSERT_TRUE(TrackFirstCatchUp(*engine_).ok());
+    EXPECT_FALSE(Open(rebooted)->formed);
+    EXPECT_FALSE(AwaitsFirstCatchUp(*engine_));
+  }
+}
+
 TEST_F(MemberIdentity, AtAnotherAddressIsAcceptedIfItNamesTheFormerOne) {
   RecordMembers();
   Identity moved = Mine();

@@ -11,7 +11,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/rocksdb/storage.h"
 #include "tests/cluster/live_node.h"
+#include "tests/engine/records.h"
 #include "tests/support/group.h"
 #include "tests/support/temp_dir.h"
 
@@ -81,10 +83,18 @@ TEST_F(NodeBackup, ItsTimeOutlastsARestartButIsNotRestored) {
 }
 
 TEST_F(NodeBackup, IsRefusedOnANodeThatHasNeverSynced) {
-  LiveNode empty(NewGroup(3)[0]);
-  ASSERT_TRUE(empty.status().ok()) << empty.status();
-  EXPECT_EQ(empty->admin().Backup(Dir("backup")).code(), absl::StatusCode::kUnavailable);
-  EXPECT_FALSE(std::filesystem::exists(Dir("backup")));
+  const Options options = NewGroup(3)[0];
+  // The second start finds the beginning of a log, as if the first catch-up had been interrupted.
+  for (const uint64_t index : {1, 2}) {
+    {
+      LiveNode node(options);
+      ASSERT_TRUE(node.status().ok()) << node.status();
+      EXPECT_EQ(node->admin().Backup(Dir("backup")).code(), absl::StatusCode::kUnavailable);
+      EXPECT_FALSE(std::filesystem::exists(Dir("backup")));
+    }
+    const auto storage = *engine::OpenRocksDbStorage(options.data_dir);
+    ASSERT_TRUE(storage->AppendLog(index, index, engine::SetRecord(index, "k", "v"), true).ok());
+  }
 }
 
 TEST_F(NodeBackup, AGroupBeginsAgainFromOneRestoredMember) {

@@ -114,6 +114,15 @@ absl::Status BackUpEngine(engine::Engine& engine, const std::string& dir, const 
       "this node's epoch or role changed while the backup was made; try again");
 }
 
+// Returns false until the node has caught up with its group for the first time, even if the node
+// has restarted on the way.
+bool HasDataToBackUp(const NodeParts& node) {
+  // A node that has only unloaded its data for a full sync still has them on its disk.
+  const bool is_unloaded = node.engine->loading() && node.engine->last_index() > 0;
+  if (!node.presence->HasData() && !is_unloaded) return false;
+  return node.replicator->has_caught_up() || !replication::AwaitsFirstCatchUp(*node.engine);
+}
+
 absl::StatusOr<BackupInfo> VerifyFiles(const std::string& dir, engine::TaskRegistry& tasks,
                                        const Limit& limit) {
   const auto manifest = engine::VerifyBackup(dir, tasks, limit);
@@ -195,9 +204,7 @@ absl::Status NodeAdminImpl::Backup(const std::string& dir, const TaskOptions& op
   const std::string to = AbsolutePath(dir);
   const Limit limit = Limit::In(options.timeout, options.cancel);
   engine::Engine& engine = *parts_.engine;
-  // A node that has only unloaded its data for a full sync still has them on its disk.
-  const bool has_data = parts_.presence->HasData() || (engine.loading() && engine.last_index() > 0);
-  if (!has_data && !engine.memory_only()) return parts_.presence->NoData();
+  if (!engine.memory_only() && !HasDataToBackUp(parts_)) return DataPresence::NotCaughtUp();
   const auto back_up = [&engine, to](const Limit& until) {
     const absl::Status room = engine.CheckRoomForBackup(to, until);
     return room.ok() ? BackUpEngine(engine, to, until) : room;

@@ -396,6 +396,7 @@ absl::Status NodeParts::OpenReplicator() {
       shared_port && !options.is_private()
           ? LineageTagOf(shared_port->route(), replication::WasRestored(*engine))
           : 0;
+  if (absl::Status s = replication::TrackFirstCatchUp(*engine); !s.ok()) return s;
   auto state = replication::OpenMemberState(
       *engine, {.group = options.group,
                 .name = options.node_id,

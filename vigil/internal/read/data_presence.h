@@ -47,7 +47,9 @@ class DataPresence {
     return NoData();
   }
   absl::Status NoData() const {
-    if (!awaits_data_ && !loads_from_source()) return DataNotLoaded();
+    return awaits_data_ || loads_from_source() ? NotCaughtUp() : DataNotLoaded();
+  }
+  static absl::Status NotCaughtUp() {
     return engine::WithReason(
         Reason::kLoading,
         absl::UnavailableError("this node does not have the data of its group yet"));
