@@ -116,7 +116,7 @@ void Fleet::CheckFounding(const Pod& founder) {
   NoteCuts();
   // A founder acts on one survey, and the answers in it rest on the previous surveys of its peers.
   const auto is_recent = [&](MonoTime at) {
-    return at != MonoTime{} && world_.scheduler.now() - at <= 2 * Formation::kFoundingDelay;
+    return at != MonoTime{} && world_.scheduler.now() - at <= 2 * Formation::kVoteValidity;
   };
   const auto pod_of = [&](const replication::Member& member) -> const Pod* {
     for (const Pod* pod : living_) {

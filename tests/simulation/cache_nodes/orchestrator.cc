@@ -43,7 +43,7 @@ std::string Orchestrator::Run() {
     RunFor(world_.random.Between({}, pace));
   }
   const bool has_early_faults = OneIn(4);
-  if (has_early_faults && OneIn(2)) SeparateCandidates();
+  if (has_early_faults && OneIn(2)) OneIn(2) ? SeparateCandidates() : StartLateCandidates();
   if (has_early_faults && OneIn(3)) Partition(OneIn(3) ? Fault::kPartition : Fault::kOneWayCuts);
   has_early_faults ? PlayFaults() : AwaitOneGroup();
   Deploy();
@@ -237,6 +237,21 @@ void Orchestrator::SeparateCandidates() {
   std::ranges::sort(pods, {}, [](const Pod* pod) { return pod->formation().note().id; });
   world_.Fault("cut_links", pods[0]->node().name());
   world_.network.Cut(pods[0]->machine(), pods[1]->machine());
+}
+
+// Starts pods while the others are about to found a group, and cuts the links between the new pods
+// and the pod with the lowest id. A silent address makes each survey take its full time.
+void Orchestrator::StartLateCandidates() {
+  const Pod& lowest = **std::ranges::min_element(
+      fleet_.living(), {}, [](const Pod* pod) { return pod->formation().note().id; });
+  fleet_.names.stale.insert(Network::kMachinesMax - 1);
+  RunFor(world_.random.Between({}, 3 * Formation::kVoteValidity));
+  for (uint64_t n = 1 + world_.random.Uniform(2); n > 0 && fleet_.living().size() < kPodsMax; --n) {
+    const Pod& late = *fleet_.Start();
+    world_.Fault("cut_links", late.node().name());
+    world_.network.Cut(late.machine(), lowest.machine());
+  }
+  RunFor(6 * Formation::kVoteValidity);
 }
 
 void Orchestrator::EndFaults() {

@@ -35,6 +35,7 @@ class Orchestrator {
   void Inject(Fault fault);
   void Partition(Fault fault);
   void SeparateCandidates();
+  void StartLateCandidates();
   void Close(Pod& pod);
   void CloseDuringPromotion();
   void EndFaults();

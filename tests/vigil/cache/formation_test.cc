@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <utility>
@@ -32,7 +33,7 @@ sentinel::AskResult Refuses() {
   return {.answer = absl::UnavailableError(""), .no_listener = true};
 }
 
-// A Formation whose peers answer at once.
+// A Formation whose `peers` answer at once. Any other listed address never answers.
 struct Replica {
   // Returns the actions other than probes and log lines, as words.
   std::string Pass(double seconds) {
@@ -71,7 +72,8 @@ struct Replica {
   void Execute(const Formation::Action& action, std::vector<std::string>& done) {
     if (const auto* probe = std::get_if<Formation::SendProbe>(&action)) {
       ++probes;
-      formation.OnProbed(probe->request, probe->address, peers.at(probe->address));
+      if (const auto peer = peers.find(probe->address); peer != peers.end())
+        formation.OnProbed(probe->request, probe->address, peer->second);
     } else if (const auto* next = std::get_if<Formation::ReplaceNode>(&action)) {
       done.push_back(next->founds          ? "found"
                      : next->seeds.empty() ? "start-over"
@@ -114,7 +116,9 @@ TEST(Formation, ANodeFoundsAGroupOrWarnsWhyItDoesNot) {
   } cases[] = {
       {{}, {.own = 1}, ""},
       {{{"a", Refuses()}, {"b", Refuses()}}, {.own = 1}, ""},
-      {{{"a", Says({51})}, {"b", Silent()}}, {.own = 1}, ""},
+      {{{"a", Says({.id = 51, .vote = kOwnId})}, {"b", Silent()}}, {.own = 1}, ""},
+      {{{"a", Says({.id = 51, .vote = 49})}, {"b", Silent()}}, {.own = 1}, "has 1 of 3"},
+      {{{"a", Says({51})}}, {.own = 1}, "more votes"},
       {{{"a", Silent()}, {"b", Silent()}}, {.own = 3}, "too few peers"},
       {{{"a", Says({49})}}, {.own = 1}, "waits for a"},
       {{{"a", Says({51, true})}}, {.own = 1}, "a group that has no quorum"},
@@ -133,10 +137,53 @@ TEST(Formation, ANodeFoundsAGroupOrWarnsWhyItDoesNot) {
 }
 
 TEST(Formation, ANewNodeWaitsForAFoundingThatWasDecidedWithoutIt) {
-  Replica replica{{{"a", Says({51})}}};
+  Replica replica{{{"a", Says({.id = 51, .vote = kOwnId})}}};
   EXPECT_EQ(replica.Pass(1.4), "");
+  EXPECT_EQ(replica.formation.note().vote, 0u);
   replica.peers["a"] = InLineage(7);
   EXPECT_EQ(replica.Pass(1), "join(a)");
+}
+
+TEST(Formation, ANodeVotesForAnotherCandidateOnlyAfterItsFormerVoteHasExpired) {
+  Replica replica{{{"a", Says({49})}}};
+  replica.Pass(2);
+  ASSERT_EQ(replica.formation.note().vote, 49u);
+  replica.peers["b"] = Says({48});
+  replica.Pass(1.5);
+  EXPECT_EQ(replica.formation.note().vote, 0u);
+  replica.Pass(1);
+  EXPECT_EQ(replica.formation.note().vote, 48u);
+}
+
+// Returns how many of four replicas found a group within 15 seconds. Replica 0 has the lowest id,
+// starts after `delay`, and cannot reach replica 1. A fifth address never answers, so that each
+// survey takes its full time.
+int FoundersWithALateReplica(absl::Duration delay) {
+  std::vector<Replica> replicas;
+  for (const uint64_t id : {1, 2, 3, 4}) {
+    const MonoTime start = MonoTime{1} + (id == 1 ? delay : absl::ZeroDuration());
+    replicas.push_back({.listing = {1, {"dead"}}, .now = start, .formation = {id, start}});
+  }
+  for (MonoTime now{1}; now < MonoTime{} + absl::Seconds(15); now = now + Formation::kTick) {
+    for (size_t i = 0; i < replicas.size(); ++i) {
+      for (size_t peer = 0; peer < replicas.size(); ++peer) {
+        if (peer == i || replicas[peer].now > now + Formation::kTick) continue;
+        replicas[i].listing.others.insert(std::to_string(peer));
+        if (i + peer != 1)
+          replicas[i].peers[std::to_string(peer)] = Says(replicas[peer].formation.note());
+      }
+      if (replicas[i].now != now || replicas[i].Pass(0.1) != "found") continue;
+      replicas[i].node.lineage = {7};
+      replicas[i].is_confirmed = true;
+    }
+  }
+  return std::ranges::count(
+      replicas, 1u, [](const Replica& each) { return each.formation.counters().foundings; });
+}
+
+TEST(Formation, OneGroupIsFoundedWheneverAReplicaStartsBehindACutLink) {
+  for (int ticks = 0; ticks < 80; ++ticks)
+    EXPECT_EQ(FoundersWithALateReplica(ticks * Formation::kTick), 1) << ticks;
 }
 
 TEST(Formation, ALongFullSyncIsNoReasonToStartOver) {
@@ -219,15 +266,6 @@ TEST(InnerNodeFacts, ANodeInAFullSyncFollowsAQuorum) {
   EXPECT_FALSE(InnerNodeFacts::Of(status, {}, /*reaches_quorum=*/true).follows_quorum);
   status.syncing = true;
   EXPECT_TRUE(InnerNodeFacts::Of(status, {}, /*reaches_quorum=*/true).follows_quorum);
-}
-
-TEST(PeerSurvey, ALowerIdThatOnlyAPeerHearsPreventsAFounding) {
-  for (const uint64_t heard : {4, 5}) {
-    PeerSurvey survey(5, {.own = 1, .others = {"cut:1", "peer:1"}}, {});
-    survey.OnProbed("peer:1", Says({.id = 6, .lowest_peer = heard}));
-    EXPECT_EQ(survey.ObstacleToFounding().empty(), heard == 5);
-    EXPECT_EQ(survey.LowestPeer(), 6u);
-  }
 }
 
 TEST(PeerNote, KeepsItsTextAndAllowsFurtherWords) {

@@ -41,7 +41,10 @@ InnerNodeFacts InnerNodeFacts::Of(const replication::ReplicatorStatus& status,
 }
 
 Formation::Formation(uint64_t id, MonoTime now)
-    : id_(id), ticked_at_(now), warn_at_(now + kFirstWarningAfter) {}
+    : id_(id),
+      ticked_at_(now),
+      votes_from_(now + kVoteValidity),
+      warn_at_(now + kFirstWarningAfter) {}
 
 std::vector<Formation::Action> Formation::Tick(const InnerNodeFacts& node,
                                                absl::FunctionRef<PeerListing()> list,
@@ -157,9 +160,9 @@ void Formation::OnProbed(uint64_t request, const std::string& address,
 }
 
 void Formation::Conclude(const PeerSurvey& survey, MonoTime now) {
-  const MonoTime began = *inner_.surveyed_at;
+  const bool was_elected = std::exchange(inner_.was_elected, false);
   // The answers are outdated if this process was paused meanwhile.
-  if (now - began >= kFoundingDelay) return inner_.may_found_since.reset();
+  if (now - *inner_.surveyed_at >= kVoteValidity) return Vote(0, now);
 
   const Lineage lowest = survey.LowestLineage();
   if (state_ != State::kLocal) {
@@ -178,14 +181,20 @@ void Formation::Conclude(const PeerSurvey& survey, MonoTime now) {
     return Replace({.seeds = survey.SeedsOf(lowest)}, lowest,
                    {LogSeverity::kNotice, "this node joins lineage " + ToString(lowest)});
   }
-  inner_.lowest_peer = survey.LowestPeer();
-  inner_.obstacle = survey.ObstacleToFounding();  // Rule 2.
-  if (!inner_.obstacle.empty()) return inner_.may_found_since.reset();
-  if (!inner_.may_found_since) inner_.may_found_since = began;
-  if (began - *inner_.may_found_since < kFoundingDelay) return;
+  Vote(survey.Candidate(), now);  // Rule 2.
+  inner_.obstacle = survey.ObstacleToFounding();
+  inner_.was_elected = inner_.vote == id_ && inner_.obstacle.empty();
+  // One survey may miss a peer, whose port is closed while it replaces its inner node.
+  if (!inner_.was_elected || !was_elected) return;
   ++counters_.foundings;
   Replace({.founds = true}, {},
           {LogSeverity::kNotice, "this node founds a group, because none of its peers has one"});
+}
+
+void Formation::Vote(uint64_t candidate, MonoTime now) {
+  if (inner_.vote == candidate) return;
+  if (inner_.vote != 0 && inner_.vote != id_) votes_from_ = now + kVoteValidity;
+  inner_.vote = *inner_.surveyed_at >= votes_from_ ? candidate : 0;
 }
 
 // --- Reports
@@ -197,7 +206,7 @@ PeerNote Formation::note() const {
   return {.id = id_,
           .has_group = state_ != State::kLocal,
           .lineage = invites ? inner_.lineage : Lineage{},
-          .lowest_peer = inner_.lowest_peer};
+          .vote = inner_.vote};
 }
 
 std::string Formation::WhyLocal() const {

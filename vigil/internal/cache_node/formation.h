@@ -9,7 +9,7 @@
 //
 //   From       Event                                                         To         Rule
 //   kLocal     A survey finds a group with a quorum.                         kJoining   1
-//   kLocal     Surveys have allowed a founding for kFoundingDelay.           kJoining   2
+//   kLocal     The node has a majority of the votes in two surveys in a row. kJoining   2
 //   kJoining   The node is confirmed, in its first or its last lineage.      kMember
 //   kJoining   The node is confirmed, in another lineage.                    kClearing  4
 //   kClearing  The group has acknowledged the clear, and this node has it.   kMember    4
@@ -58,9 +58,10 @@ class Formation {
  public:
   static constexpr absl::Duration kTick = absl::Milliseconds(100);
   static constexpr absl::Duration kOutageMax = absl::Seconds(10);
-  // A node that has started a moment ago may have been missed by the survey of another node. The
-  // delay is longer than that survey, so that the new node sees the resulting group.
-  static constexpr absl::Duration kFoundingDelay = absl::Milliseconds(1500);
+  // A candidate acts on a survey within this time, or not at all. So a node that withdraws its vote
+  // waits this long, and would then see a group that was founded with that vote. A node that starts
+  // waits, too, because a candidate may have counted the votes without it.
+  static constexpr absl::Duration kVoteValidity = absl::Milliseconds(1500);
 
   // Pings `address`, and calls OnProbed().
   struct SendProbe {
@@ -117,6 +118,7 @@ class Formation {
   void Arrive(const InnerNodeFacts& node);
   void BeginSurvey(const InnerNodeFacts& node, PeerListing listing, MonoTime now);
   void Conclude(const PeerSurvey& survey, MonoTime now);
+  void Vote(uint64_t candidate, MonoTime now);
   void Replace(ReplaceNode next, Lineage lineage, Log log);
   void WarnIfLocal(MonoTime now);
   bool HasQuorum() const;
@@ -139,12 +141,13 @@ class Formation {
     std::optional<PeerSurvey> survey;
     uint64_t survey_request = 0;
     std::optional<MonoTime> surveyed_at;  // The beginning of the last survey.
-    std::optional<MonoTime> may_found_since;
-    uint64_t lowest_peer = 0;
-    std::string obstacle;  // Why the last survey allowed no founding.
+    uint64_t vote = 0;
+    bool was_elected = false;  // True if the last survey allowed a founding.
+    std::string obstacle;      // Why the last survey allowed no founding.
   } inner_;
   uint64_t last_request_ = 0;
   MonoTime ticked_at_;
+  MonoTime votes_from_;  // Only a survey that begins at this time or later can lead to a new vote.
   MonoTime warn_at_;
   FormationCounters counters_;
   std::vector<Action> actions_;

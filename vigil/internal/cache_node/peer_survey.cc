@@ -15,7 +15,7 @@ constexpr char kPeerNotePrefix[] = "cache-node";
 
 std::string PeerNote::Encode() const {
   return absl::StrCat(kPeerNotePrefix, " ", id, has_group ? " 1 " : " 0 ", lineage.value, " ",
-                      lowest_peer);
+                      vote);
 }
 
 std::optional<PeerNote> PeerNote::Decode(const std::string& text) {
@@ -23,8 +23,7 @@ std::optional<PeerNote> PeerNote::Decode(const std::string& text) {
   PeerNote note;
   if (words.size() < 5 || words[0] != kPeerNotePrefix || !absl::SimpleAtoi(words[1], &note.id) ||
       !absl::SimpleAtob(words[2], &note.has_group) ||
-      !absl::SimpleAtoi(words[3], &note.lineage.value) ||
-      !absl::SimpleAtoi(words[4], &note.lowest_peer))
+      !absl::SimpleAtoi(words[3], &note.lineage.value) || !absl::SimpleAtoi(words[4], &note.vote))
     return std::nullopt;
   return note;
 }
@@ -64,9 +63,10 @@ Lineage PeerSurvey::LowestLineage() const {
   return lowest;
 }
 
-uint64_t PeerSurvey::LowestPeer() const {
-  uint64_t lowest = 0;
+uint64_t PeerSurvey::Candidate() const {
+  uint64_t lowest = own_ > 0 ? id_ : 0;
   for (const auto& [address, answer] : answers_) {
+    if (answer.note.has_group) return 0;
     if (lowest == 0 || answer.note.id < lowest) lowest = answer.note.id;
   }
   return lowest;
@@ -100,19 +100,22 @@ std::string PeerSurvey::ObstacleToFounding() const {
                         "replicas themselves, as a headless service does, and not a load balancer");
   }
   // A node counts once, so that one with many addresses cannot found a group while it is cut off.
-  std::set<uint64_t> nodes = {id_};
-  for (const auto& [address, answer] : answers_) nodes.insert(answer.note.id);
-  if (const size_t silent = awaited_.size() + failures_.size(); nodes.size() <= silent) {
+  std::set<uint64_t> voters = {id_};
+  std::set<uint64_t> others;
+  for (const auto& [address, answer] : answers_)
+    (answer.note.vote == id_ ? voters : others).insert(answer.note.id);
+  const size_t silent = awaited_.size() + failures_.size();
+  if (voters.size() + others.size() <= silent) {
     return absl::StrCat("too few peers answer to found one: ", silent, " of ",
                         own_ + answers_.size() + silent, " addresses are silent", example);
   }
   for (const auto& [address, answer] : answers_) {
     if (answer.note.has_group) return address + " is still in a group that has no quorum";
     if (answer.note.id < id_) return "it waits for " + address + " to found or join one";
-    if (answer.note.lowest_peer != 0 && answer.note.lowest_peer < id_)
-      return "it waits for a peer of " + address + " to found or join one";
   }
-  return {};
+  if (voters.size() > others.size() + silent) return {};
+  return absl::StrCat("it needs more votes to found one, and has ", voters.size(), " of ",
+                      voters.size() + others.size() + silent, example);
 }
 
 }  // namespace vigil

@@ -32,9 +32,8 @@ struct PeerNote {
   uint64_t id = 0;  // Random. It lasts as long as the CacheNode.
   bool has_group = false;
   Lineage lineage = {};  // Zero unless the group has a quorum and can be joined through this node.
-  // The lowest id that has answered the last survey of a node without a group, or zero. It keeps
-  // two nodes from both founding a group if only the link between them is cut.
-  uint64_t lowest_peer = 0;
+  // The id of the node that may found a group with this node's support, or zero.
+  uint64_t vote = 0;
 };
 
 // The result of resolving CacheNodeOptions::peers.
@@ -59,13 +58,15 @@ class PeerSurvey {
 
   // Returns the lowest lineage that has a quorum, or zero.
   Lineage LowestLineage() const;
-  // Returns the lowest id that has answered, or zero.
-  uint64_t LowestPeer() const;
+  // Returns the id that this node should vote for: the lowest one among the listed nodes that
+  // answer, including this node. Returns zero if any of them has a group.
+  uint64_t Candidate() const;
   // Maps the listed address of each node of `lineage` to the address that the node advertises.
   std::map<std::string, std::string> NodesOf(Lineage lineage) const;
   // Returns a value for Options::join.
   std::vector<std::string> SeedsOf(Lineage lineage) const;
-  // Returns why this node must not found a group (rule 2), or an empty string if it may.
+  // Returns why this node must not found a group (rule 2), or an empty string if it may. The result
+  // assumes that this node votes for Candidate().
   std::string ObstacleToFounding() const;
 
  private:
