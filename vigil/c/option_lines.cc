@@ -90,7 +90,7 @@ Allowed ParseOption(const std::string& name, const std::string& text, Options& o
     options.security.clients.push_back({text, access});
     return std::nullopt;
   }
-  if (name == "default_timeout") return "a timeout in the options of each call";
+  if (name == "default_timeout") return "nothing, because this option applies only to calls in C++";
   if (name == "members") return ParseMembers(text, options);
   if (name == "autopilot") return ParseAutopilot(text, options);
   if (name == "log_descriptor") return ParseLogDescriptor(text, options);
