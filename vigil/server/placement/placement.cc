@@ -40,6 +40,17 @@ bool HasMovedBetween(const ServerFacts& own, const ServerFacts& other, const Pro
          (master && absl::c_linear_search(master->left, other.lineage));
 }
 
+// Returns true if the replicas of the master `own` would fail over as soon as it followed `target`.
+// The sentinels would then take the master back, and undo all writes in the group of `target`. A
+// minority of the voters moves with its master to a fork instead (see FollowReplicaOf).
+bool WouldBeReplaced(const ServerFacts& own, const ServerFacts& target) {
+  const auto linked = std::ranges::count_if(own.members, [&](const NodeFacts::Member& each) {
+    return each.votes && each.name != target.name &&
+           absl::c_linear_search(own.replicas, each.address);
+  });
+  return AreForks(own, target) ? 2 * linked > own.voters() : linked > 0;
+}
+
 }  // namespace
 
 // --- Inputs
@@ -378,6 +389,11 @@ Step Placement::FollowRequest(const Turn& turn) {
       return Reject(turn,
                     "this server votes in another group; remove it there first, with vigil-cli "
                     "member remove");
+    if (own.is_master() && !shares_lineage && !node_.outranked_since &&
+        WouldBeReplaced(own, *target))
+      return Reject(turn,
+                    "this master's replicas would elect another master, and undo the change. Send "
+                    "this command to the replicas first. To import data, restore a backup instead");
     // Take a new name if this server is a clone of the target and has the same name.
     if (target->name == own.name) state_.name = settings_.new_name;
     return Join(state_.master);
