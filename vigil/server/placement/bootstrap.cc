@@ -20,11 +20,21 @@ struct Bootstrap {
     return absl::c_linear_search(settings.hints, address);
   }
 
+  // Returns true if this server was the only voter of `server`'s group, and no sentinel promotes
+  // another node. If this server joined, it would elect itself without any data.
+  bool IsOrphan(const ServerFacts& server) const {
+    const NodeFacts::Member* const self = server.Find(state.name);
+    return self && self->votes && server.voters() == 1 && !server.strict && !server.has_master() &&
+           !server.witnessed;
+  }
+
   // Returns true if `server` is in the group that this server belongs to. One remembered address is
   // not enough evidence, because an unrelated server may have that address by now.
   bool HasOurGroup(const std::string& address, const ServerFacts& server) const {
     if (!server.has_group() || server.loading) return false;
     if (address == state.master) return true;
+    // As in Redis, a master that restarts loads its dump rather than start empty.
+    if (settings.dump != Origin::kEmpty && !settings.strict && IsOrphan(server)) return false;
     // Ignore an unauthenticated server. If this server has a `replicaof`, also ignore a group that
     // replicates from a real Redis. Each vigil-server that is a replica of a Redis forms a group of
     // its own and connects to the Redis itself, so that Redis' Sentinels see every such server.
