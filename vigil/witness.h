@@ -44,6 +44,10 @@ struct WitnessOptions {
   int quorum = 1;
   // As SentinelOptions::down_after. Range: 50 ms to 1 h.
   Duration down_after = absl::Seconds(1);
+  // In the available mode, a failover that finds no node to promote is tried again after twice this
+  // time, as in Redis. Until then, a returning node that may lack writes is not promoted, so that
+  // the nodes with those writes can return, too. Range: 50 ms to 1 h.
+  Duration failover_timeout = absl::Seconds(10);
   // The secret with which the witness authenticates: one of the members' SecurityOptions::secrets
   // or, with fewer rights, the WitnessSecret() of one. A client's secret is not enough.
   std::string secret = {};
@@ -69,9 +73,9 @@ class Witness {
   // the cause, such as a wrong secret.
   virtual absl::Status health() const = 0;
 
-  // Applies the quorum, down_after, secret and tls of `options`, and adds its addresses to the
-  // known addresses. on_report is not changed. Returns the errors of Start, and kInvalidArgument if
-  // the group or the name differs.
+  // Applies the quorum, times, secret and tls of `options`, and adds its addresses to the known
+  // addresses. on_report is not changed. Returns the errors of Start, and kInvalidArgument if the
+  // group or the name differs.
   [[nodiscard]] virtual absl::Status SetOptions(const WitnessOptions& options) = 0;
 
  private:

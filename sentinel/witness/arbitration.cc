@@ -116,7 +116,11 @@ void Arbitration::Update(MonoTime now) {
       master != nullptr && witness_votes_.GiveUp(master->view->id) ? master->view->epoch : Epoch{};
   if (std::exchange(given_up_, given_up) != given_up) given_up_at_ = now;
 
-  if (own().role == Role::kMaster && std::exchange(notified_watched_, own().epoch) != own().epoch)
+  // A master that has restarted empty is pinged too, but its replicas must not get votes. Witnesses
+  // that start later would take those votes as a sign that the group has been accepted.
+  const auto supports = [&](const WitnessVote& each) { return each.supported == options_.id; };
+  if (own().role == Role::kMaster && witness_votes_.Any(supports) &&
+      std::exchange(notified_watched_, own().epoch) != own().epoch)
     outbox_.Add(DrainMember{{replication::DrainRequest::Kind::kWatched, own().epoch}});
 }
 

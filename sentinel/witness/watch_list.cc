@@ -34,16 +34,16 @@ bool WatchList::IsBetterGroup(const std::string& address, MonoTime now) const {
   const Watched& first = nodes_.at(options_.join.front());
   const replication::Configuration& theirs = node.view->configuration;
   if (theirs.version == 0) return false;
+  // A server's replicas get their votes only once a witness supports their master. So a group that
+  // has always had a single voter may be that of a master that has just restarted empty.
+  const bool is_established = theirs.size() > 1 || theirs.recovery;
   if (!group_.lineage) {
-    // A node that is alone in its group may be a master that has restarted empty. Give the other
-    // addresses time to answer first, because they may have the data.
+    // Give the other addresses time to answer first, because they may have the data.
     const auto may_yet_answer = [&](const auto& each) {
       return !each.second.view &&
              now - each.second.detector.quiet_since() < std::max(kGrace, options_.down_after);
     };
-    if (theirs.everybody().size() == 1 && !theirs.recovery &&
-        std::ranges::any_of(nodes_, may_yet_answer))
-      return false;
+    if (!is_established && std::ranges::any_of(nodes_, may_yet_answer)) return false;
     // No group is watched yet. Choose this node's group if it contains the first address of
     // Options::join, or if that address is down or has long answered without a group. The wait is
     // needed because a server without data looks for others before it founds a group.
@@ -52,6 +52,9 @@ bool WatchList::IsBetterGroup(const std::string& address, MonoTime now) const {
            std::ranges::count(theirs.everybody(), options_.join.front(), &Member::address) > 0;
   }
   const bool is_strict = configuration().Is(replication::Mode::kStrict);
+  // As in Redis, the first address decides. The watched group may be that of an old server that
+  // merely answered sooner.
+  if (&node == &first && is_established && !has_seen_master_ && !is_strict) return true;
   const bool all_have_left =
       std::ranges::none_of(nodes_, [](const auto& each) { return each.second.ours; });
   // Give up a silent group only if it is not in the strict failover mode. A strict group is waited
@@ -60,8 +63,15 @@ bool WatchList::IsBetterGroup(const std::string& address, MonoTime now) const {
   return (&node == &first || node.expected == node.view->name) && (all_have_left || is_gone);
 }
 
-// True if every voter of the group has discarded its data, and answers with a new identity.
-bool WatchList::IsDeserted() const {
+// True if every voter of the group has discarded its data, and answers with a new identity, and no
+// replica that is up has a copy of those data.
+bool WatchList::IsDeserted(MonoTime now) const {
+  const auto has_copy = [&](const auto& each) {
+    const Watched& node = each.second;
+    return node.ours && node.IsUp(now) &&
+           node.view->configuration.recovery == configuration().recovery;
+  };
+  if (std::ranges::any_of(nodes_, has_copy)) return false;
   return std::ranges::all_of(configuration().members, [&](const Member& voter) {
     const auto node = nodes_.find(voter.address);
     return node != nodes_.end() && node->second.view && node->second.view->name == voter.name &&
@@ -100,7 +110,7 @@ bool WatchList::OnAnswer(const std::string& address, MonoTime now) {
   // then goes back to the group as it was before the takeover.
   const bool changes = node.ours ? view.configuration.version > 0 &&
                                        view.configuration.recovery < configuration().recovery &&
-                                       IsDeserted()
+                                       IsDeserted(now)
                                  : IsBetterGroup(address, now);
   if (changes) {
     // A new name alone may mean a recreated container. If the node also has peers at unknown
@@ -119,6 +129,7 @@ bool WatchList::OnAnswer(const std::string& address, MonoTime now) {
   }
   if (!node.ours) return false;
   group_heard_at_ = now;
+  has_seen_master_ |= view.role == replication::Role::kMaster;
   const bool newest = changes || std::tie(view.configuration.recovery, view.position) >=
                                      std::tie(configuration().recovery, group_.position);
   if (newest && view.configuration.version > 0) group_ = view;

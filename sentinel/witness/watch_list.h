@@ -23,7 +23,8 @@ struct Watched {
   MonoTime due;         // The time of the next ping.
   MonoTime current_at;  // When the node was last master, or following a master.
   MonoTime sent_at{INT64_MIN};
-  uint64_t answered = 0;  // The newest ping round that the node has answered.
+  MonoTime up_since = {};  // When the node first answered after it had been down.
+  uint64_t answered = 0;   // The newest ping round that the node has answered.
   std::optional<replication::MemberView> view = {};
   replication::Member recorded = {};  // The node that the group last had at this address.
   // The name of the group's node at this address, or nullopt if the witness knows only the address.
@@ -61,13 +62,14 @@ class WatchList {
  private:
   bool IsOurs(const replication::MemberView& view) const;
   bool IsBetterGroup(const std::string& address, MonoTime now) const;
-  bool IsDeserted() const;
+  bool IsDeserted(MonoTime now) const;
   void Forget(MonoTime now);
 
   const Options& options_;
   std::map<std::string, Watched> nodes_;
   replication::MemberView group_;
   MonoTime group_heard_at_;
+  bool has_seen_master_ = false;  // True once a node of a watched group has answered as master.
 };
 
 }  // namespace vigil::sentinel

@@ -60,6 +60,7 @@ std::vector<Ask> WitnessCore::Step(const Event& event, MonoTime now) {
 void WitnessCore::Handle(const Answered& answered) {
   if (!list_.nodes().contains(answered.from)) return;
   Watched& node = list_.nodes().at(answered.from);
+  if (!node.IsUp(now_)) node.up_since = now_;
   node.detector.Answered(now_);
   if (answered.round < node.answered) return;
   const Pong& pong = std::get<Pong>(answered.answer);
@@ -95,6 +96,7 @@ void WitnessCore::Handle(const AskFailed& failed) {
 
 void WitnessCore::Handle(const OptionsChanged& changed) {
   options_.down_after = changed.options.down_after;
+  options_.failover_timeout = changed.options.failover_timeout;
   witness_vote_.quorum = changed.options.quorum;
   witness_vote_.valid_for = options_.opinion_validity();
   for (const std::string& address : changed.options.join) list_.Add(address, now_);
@@ -106,7 +108,7 @@ void WitnessCore::Handle(const OptionsChanged& changed) {
 
 void WitnessCore::Handle(const FailoverAsked& asked) {
   if (asked.epoch != 0 && asked.epoch != last_master_.epoch.number) return;
-  witness_vote_.ousted = last_master_.id;
+  witness_vote_.ousted = last_master_.id ? last_master_.id : AbsentMaster();
   ousted_until_ = asked.deadline;
 }
 
@@ -163,23 +165,51 @@ bool WitnessCore::IsPromotable(const Watched& node) const {
           master_seen_at_ - node.current_at <= kOutdatedAfter * options_.down_after);
 }
 
+// Returns the last master if neither that node nor its address answers. If this witness has seen no
+// master, the member at the first address of Options::join counts as the last master.
+NodeId WitnessCore::AbsentMaster() const {
+  const std::string& address = last_master_.id ? last_master_.address : options_.join.front();
+  const NodeId id = last_master_.id ? last_master_.id : list_.nodes().at(address).recorded.id;
+  const auto answers = [&](const auto& each) {
+    return each.second.IsUp(now_) && (each.first == address || each.second.view->id == id);
+  };
+  return std::ranges::any_of(list_.nodes(), answers) ? NodeId{} : id;
+}
+
+// Returns when Redis' sentinels would first consider `node` for a promotion. They attempt a
+// failover down_after after the master's last answer, and then once in two failover_timeouts.
+MonoTime WitnessCore::FirstAttemptWith(const Watched& node) const {
+  const MonoTime first = master_seen_at_ + options_.down_after;
+  if (node.up_since <= first) return first;
+  return first + absl::Ceil(node.up_since - first, 2 * options_.failover_timeout);
+}
+
 NodeId WitnessCore::ChooseSuccessor() const {
-  const MemberView* best = nullptr;
+  const Watched* best = nullptr;
   Position end = last_master_.position;
   for (const auto& [address, node] : list_.nodes()) {
     if (node.ours && node.view->announced.epoch == last_master_.epoch)
       end = std::max(end, node.view->announced);
     // Wait for a node that has not answered yet, because it may be the master.
-    if (!node.view && !node.detector.Down(now_) && !last_master_.id) return {};
+    if (!node.view && !node.detector.Down(now_) && !last_master_.id && !witness_vote_.ousted)
+      return {};
     if (IsPromotable(node) &&
-        (best == nullptr || RankOfSuccessor(*node.view) > RankOfSuccessor(*best)))
-      best = &*node.view;
+        (best == nullptr || RankOfSuccessor(*node.view) > RankOfSuccessor(*best->view)))
+      best = &node;
   }
   if (best == nullptr) return {};
+  if (witness_vote_.ousted) return best->view->id;
   // If the best node lacks records that the last master had, support nobody for down_after. The
   // master may restart with those records in that time.
-  const bool may_return = now_ - master_seen_at_ < options_.down_after && !witness_vote_.ousted;
-  return may_return && best->position < end ? NodeId{} : best->id;
+  const bool is_behind = best->view->position < end;
+  if (is_behind && now_ - master_seen_at_ < options_.down_after) return {};
+  // A node that returns later may be the first of several that an operator starts. Its takeover
+  // would discard what the others have, so promote it no sooner than Redis would. The position of a
+  // provisional master says nothing, because that node has begun an epoch of its own.
+  const bool may_lack_writes = is_behind || !last_master_.id || IsProvisional(*best->view);
+  const bool waits = list_.configuration().Is(replication::Mode::kAvailable) && may_lack_writes &&
+                     AbsentMaster() && now_ < FirstAttemptWith(*best);
+  return waits ? NodeId{} : best->view->id;
 }
 
 void WitnessCore::Judge() {

@@ -21,8 +21,8 @@ namespace vigil::sentinel {
 
 class WitnessCore {
  public:
-  // Uses only the options group, name, id, join, down_after, fast_fail and quorum. Here `quorum` is
-  // how many witnesses must agree. REQUIRES: join is not empty.
+  // Uses only the options group, name, id, join, down_after, failover_timeout, fast_fail and
+  // quorum. Here `quorum` is how many witnesses must agree. REQUIRES: join is not empty.
   WitnessCore(const Options& options, MonoTime now);
   WitnessCore(const WitnessCore&) = delete;
   WitnessCore& operator=(const WitnessCore&) = delete;
@@ -47,6 +47,8 @@ class WitnessCore {
   bool IsMaster(const Watched& node) const;
   bool IsPromotable(const Watched& node) const;
   const Watched* ChooseMaster() const;
+  NodeId AbsentMaster() const;
+  MonoTime FirstAttemptWith(const Watched& node) const;
   NodeId ChooseSuccessor() const;
   void Judge();
   void PingSoon(Watched& node);

@@ -1093,6 +1093,25 @@ class Passwords(Test):
             self.await_withdrawal(servers, old)
         self.assertEqual([each.redis.dbsize() for each in servers], [9] * 3)
 
+    def test_a_sentinel_names_a_new_master_that_has_dropped_the_old_masters_password(self):
+        *replicas, master = self.voters("old")
+        # The sentinel must not need to wait for this time.
+        sentinel = self.sentinel(master, "sentinel auth-pass m old",
+                                 "sentinel down-after-milliseconds m 3600000").start()
+        until(lambda: [each["runid"] != "" for each in sentinel.redis.sentinel_slaves("m")]
+              == [True] * 2)
+        for server in master, *replicas:
+            server.redis.execute_command("ACL", "SETUSER", "default", ">new")
+            server.redis.config_set("masterauth", "new")
+            self.log_in(server, "new")
+        sentinel.redis.sentinel_set("m", "auth-pass", "new")
+        for server in replicas:
+            server.redis.execute_command("ACL", "SETUSER", "default", "<old")
+        for server in replicas:
+            until(lambda: "shared secret" in cli(server, "status", password="old").stderr)
+        master.stop()
+        until(lambda: sentinel.redis.sentinel_get_master_addr_by_name("m")[1] != master.port)
+
     def test_a_password_is_set_changed_and_removed_by_command(self):
         self.change_one_by_one(self.by_command)
 

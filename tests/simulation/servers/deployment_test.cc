@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "absl/strings/match.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/simulation/servers/site.h"
@@ -112,16 +113,39 @@ class Deployment : public testing::TestWithParam<int>, private Seed, protected S
     Run(1);
     ASSERT_TRUE(a().Set("new"));
   }
-  // REPLICAOF NO ONE to `master` and REPLICAOF to the others, in any order.
+  // REPLICAOF NO ONE to `master` and REPLICAOF to the others, in any order. A master that asks for
+  // its replicas to be moved first gets the command again at the end.
   void Operate(Server& master) {
-    const uint64_t first = world_.random.Uniform(3);
-    for (size_t i = 0; i < 3; ++i) {
-      Server& server = servers_[(first + i) % 3];
-      while (!HasFailure() &&
-             absl::IsUnavailable(server.ReplicaOf(&server == &master ? "" : master.address())))
-        Run(0.1);
+    std::vector<Server*> turns = all();
+    std::rotate(turns.begin(), turns.begin() + static_cast<int>(world_.random.Uniform(3)),
+                turns.end());
+    for (size_t i = 0; i < turns.size(); ++i) {
+      Server* const server = turns[i];
+      const std::string target = server == &master ? "" : master.address();
+      absl::Status done;
+      while (!HasFailure() && absl::IsUnavailable(done = server->ReplicaOf(target))) Run(0.1);
+      if (i < 3 && absl::StrContains(done.message(), "replicas first")) turns.push_back(server);
       RunUpTo(1);
     }
+  }
+  // The server `stale` misses the key "new". All stop, and `stale` restarts long before the others.
+  void RestartTheStaleServerFirst(Server& stale) {
+    // As in Redis, a server whose file still named the former master would follow that server.
+    for (Server* server : all()) server->rewrites = true;
+    Deploy();
+    stale.Kill();
+    ASSERT_TRUE(BecomesOneGroup() && Master()->Set("new"));
+    Run(2);
+    const std::string master = Master()->address();
+    for (Server* server : all()) server->Kill();
+    if (GetParam() % 2 == 1) {
+      for (VirtualWitness& sentinel : sentinels_) sentinel.RestartWith({master, "a", "b", "c"});
+    }
+    Run(14);
+    stale.Start();
+    Run(20);
+    StartAll();
+    EXPECT_TRUE(BecomesOneGroupWith("new"));
   }
 };
 
@@ -493,6 +517,80 @@ TEST_P(Deployment, AnOutdatedReplicaIsPromotedOnlyAfterARestartAsInRedis) {
   EXPECT_TRUE(BecomesOneGroupWith("old"));
 }
 
+TEST_P(Deployment, AStaleReplicaThatRestartsFirstWaitsForTheNextFailoverAttempt) {
+  RestartTheStaleServerFirst(c());
+}
+
+TEST_P(Deployment, AFormerMasterThatRestartsFirstWaitsForTheNextFailoverAttempt) {
+  RestartTheStaleServerFirst(a());
+}
+
+TEST_P(Deployment, AStaleReplicaIsPromotedIfNoOtherServerReturns) {
+  Deploy();
+  c().Kill();
+  ASSERT_TRUE(a().Set("new"));
+  Run(2);
+  a().Kill(), b().Kill();
+  if (Toss()) std::ranges::for_each(sentinels_, [](auto& each) { each.RestartWith({"a", "c"}); });
+  Run(14);
+  c().Start();
+  const bool is_forced = GetParam() % 2 == 1;
+  Run(is_forced ? 2 : 22);
+  if (is_forced) sentinels_[0].ForceFailover();
+  Run(8);
+  EXPECT_TRUE(c().Set("alone"));
+}
+
+TEST_P(Deployment, AMasterWhoseVotersWouldReplaceItRefusesToFollowAForeignServer) {
+  Deploy();
+  EXPECT_THAT(a().ReplicaOf("d").ToString(), testing::HasSubstr("replicas first"));
+  Run(1);
+  ASSERT_TRUE(a().ReplicaOf("").ok() && a().Set("new"));
+  EXPECT_TRUE(BecomesOneGroupWith("new") && AllHave("old"));
+}
+
+TEST_P(Deployment, AReplicaTakesOverFromASoleVoterThatIsWipedAfterItsTakeover) {
+  Deploy();
+  a().Kill();
+  Run(3);
+  Server& master = *Master();
+  Server& replica = &master == &b() ? c() : b();
+  replica.Kill();
+  Run(15);
+  ASSERT_TRUE(master.Set("new"));
+  replica.Start();
+  Run(0.9);  // It catches up, but gets no vote yet.
+  ASSERT_TRUE(replica.Has("new") && !replica.facts().votes);
+  master.Wipe();
+  Run(1);
+  a().Start(), master.Start();
+  EXPECT_TRUE(BecomesOneGroupWith("new"));
+}
+
+TEST_P(Deployment, StartingSentinelsPreferTheGroupOfTheirMasterToAnOldServerThatAnswersSooner) {
+  Deploy();
+  c().Kill(), a().Wipe(), b().Wipe();
+  a().Start(), b().Start();
+  ASSERT_TRUE(BecomesOneGroup() && a().Set("new"));
+  Run(3);
+  a().Kill(), b().Kill(), c().Start();
+  for (VirtualWitness& sentinel : sentinels_) sentinel.RestartWith({"a", "b", "c"});
+  Run(2);
+  StartAll();
+  EXPECT_TRUE(BecomesOneGroupWith("new"));
+}
+
+TEST_P(Deployment, StartingSentinelsPreferTheLastCopyToTwoEmptiedServers) {
+  Deploy();
+  c().Kill(), a().Wipe(), b().Wipe();
+  for (VirtualWitness& sentinel : sentinels_) sentinel.RestartWith({"a", "b", "c"});
+  a().Start(), b().Start();
+  Run(4);
+  ASSERT_TRUE(a().Set("new"));
+  c().Start();
+  EXPECT_TRUE(BecomesOneGroupWith("old"));
+}
+
 TEST_P(Deployment, AGroupThatHasDeletedAllItsKeysStillOutranksAWipedMaster) {
   stranger().Start();
   StartAll();
@@ -552,6 +650,16 @@ TEST_P(Caches, AMasterThatRestartsWithTheSentinelsYieldsToItsReplicas) {
   for (int i = 0; i < 100 && !a().Set("new"); ++i) Run(0.01);
   for (VirtualWitness& sentinel : sentinels_) sentinel.RestartWith({"a", "b", "c"});
   EXPECT_TRUE(BecomesOneGroupWith("old"));
+}
+
+TEST_P(Caches, WithoutSentinelsARestartedMasterThatFindsItsReplicasLoadsItsDump) {
+  a().hints = {"a", "b", "c"};
+  Deploy(/*watched=*/false);
+  a().Kill();
+  a().GiveDump("saved", GetParam() % 2 == 0 ? Origin::kOwnDump : Origin::kBackup);
+  Run(1);
+  a().Start();
+  EXPECT_TRUE(BecomesOneGroupWith("saved"));
 }
 
 TEST_P(Caches, FailOverByHand) {

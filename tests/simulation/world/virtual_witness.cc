@@ -16,7 +16,8 @@ void VirtualWitness::RestartWith(std::vector<std::string> addresses) {
                                   .id = NodeId{static_cast<uint64_t>(machine_)},
                                   .join = std::move(addresses),
                                   .quorum = world_.profile.witnesses / 2 + 1,
-                                  .down_after = world_.profile.down_after},
+                                  .down_after = world_.profile.down_after,
+                                  .failover_timeout = world_.profile.down_after},
                 world_.scheduler.now());
   Step(sentinel::TimePassed{});
 }

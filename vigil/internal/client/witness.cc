@@ -24,7 +24,8 @@ sentinel::Options CoreOptionsOf(const WitnessOptions& options) {
           .id = id,
           .join = options.addresses,
           .quorum = options.quorum,
-          .down_after = options.down_after};
+          .down_after = options.down_after,
+          .failover_timeout = options.failover_timeout};
 }
 
 absl::StatusOr<replication::Security> SecurityOfWitness(const WitnessOptions& options) {

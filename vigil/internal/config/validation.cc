@@ -303,6 +303,8 @@ absl::Status ValidateWitness(const WitnessOptions& options) {
   check.Range(OptionRow("quorum", options.quorum).In(1, 16));
   check.Range(
       OptionRow("down_after", options.down_after).In(absl::Milliseconds(50), absl::Hours(1)));
+  check.Range(OptionRow("failover_timeout", options.failover_timeout)
+                  .In(absl::Milliseconds(50), absl::Hours(1)));
   return check.status();
 }
 

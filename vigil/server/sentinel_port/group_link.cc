@@ -35,7 +35,7 @@ void GroupLink::Reset() {
 
 absl::Status GroupLink::UpdateWitness(const WitnessOptions& options) {
   const auto changeable = [](const WitnessOptions& of) {
-    return std::tie(of.addresses, of.quorum, of.down_after, of.secret);
+    return std::tie(of.addresses, of.quorum, of.down_after, of.failover_timeout, of.secret);
   };
   if (options.group != witness_options_.group) Reset();
   if (const std::shared_ptr<Witness> running = witness())

@@ -31,6 +31,15 @@ bool AreItsTwoPorts(const ServerInfo& info, int one, int other) {
   return one != other && ((one == plain && other == tls) || (one == tls && other == plain));
 }
 
+// Returns the server from which to learn the group's secret. While the witness names no master, that
+// is a server that calls itself master, because the witness may only lack that server's secret.
+Endpoint SourceOfSecret(const MasterView& seen) {
+  for (const auto& [name, server] : seen.servers()) {
+    if (!seen.master() && server.info.is_master()) return server.address;
+  }
+  return seen.last_master();
+}
+
 }  // namespace
 
 MasterMonitor::MasterMonitor(const MonitorConfig& config, const Owner& owner)
@@ -175,7 +184,7 @@ void MasterMonitor::Round() {
     if (server.down) own_.connections.erase(server.address.ToString());
     if (!server.down && !stopping_) Ask(name, server.address, seen.config());
   }
-  if (const auto master = own_.connections.find(seen.last_master().ToString());
+  if (const auto master = own_.connections.find(SourceOfSecret(Snapshot()).ToString());
       master != own_.connections.end()) {
     // Ask the master for the group's current secret. This works after a password change too,
     // because an open connection stays authenticated, as in Redis.
@@ -264,6 +273,7 @@ void MasterMonitor::Link(const MasterView& seen) {
                          .addresses = seen.Seeds(),
                          .quorum = seen.quorum(),
                          .down_after = *TimesOf(seen.config()).down_after,
+                         .failover_timeout = *TimesOf(seen.config()).failover_timeout,
                          .secret = own_.secret,
                          .tls = ClientOf({.tls = owner_.tls}).tls,
                          .name = owner_.id};
