@@ -36,7 +36,12 @@ bool WatchList::IsBetterGroup(const std::string& address, MonoTime now) const {
   if (theirs.version == 0) return false;
   // A server's replicas get their votes only once a witness supports their master. So a group that
   // has always had a single voter may be that of a master that has just restarted empty.
-  const bool is_established = theirs.size() > 1 || theirs.recovery;
+  const auto was_accepted = [](const replication::Configuration& group) {
+    return group.size() > 1 || group.recovery;
+  };
+  const bool is_established = was_accepted(theirs);
+  const bool has_first =
+      std::ranges::count(theirs.everybody(), options_.join.front(), &Member::address) > 0;
   if (!group_.lineage) {
     // Give the other addresses time to answer first, because they may have the data.
     const auto may_yet_answer = [&](const auto& each) {
@@ -48,13 +53,16 @@ bool WatchList::IsBetterGroup(const std::string& address, MonoTime now) const {
     // Options::join, or if that address is down or has long answered without a group. The wait is
     // needed because a server without data looks for others before it founds a group.
     const bool is_no_group = first.answered > 0 && now - first.current_at > 2 * kGrace;
-    return &node == &first || is_no_group || first.detector.Down(now) ||
-           std::ranges::count(theirs.everybody(), options_.join.front(), &Member::address) > 0;
+    return &node == &first || is_no_group || first.detector.Down(now) || has_first;
   }
   const bool is_strict = configuration().Is(replication::Mode::kStrict);
   // As in Redis, the first address decides. The watched group may be that of an old server that
   // merely answered sooner.
   if (&node == &first && is_established && !has_seen_master_ && !is_strict) return true;
+  // An empty master must not win merely because it was the first to answer in one round of pings.
+  if (now < chosen_at_ + options_.ping_period() / 2 && !was_accepted(configuration()) &&
+      is_established && has_first && !is_strict)
+    return true;
   const bool all_have_left =
       std::ranges::none_of(nodes_, [](const auto& each) { return each.second.ours; });
   // Give up a silent group only if it is not in the strict failover mode. A strict group is waited
@@ -113,6 +121,7 @@ bool WatchList::OnAnswer(const std::string& address, MonoTime now) {
                                        IsDeserted(now)
                                  : IsBetterGroup(address, now);
   if (changes) {
+    chosen_at_ = now;
     // A new name alone may mean a recreated container. If the node also has peers at unknown
     // addresses, its group is unrelated to the former one. Then clear the expected names, so that
     // ClaimOn() does not invite the former group's nodes to join it.

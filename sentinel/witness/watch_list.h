@@ -69,6 +69,7 @@ class WatchList {
   std::map<std::string, Watched> nodes_;
   replication::MemberView group_;
   MonoTime group_heard_at_;
+  MonoTime chosen_at_;            // When the list last switched to another group.
   bool has_seen_master_ = false;  // True once a node of a watched group has answered as master.
 };
 

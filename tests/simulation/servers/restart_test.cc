@@ -247,6 +247,11 @@ void Enumerate(uint64_t stride) {
 // The stride has no factor in common with any count of choices.
 TEST(Restarts, SampledCombinationsEndWithOneMasterOrAnExplanation) { Enumerate(307); }
 
+// The last copy answers in the round of pings in which the sentinels stop waiting for it.
+TEST(Restarts, AnEmptyMasterDoesNotWinByAnsweringFirstInOneRound) {
+  EXPECT_EQ(Restart(16317, /*traced=*/false).Ending(), kOneGroup);
+}
+
 TEST(Restarts, AllCombinationsEndWithOneMasterOrAnExplanation) { Enumerate(1); }
 
 }  // namespace
