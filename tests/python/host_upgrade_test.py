@@ -80,6 +80,9 @@ class Reload(programs.ProgramTest):
 
     def test_an_old_host_delivers_a_new_journal_and_leaves_its_file(self):
         options = dict(self.member, data_dir="data", default_ack="disk")
+        # Version 0.5 must found the group, because it cannot open a group that has begun with the new protocol.
+        Worker(self, True, **options).await_caching().end()
+        programs.kill_hosts_in(self.directory)
         new = Worker(self, False, **options).await_caching()
         until(lambda: new("cache.set_many({'deleted': 1, 'kept': 1}), cache.node.set('synced', '', timeout=60)").startswith("([],"))
         programs.pause_host_in(self.directory)
