@@ -40,7 +40,7 @@ else()
   target_sources(vigil_benchmark PRIVATE peers/redis_absent.cc)
 endif()
 
-vigil_program(engine_benchmark SOURCES rows/engine_*.cc LINK vigil_benchmark)
+vigil_program(engine_benchmark SOURCES rows/engine_*.cc LINK vigil_benchmark protobuf::libprotobuf)
 
 vigil_program(replication_benchmark
   SOURCES rows/replication_*.cc member_process.cc replicated.cc peers/grpc_echo.cc

@@ -15,6 +15,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "tests/benchmarks/harness/latency.h"
 #include "tests/benchmarks/harness/stopwatch.h"
 #include "tests/benchmarks/harness/zipf.h"
 
@@ -55,7 +56,9 @@ struct Worked {
   double per_second = 0;
   double loads_per_second = 0;  // the misses of a cache
   double cpu_seconds = 0;       // of the threads that read a cache
-  auto Fields() { return std::tie(per_second, loads_per_second, cpu_seconds); }
+  double hit_ns = 0;            // The median time of a hit. Measured only at a fixed rate.
+  double miss_ns = 0;           // The same for a miss.
+  auto Fields() { return std::tie(per_second, loads_per_second, cpu_seconds, hit_ns, miss_ns); }
 };
 
 // Calls `read` and `write` with the number of a thread, and a key.
@@ -84,17 +87,29 @@ inline Worked RunWork(const Work& work, Access read, Access write) {
 inline Worked RunCacheWork(const Work& work, absl::FunctionRef<bool(int, const std::string&)> get) {
   std::atomic<uint64_t> operations{0}, loads{0};
   std::atomic<int64_t> cpu_ns{0};
+  std::atomic<double> hit_ns{0}, miss_ns{0};  // the means of the threads' medians
   std::vector<std::jthread> threads;
   const Stopwatch watch;
   for (int thread = 0; thread < work.threads; ++thread) {
     threads.emplace_back([&, thread] {
       Zipf ranks = CacheRanks();
       uint64_t done = 0, loaded = 0;
+      Latency hits, misses;
       for (; watch.seconds() < work.seconds; ++done) {
-        if (work.rate > 0 && done % kKeysPerPage == 0)
+        const std::string key = ApplicationKey(ranks.Next());
+        if (work.rate == 0) {
+          loaded += get(thread, key);
+          continue;
+        }
+        if (done % kKeysPerPage == 0)
           absl::SleepFor(absl::Seconds(static_cast<double>(done) / work.rate - watch.seconds()));
-        loaded += get(thread, ApplicationKey(ranks.Next()));
+        const Stopwatch call;
+        const bool missed = get(thread, key);
+        (missed ? misses : hits).Add(call.ns());
+        loaded += missed;
       }
+      hit_ns += hits.QuantileNs(0.5) / work.threads;
+      miss_ns += misses.QuantileNs(0.5) / work.threads;
       timespec cpu{};
       clock_gettime(CLOCK_THREAD_CPUTIME_ID, &cpu);
       cpu_ns += absl::ToInt64Nanoseconds(absl::DurationFromTimespec(cpu));
@@ -105,7 +120,7 @@ inline Worked RunCacheWork(const Work& work, absl::FunctionRef<bool(int, const s
   threads.clear();
   const double seconds = watch.seconds();
   return {static_cast<double>(operations) / seconds, static_cast<double>(loads) / seconds,
-          static_cast<double>(cpu_ns) / 1e9};
+          static_cast<double>(cpu_ns) / 1e9, hit_ns, miss_ns};
 }
 
 }  // namespace vigil::bench

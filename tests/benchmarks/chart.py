@@ -11,8 +11,19 @@ import sys
 
 # The row, its label, its unit. For a rate more is better, for a time or a cost less.
 FIGURES = {
-    "A cache in the two processes that are not master": [
+    "A cache in the two processes that are not master, at 4,000 requests a second": [
+        ("cache_hit", "A hit", "&#181;s"),
+        ("cache_miss", "A miss", "&#181;s"),
+        ("cache_cpu", "Requests for a second of CPU", "k/s"),
+    ],
+    "The same, against a local cache in front of Redis": [
+        ("cache_hit_near", "A hit", "&#181;s"),
+        ("cache_miss_near", "A miss", "&#181;s"),
+        ("cache_cpu_near", "Requests for a second of CPU", "k/s"),
+    ],
+    "The same cache at full speed, where most loaded values are not replicated": [
         ("cache_1_thread", "1 thread, loopback", "k/s"),
+        ("cache_1_thread_near", "1 thread, against a local cache and Redis", "k/s"),
         ("cache_8_threads", "8 threads, loopback", "k/s"),
         ("cache_1_thread_1ms", "1 thread, round trip of 1 ms", "k/s"),
         ("cache_8_threads_1ms", "8 threads, round trip of 1 ms", "k/s"),

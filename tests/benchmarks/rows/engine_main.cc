@@ -6,8 +6,8 @@
 
 int main(int argc, char** argv) {
   namespace bench = vigil::bench;
-  return bench::RunSuite(
-      argc, argv,
-      {bench::GetRows, bench::SetRows, bench::DiskRows, bench::CheckpointRows, bench::MemoryRows,
-       bench::IdleRows, bench::ExpiryRows, bench::HitRatioRows, bench::RedisRows});
+  return bench::RunSuite(argc, argv,
+                         {bench::GetRows, bench::CodecRows, bench::SetRows, bench::DiskRows,
+                          bench::CheckpointRows, bench::MemoryRows, bench::IdleRows,
+                          bench::ExpiryRows, bench::HitRatioRows, bench::RedisRows});
 }

@@ -9,6 +9,7 @@
 namespace vigil::bench {
 
 std::vector<Measurement> GetRows();
+std::vector<Measurement> CodecRows();
 std::vector<Measurement> SetRows();
 std::vector<Measurement> DiskRows();
 std::vector<Measurement> CheckpointRows();

@@ -27,8 +27,9 @@ struct ApplicationRow {
   const char* name;
   const char* what;
   Work work;
-  double ratio_min = 0;  // 0: no target
-  bool near = false;     // whether each of the peer's processes has a NearCache
+  double ratio_min = 0;            // 0: no target
+  bool near = false;               // whether each of the peer's processes has a NearCache
+  double Worked::*time = nullptr;  // If set, the row reports this time instead of a rate.
 };
 
 constexpr int kProcesses = 2;
@@ -80,6 +81,10 @@ constexpr ApplicationRow kCacheRows[] = {
     {"cache_1_thread_near", kOneReader, {.cache = true}, 0, /*near=*/true},
     {"cache_cpu", kSteadyReaders, kSteadyReads, 1.5},
     {"cache_cpu_near", kSteadyReaders, kSteadyReads, 0, /*near=*/true},
+    {"cache_hit", kSteadyReaders, kSteadyReads, 0, /*near=*/false, &Worked::hit_ns},
+    {"cache_hit_near", kSteadyReaders, kSteadyReads, 0, /*near=*/true, &Worked::hit_ns},
+    {"cache_miss", kSteadyReaders, kSteadyReads, 0, /*near=*/false, &Worked::miss_ns},
+    {"cache_miss_near", kSteadyReaders, kSteadyReads, 0, /*near=*/true, &Worked::miss_ns},
 };
 constexpr ApplicationRow kDistantCacheRows[] = {
     {"cache_1_thread_1ms", kOneReader, {.cache = true}, 30},
@@ -95,6 +100,8 @@ Worked OurWork(Replicated& group, const Work& work) {
     const auto worked = group.replica(i).Answer<Worked>();
     sum.per_second += worked.per_second;
     sum.loads_per_second += worked.loads_per_second;
+    sum.hit_ns += worked.hit_ns / kProcesses;
+    sum.miss_ns += worked.miss_ns / kProcesses;
   }
   return sum;
 }
@@ -154,9 +161,14 @@ double CpuSecondsDuring(const std::vector<pid_t>& pids, absl::FunctionRef<void()
   return seconds;
 }
 
-// Returns thousands of calls for each second, or at a fixed rate for each second of processor time.
-double FigureOf(const Work& work, const Worked& worked, double cpu_seconds) {
-  return worked.per_second / 1e3 * (work.rate == 0 ? 1 : work.seconds / cpu_seconds);
+const char* UnitOf(const ApplicationRow& row) {
+  return row.time ? "us" : row.work.rate == 0 ? "k calls/s" : "k calls/CPU-s";
+}
+
+// Returns the row's figure, in UnitOf(row). `cores` is the processor time per second.
+double FigureOf(const ApplicationRow& row, const Worked& worked, double cores) {
+  if (row.time) return worked.*row.time / 1e3;
+  return worked.per_second / 1e3 / (row.work.rate == 0 ? 1 : cores);
 }
 
 void Compare(Rows rows, Replicated& group, RedisGroup& redis, const Settings& settings,
@@ -172,13 +184,13 @@ void Compare(Rows rows, Replicated& group, RedisGroup& redis, const Settings& se
       const double cpu =
           CpuSecondsDuring({getpid(), group.replica(0).pid(), group.replica(1).pid()},
                            [&] { ours = OurWork(group, work); });
-      return FigureOf(work, ours, cpu);
+      return FigureOf(row, ours, cpu / work.seconds);
     };
     // This process also runs Vigil's master, so the peer is charged only for its own threads here.
     const auto run_peer = [&] {
       const double cpu =
           CpuSecondsDuring(redis.pids(), [&] { peer = RedisWork(redis, near, work); });
-      return FigureOf(work, peer, cpu + peer.cpu_seconds);
+      return FigureOf(row, peer, (cpu + peer.cpu_seconds) / work.seconds);
     };
     const Medians rates = Alternate(settings.Choose(3, 1), run_ours, run_peer);
     Numbers numbers{.ours = rates.ours, .peer = rates.peer};
@@ -238,7 +250,7 @@ Measurement Describe(decltype(MeasureStore) measure, Rows rows, absl::Duration r
   for (const ApplicationRow& row : rows) {
     measurement.rows.push_back(
         {row.name,
-         row.work.rate == 0 ? "k calls/s" : "k calls/CPU-s",
+         UnitOf(row),
          absl::StrCat("in each of two replicas: ", row.what, network, "; peer: Redis over TCP",
                       row.near ? ", behind a near cache" : ""),
          {row.ratio_min == 0 ? Bound::kNone : Bound::kRatioAtLeast, row.ratio_min}});
