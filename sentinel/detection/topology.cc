@@ -73,6 +73,9 @@ Instance Topology::MakeInstance(const Member& member, MonoTime now) const {
 //   - The nodes in the configuration of any reachable node. After a crash, a removed member may be
 //     the only node whose log has its removal. If it were no longer pinged, this node would fall
 //     back to the older configuration, which needs that member's vote.
+//   - The nodes that have reported the chosen configuration, until this node's log has it too. That
+//     configuration may not name them. If they were dropped, this node would fall back to the older
+//     configuration, ping them again, and repeat that for each answer.
 //   - If the group has split into two sides with a master each, the other side's master. After a
 //     change of address, nobody else may know where that master is.
 std::vector<Member> Topology::ToMonitor() const {
@@ -80,10 +83,12 @@ std::vector<Member> Topology::ToMonitor() const {
   const auto add = [&](const Member& member) {
     if (std::ranges::count(all, member.name, &Member::name) == 0) all.push_back(member);
   };
+  const bool lacks_configuration = own().view && own().view->configuration != configuration_;
   for (const Instance& instance : instances_) {
     if (!instance.reachable()) continue;
     const MemberView& view = *instance.view;
-    if (IsOtherSide(view)) add({instance.name, instance.address, view.id});
+    const bool is_source = lacks_configuration && view.configuration == configuration_;
+    if (is_source || IsOtherSide(view)) add({instance.name, instance.address, view.id});
     // Skip a peer that is pinged only rarely, unless its log is ahead of this node's. Its view may
     // be old, and name nodes that were removed long ago.
     if (!Watches(instance) && !IsAhead(view, *own().view)) continue;

@@ -228,6 +228,24 @@ TEST_F(TopologyTest, DuringAReplacementBothIdentitiesOfANameCount) {
 
 // Both have taken over and moved, and the witnesses support this one. Only the other's introduction
 // can tell it that it is outranked.
+TEST(TopologyOfAReadReplica, KeepsTheSourceOfANewerConfigurationThatDoesNotNameThatSource) {
+  replication::Configuration before = Recorded({"a", "b"}), after = Recorded({"a"});
+  before.readers = after.readers = {{"r", AddressOf("r"), IdOf("r")}};
+  after.version = before.version + 1;
+  Topology topology(OptionsFor("r"), At(0));
+  const auto hears = [&](const replication::MemberView& view) {
+    topology.Learn(*topology.Find(view.name), view, At(1));
+    topology.FollowConfiguration(At(1));
+  };
+  hears(Knowing(Formed("r", {kOne, 5}), before));
+  hears(Knowing(Formed("b", {kOne, 9}), after));
+  EXPECT_NE(topology.Find("b"), nullptr);
+  hears(Knowing(Formed("r", {kOne, 6}), before));
+  EXPECT_EQ(topology.configuration(), after);
+  hears(Knowing(Formed("r", {kOne, 9}), after));
+  EXPECT_EQ(topology.Find("b"), nullptr);
+}
+
 TEST(TopologyAfterATakeover, MonitorsAnOutrankingMasterThatIsItsRival) {
   const auto alone = [](const std::string& name, const Epoch& takeover) {
     replication::MemberView view = Knowing(Master(name, takeover), Recorded({name}));
