@@ -25,13 +25,14 @@ namespace vigil::sentinel {
 
 class WitnessLoop {
  public:
-  // `on_report` is called on the scheduler's thread whenever the report changes.
+  // `on_report` is called on the scheduler's thread whenever the report changes. WitnessCore describes `outage`.
   WitnessLoop(const Options& options, Transport& transport, Scheduler& scheduler,
-              const Clock& clock, std::function<void(const WitnessReport&)> on_report)
+              const Clock& clock, std::function<void(const WitnessReport&)> on_report,
+              absl::Duration outage = absl::ZeroDuration())
       : transport_(transport),
         clock_(clock),
         on_report_(std::move(on_report)),
-        core_(options, clock.Mono()),
+        core_(options, clock.Mono(), outage),
         job_(scheduler, [this] { return Step(); }) {}
   ~WitnessLoop() { Stop(); }
 

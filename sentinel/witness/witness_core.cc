@@ -37,8 +37,12 @@ auto RankOfSuccessor(const MemberView& view) {
 
 }  // namespace
 
-WitnessCore::WitnessCore(const Options& options, MonoTime now)
-    : options_(options), master_seen_at_(now), fast_pings_until_(now), now_(now), wake_(now) {
+WitnessCore::WitnessCore(const Options& options, MonoTime now, absl::Duration outage)
+    : options_(options),
+      master_seen_at_(now + -outage),
+      fast_pings_until_(now),
+      now_(now),
+      wake_(now) {
   assert(!options.join.empty());
   Handle(OptionsChanged{options});
 }

@@ -22,8 +22,10 @@ namespace vigil::sentinel {
 class WitnessCore {
  public:
   // Uses only the options group, name, id, join, down_after, failover_timeout, fast_fail and
-  // quorum. Here `quorum` is how many witnesses must agree. REQUIRES: join is not empty.
-  WitnessCore(const Options& options, MonoTime now);
+  // quorum. Here `quorum` is how many witnesses must agree. `outage` is how long the caller has
+  // already tried in vain to reach any node. It counts as time without a master.
+  // REQUIRES: join is not empty.
+  WitnessCore(const Options& options, MonoTime now, absl::Duration outage = absl::ZeroDuration());
   WitnessCore(const WitnessCore&) = delete;
   WitnessCore& operator=(const WitnessCore&) = delete;
 

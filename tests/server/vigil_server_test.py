@@ -778,6 +778,27 @@ class WhoseDataWin(WithFiles):
         self.become_one_group(servers, "after")
         self.assertEqual(len(list(majority[1].folder.glob("*.replaced-*"))), 1)
 
+    def test_a_sentinel_that_starts_in_an_outage_does_not_promote_the_first_server_to_return(self):
+        master, other, stale = servers = [server.start() for server in self.hosts(3)]
+        sentinel = self.sentinel(master, "sentinel quorum m 1",
+                                 "sentinel down-after-milliseconds m 500").start()
+        until(lambda: all(map(votes, servers)) and len(sentinel.redis.sentinel_slaves("m")) == 2)
+        until(lambda: f" {stale.port}\n" in (sentinel.folder / "sentinel.conf").read_text())
+        for process in sentinel, stale:
+            process.stop()
+        self.become_one_group([master, other], "key")
+        for server in other, master:
+            server.stop()
+        sentinel.start().ready()
+        time.sleep(4)  # the outage, in which the sentinel tries each server
+        stale.start().ready()
+        with self.assertRaises(TimeoutError):
+            until(lambda: stale.redis.role()[0] == "master", seconds=12)
+        for server in master, other:
+            server.start()
+        self.become_one_group(servers, "after")
+        self.assertEqual([server.redis.get("key") for server in servers], ["value"] * 3)
+
     def test_a_reset_releases_a_replica_that_has_just_detached(self):
         master, _, copy = servers = [server.start() for server in self.hosts(3)]
         sentinel = self.sentinel(master, "sentinel quorum m 1").start()

@@ -307,11 +307,13 @@ absl::Status CheckCertificates(const TlsOptions& tls);
 // callback delays the callbacks of all users. Returns the errors of Witness::Start.
 absl::StatusOr<std::shared_ptr<ClientRuntime>> StartClientRuntime();
 // Like Client::Connect and Witness::Start, but on the threads of `runtime`. If `runtime` is null,
-// the client or witness starts its own threads.
+// the client or witness starts its own threads. `outage` is how long the caller has already tried
+// in vain to reach any node of the group.
 absl::StatusOr<std::unique_ptr<Client>> ConnectOn(std::shared_ptr<ClientRuntime> runtime,
                                                   const ClientOptions& options, Duration wait);
 absl::StatusOr<std::unique_ptr<Witness>> StartWitnessOn(std::shared_ptr<ClientRuntime> runtime,
-                                                        const WitnessOptions& options);
+                                                        const WitnessOptions& options,
+                                                        absl::Duration outage);
 
 }  // namespace vigil
 #pragma GCC visibility pop

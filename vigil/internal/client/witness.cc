@@ -38,14 +38,16 @@ absl::StatusOr<replication::Security> SecurityOfWitness(const WitnessOptions& op
 
 struct WitnessParts {
   WitnessParts(std::shared_ptr<ClientRuntime> on, const WitnessOptions& options,
-               replication::Security security)
+               replication::Security security, absl::Duration outage)
       : runtime(std::move(on)),
         given(options),
         credentials(std::move(security)),
-        loop(CoreOptionsOf(options), *transport, runtime->scheduler, clock,
-             [this](const WitnessReport& report) {
-               if (given.on_report) given.on_report(report);
-             }) {}
+        loop(
+            CoreOptionsOf(options), *transport, runtime->scheduler, clock,
+            [this](const WitnessReport& report) {
+              if (given.on_report) given.on_report(report);
+            },
+            outage) {}
 
   // Ends all use of gRPC.
   void Close() {
@@ -112,16 +114,17 @@ std::string WitnessSecret(const std::string& members_secret) {
 }
 
 absl::StatusOr<std::unique_ptr<Witness>> Witness::Start(const WitnessOptions& options) {
-  return StartWitnessOn(/*runtime=*/nullptr, options);
+  return StartWitnessOn(/*runtime=*/nullptr, options, /*outage=*/absl::ZeroDuration());
 }
 
 absl::StatusOr<std::unique_ptr<Witness>> StartWitnessOn(std::shared_ptr<ClientRuntime> runtime,
-                                                        const WitnessOptions& options) {
+                                                        const WitnessOptions& options,
+                                                        absl::Duration outage) {
   auto security = SecurityOfWitness(options);
   if (!security.ok()) return security.status();
   const auto on = ClientRuntime::OrNew(std::move(runtime), options.addresses);
   if (!on.ok()) return on.status();
-  auto parts = std::make_unique<WitnessParts>(*on, options, *std::move(security));
+  auto parts = std::make_unique<WitnessParts>(*on, options, *std::move(security), outage);
   if (absl::Status s = parts->loop.Start(); !s.ok()) return s;
   return std::make_unique<WitnessImpl>(std::move(parts));
 }

@@ -33,7 +33,7 @@ void GroupLink::Reset() {
   SetWitness(nullptr);
 }
 
-absl::Status GroupLink::UpdateWitness(const WitnessOptions& options) {
+absl::Status GroupLink::UpdateWitness(const WitnessOptions& options, absl::Duration outage) {
   const auto changeable = [](const WitnessOptions& of) {
     return std::tie(of.addresses, of.quorum, of.down_after, of.failover_timeout, of.secret);
   };
@@ -41,15 +41,16 @@ absl::Status GroupLink::UpdateWitness(const WitnessOptions& options) {
   if (const std::shared_ptr<Witness> running = witness())
     return changeable(options) == changeable(witness_options_) ? absl::OkStatus()
                                                                : running->SetOptions(options);
-  auto started = StartWitnessOn(runtime_, options);
+  auto started = StartWitnessOn(runtime_, options, outage);
   if (!started.ok()) return started.status();
   SetWitness(*std::move(started));
   return absl::OkStatus();
 }
 
-absl::Status GroupLink::Update(WitnessOptions options, const std::vector<std::string>& nodes) {
+absl::Status GroupLink::Update(WitnessOptions options, const std::vector<std::string>& nodes,
+                               absl::Duration outage) {
   options.on_report = listener_.on_report;
-  if (absl::Status s = UpdateWitness(options); !s.ok()) return s;
+  if (absl::Status s = UpdateWitness(options, outage); !s.ok()) return s;
   witness_options_ = options;
   if (nodes.empty() ||
       (client() && nodes == client_options_.addresses && options.secret == client_options_.secret))

@@ -35,7 +35,9 @@ class GroupLink {
   ~GroupLink() { Reset(); }
 
   // Connects, or applies changed options. `nodes` are the addresses that the witness has reported.
-  absl::Status Update(WitnessOptions options, const std::vector<std::string>& nodes);
+  // `outage` is passed to StartWitnessOn() if a witness is started.
+  absl::Status Update(WitnessOptions options, const std::vector<std::string>& nodes,
+                      absl::Duration outage);
   // Disconnects. The next Update() creates a new witness and a new client.
   void Reset();
 
@@ -44,7 +46,7 @@ class GroupLink {
   std::shared_ptr<Client> client();
 
  private:
-  absl::Status UpdateWitness(const WitnessOptions& options);
+  absl::Status UpdateWitness(const WitnessOptions& options, absl::Duration outage);
   void SetWitness(std::shared_ptr<Witness> next);
   void SetClient(std::shared_ptr<Client> next);
 

@@ -44,6 +44,7 @@ Endpoint SourceOfSecret(const MasterView& seen) {
 
 MasterMonitor::MasterMonitor(const MonitorConfig& config, const Owner& owner)
     : owner_(owner),
+      started_(SystemClock().Mono()),
       view_(config),
       link_(owner.runtime, {[this](const WitnessReport& report) { OnReport(report); },
                             [this](const Topology& topology) {
@@ -209,6 +210,7 @@ void MasterMonitor::SurveyRedis(const MonitorConfig& config) {
 // Asks a server's Redis port for its node's address, and for the group's name and secret.
 void MasterMonitor::Identify(const Endpoint& server, const MasterView& seen) {
   const MonitorConfig& config = seen.config();
+  const absl::Duration since_start = SystemClock().Mono() - started_;
   auto connection = ConnectTo(server, config);
   const auto info = connection.ok() ? connection->Info() : connection.status();
   const bool master_is_redis =
@@ -225,6 +227,7 @@ void MasterMonitor::Identify(const Endpoint& server, const MasterView& seen) {
   WarnOnce("Cannot watch " + server.ToString(), absl::IsUnavailable(info.status()) && seen.master()
                                                     ? absl::UnavailableError("it does not answer")
                                                     : info.status());
+  if (!info.ok() && own_.group.empty()) own_.outages[server.ToString()] = since_start;
   if (!info.ok()) return;
   const auto node = Endpoint::Parse(info->Text("address"));
   WithView([&](MasterView& view) {
@@ -250,6 +253,9 @@ void MasterMonitor::Identify(const Endpoint& server, const MasterView& seen) {
   if (!is_lost && server != seen.last_master() && (seen.master() || connection->has_no_password()))
     return;
   if (!LearnSecret(*connection, config)) return;
+  // The witness cannot start before a server has named the group. Tell it that this server has
+  // returned late, because the witness delays the promotion of such a server.
+  own_.outage = std::exchange(own_.outages, {})[server.ToString()];
   own_.group = info->Text("group");
   own_.password = config.auth_pass;
 }
@@ -282,7 +288,8 @@ void MasterMonitor::Link(const MasterView& seen) {
     options.secret = kPublicSecret;
   std::vector<std::string> nodes;
   for (const WitnessReport::Node& node : seen.report().nodes) nodes.push_back(node.address);
-  WarnOnce("Cannot watch " + seen.config().name, link_.Update(options, nodes));
+  WarnOnce("Cannot watch " + seen.config().name,
+           link_.Update(options, nodes, std::exchange(own_.outage, {})));
 }
 
 void MasterMonitor::Ask(const std::string& name, const Endpoint& address,

@@ -82,6 +82,7 @@ class MasterMonitor {
   }
 
   const Owner& owner_;
+  const MonoTime started_;
 
   Mutex mutex_;
   MasterView view_ ABSL_GUARDED_BY(mutex_);
@@ -95,6 +96,9 @@ class MasterMonitor {
     std::string secret;
     std::string password;  // The auth-pass with which `group` and `secret` were learnt.
     size_t turn = 0;       // The round-robin counter for choosing a missing server.
+    // Until a server has answered: for each address, how long after started_ it last failed to.
+    std::map<std::string, absl::Duration> outages;
+    absl::Duration outage;  // The outage of the server that answered first, until Link() uses it.
     std::map<std::string, ServerConnection> connections;  // Indexed by address.
     // For each node, its run ID and the timeouts that were last sent to it.
     std::map<std::string, std::string> sent_timeouts;
