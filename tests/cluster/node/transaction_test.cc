@@ -130,6 +130,7 @@ TEST(NodeTransaction, AnUnsupportedOptionFailsTheTransaction) {
               HasSubstr("in a read_only transaction"));
   EXPECT_TRUE(absl::IsNotFound(node->Get("n").status()));
   EXPECT_EQ(update({.timeout = absl::Seconds(1)}, {.timeout = absl::Seconds(1)}), "OK");
+  EXPECT_EQ(update({.timeout = Options().default_timeout}), "OK");
 }
 
 TEST(NodeTransaction, AQuorumWriteOfItsBodyIsNotOkWithoutReplicas) {

@@ -22,6 +22,7 @@ CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
       replicator_(ports.replicator),
       clock_(ports.clock),
       default_ack_(options.default_ack),
+      default_timeout_(options.default_timeout),
       presence_(ports.presence),
       port_(engine_, replicator_, ports.not_master),
       writer_(engine_, port_, ports.clock, options.writer),
@@ -32,8 +33,6 @@ CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
                                         options.max_async_operations)),
       turns_(std::make_shared<TurnWaiter>(engine_, *acks_, clock_)),
       server_(engine_, replicator_, writer_, ports.clock, options.forwarder.core.writes_max) {
-  if (absl::AbsDuration(options.default_timeout - kDefaultTimeout) > absl::Microseconds(1))
-    default_timeout_ = options.default_timeout;
   acks_->AlsoRun([turns = turns_] { return turns->Run(); });
 }
 

@@ -101,7 +101,7 @@ class CommandExecutor {
   // These methods expose the steps of Execute() to the class Transactions.
   Ack default_ack() const { return default_ack_; }
   absl::Duration Resolve(absl::Duration timeout) const {
-    return NeedsDefault(timeout) ? *default_timeout_ : timeout;
+    return internal::Resolve(timeout, default_timeout_);
   }
   Writer& writer() { return writer_; }
   // Returns the WriteMode::gate for the calling thread's next write. Returns nullopt if the write
@@ -114,10 +114,10 @@ class CommandExecutor {
 
  private:
   bool NeedsDefault(const absl::Duration& timeout) const {
-    return default_timeout_ && timeout == kDefaultTimeout;
+    return default_timeout_differs_ && timeout == kDefaultTimeout;
   }
   Command WithDefaultTimeout(Command command) const {
-    command.timeout = *default_timeout_;
+    command.timeout = default_timeout_;
     return command;
   }
   absl::Status ExecuteWithDefaultTimeout(const Command& command, Outcome& outcome);
@@ -135,8 +135,10 @@ class CommandExecutor {
   replication::Replicator& replicator_;
   const Clock& clock_;
   const Ack default_ack_;
-  // Not set if kDefaultTimeout is as long as the node's default. That saves a copy of each command.
-  std::optional<absl::Duration> default_timeout_;
+  const absl::Duration default_timeout_;
+  // False if kDefaultTimeout is as long as the node's default. That saves a copy of each command.
+  const bool default_timeout_differs_ = absl::AbsDuration(default_timeout_ - kDefaultTimeout) >
+                                        absl::Microseconds(1);
   const DataPresence& presence_;
   ReplicatorPort port_;
   Writer writer_;
