@@ -36,16 +36,6 @@ struct MemberAddress {
   std::string address;
 };
 
-// Whether a group that has lost its majority prefers its acknowledged writes or having a master.
-enum class FailoverMode {
-  // No node takes over alone, so a failover keeps every write that has reached Ack::kQuorum.
-  kStrict = 0,
-  // The group has a master as long as one node is alive, as with Redis Sentinel: witnesses
-  // (witness.h) let that node take over alone. A takeover can lose any write, so the group refuses
-  // Ack::kQuorum, kQuorumDurable and locks. Requires Options::autopilot.
-  kAvailable = 1,
-};
-
 // Options for failure detection and failover. The names follow Redis Sentinel.
 struct SentinelOptions {
   // How many sentinels must see the master down before a failover may start. A failover always

@@ -58,6 +58,18 @@ enum class MemberKind {
 // Returns "member", "joining", "leaving", "read_replica" or "newcomer".
 std::string_view ToString(MemberKind kind);
 
+// Whether a group that has lost its majority prefers its acknowledged writes or having a master.
+enum class FailoverMode {
+  // No node takes over alone, so a failover keeps every write that has reached Ack::kQuorum.
+  kStrict = 0,
+  // The group has a master as long as one node is alive, as with Redis Sentinel: witnesses
+  // (witness.h) let that node take over alone. A takeover can lose any write, so the group refuses
+  // Ack::kQuorum, kQuorumDurable and locks. Requires Options::autopilot.
+  kAvailable = 1,
+};
+// Returns "strict" or "available".
+std::string_view ToString(FailoverMode mode);
+
 // What a node publishes about itself, by name: see Options::labels.
 using Labels = std::map<std::string, std::string>;
 
@@ -561,10 +573,8 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters, FormationCoun
   uint64_t newest_protocol = 0;
   // On the master, the nodes that keep `protocol` below `newest_protocol`.
   std::vector<UpgradeHold> upgrade_holds = {};
-  // The group's mode: "strict" or "available". The available mode refuses quorum writes
-  // (FailoverMode::kAvailable). The warning is set if this node's options request the other
-  // mode.
-  std::string failover_mode = {};
+  // The group's mode. The warning is set if this node's options request the other mode.
+  FailoverMode failover_mode = FailoverMode::kStrict;
   std::string failover_mode_warning = {};
   // Says which of Options::databases, max_key_bytes and max_value_bytes the group overrules.
   std::string limits_warning = {};

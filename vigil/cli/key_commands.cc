@@ -170,7 +170,8 @@ Answer SetKey(Client& client, const Arguments& arguments) {
 Ack AckOf(Client& client, const Arguments& arguments) {
   if (arguments.ack) return *arguments.ack;
   const absl::StatusOr<NodeStatus> master = client.status();
-  return master.ok() && master->failover_mode == "available" ? Ack::kMemory : Ack::kQuorum;
+  return master.ok() && master->failover_mode == FailoverMode::kAvailable ? Ack::kMemory
+                                                                          : Ack::kQuorum;
 }
 
 Answer DeleteKeys(Client& client, const Arguments& arguments) {

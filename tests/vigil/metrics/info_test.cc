@@ -219,6 +219,7 @@ unreplicated_age_ms:7
 group_protocol:0
 newest_protocol:0
 failover_state:none
+failover_mode:strict
 
 # Forwarding
 forwarded_writes:20
@@ -315,6 +316,7 @@ epoch:3
 commit_index:118
 group_protocol:0
 newest_protocol:0
+failover_mode:strict
 master_refusal:it lost its identity
 )");
 }

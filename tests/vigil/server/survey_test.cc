@@ -107,6 +107,7 @@ Survey GroupOfTwo() {
 TEST(Survey, SaysWhetherAFailoverNeedsTheMissingSentinels) {
   Survey survey = GroupOfTwo();
   NodeStatus& a = *survey.nodes["a"];
+  a.failover_mode = FailoverMode::kAvailable;
   a.witnesses = a.witnesses_needed = 2;
   EXPECT_THAT(survey.Remarks(), IsEmpty());
   a.witnesses = 1;
@@ -125,7 +126,6 @@ TEST(Survey, SaysWhetherAFailoverNeedsTheMissingSentinels) {
 TEST(Survey, ShowsTheModeASingleCopyAndOnlySentinelsThatAreReported) {
   NodeStatus a = MasterNamed("a", "b");
   a.server.group = "shop";
-  a.failover_mode = "strict";
   EXPECT_THAT(Survey(a).Redundancy(), ElementsAre(HasSubstr("strict"), HasSubstr("only one copy")));
   a.replicas.emplace_back().linked = true;
   a.witnesses = 3;

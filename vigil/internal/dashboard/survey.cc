@@ -220,7 +220,7 @@ std::vector<std::string> Survey::Redundancy() const {
   const NodeStatus* const master = Find(topology.master);
   if (master == nullptr || master->server.group.empty()) return {};
   std::vector<std::string> lines = {
-      absl::StrCat("The group is in the ", master->failover_mode, " mode.")};
+      absl::StrCat("The group is in the ", std::string(ToString(master->failover_mode)), " mode.")};
   if (master->witnesses > 0 || master->witnesses_needed > 0) {
     lines.push_back(absl::StrCat("Sentinels that watch the master: ", master->witnesses, "."));
   }
@@ -243,7 +243,7 @@ bool Survey::FailoverLacksSentinels() const {
   const auto voters = std::ranges::count_if(topology.nodes, IsVoter);
   // In the strict mode, a group of more than two voters fails over only by a majority of its
   // members, so missing sentinels make no difference.
-  if (voters > 2 && master->failover_mode == "strict") return false;
+  if (voters > 2 && master->failover_mode == FailoverMode::kStrict) return false;
   const auto survivors = std::ranges::count_if(master->peers, [&](const PeerStatus& peer) {
     const TopologyNode* const node = topology.Find(peer.name);
     return node != nullptr && IsVoter(*node) && !peer.sdown;
@@ -263,9 +263,10 @@ std::string Survey::SentinelWarning() const {
                          : absl::StrCat("The master hears only ", master->witnesses, " of the ",
                                         master->witnesses_needed, " sentinels that must agree");
   text += FailoverLacksSentinels() ? ", so the master would not be replaced if it failed."
-          : master->failover_mode == "strict" ? ", so clients may not find the next master."
-                                              : ", so the master would be replaced if its process "
-                                                "died, but not if its machine fell silent.";
+          : master->failover_mode == FailoverMode::kStrict
+              ? ", so clients may not find the next master."
+              : ", so the master would be replaced if its process "
+                "died, but not if its machine fell silent.";
   text +=
       " Start the sentinels. If the servers have new addresses, send each sentinel `SENTINEL "
       "REMOVE`, and `SENTINEL MONITOR` with the master's address.";

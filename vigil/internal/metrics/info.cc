@@ -187,7 +187,7 @@ void Replication(const NodeStatus& s, Lines& lines) {
   lines.AddRows(s, metrics::kReplication);
   lines.AddWords("role_reason", s.role.reason);
   if (!s.failover.empty()) lines.Add("failover_state", s.failover);
-  lines.AddWords("failover_mode", s.failover_mode);
+  lines.Add("failover_mode", std::string(ToString(s.failover_mode)));
   lines.AddWords("failover_mode_warning", s.failover_mode_warning);
   lines.AddWords("limits_warning", s.limits_warning);
   lines.AddWords("alarm", s.alarm);

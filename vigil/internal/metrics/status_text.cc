@@ -50,4 +50,8 @@ std::string_view ToString(MemberKind kind) {
   return "";
 }
 
+std::string_view ToString(FailoverMode mode) {
+  return mode == FailoverMode::kStrict ? "strict" : "available";
+}
+
 }  // namespace vigil

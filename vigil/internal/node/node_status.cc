@@ -270,7 +270,7 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   to.upgrade_holds = from.upgrade_holds;
   to.repairs = parts.CountRepairs(from);
   to.retired = from.view.old_copy;
-  to.failover_mode = from.strict ? "strict" : "available";
+  to.failover_mode = from.strict ? FailoverMode::kStrict : FailoverMode::kAvailable;
   parts.policy->Report(to);
   to.dropped_log_lines = parts.callbacks.reporter.dropped_lines();
   to.callback_exceptions = parts.callbacks.executor.exceptions().caught();

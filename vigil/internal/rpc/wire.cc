@@ -134,6 +134,7 @@ class Encoder {
     Put(Seconds{seconds, static_cast<int>(absl::ToInt64Nanoseconds(from))});
   }
   void Put(Duration from) { Put(absl::Duration(from)); }
+  void Put(FailoverMode from) { Put(std::string(ToString(from))); }
   void Put(absl::Time from) { Put(from - absl::UnixEpoch()); }
   void Put(const absl::Status& from) {
     if (!from.ok()) Put(Error{from.raw_code(), std::string(from.message())});
@@ -219,6 +220,10 @@ class Decoder {
              : absl::InfiniteDuration();
   }
   void Get(Duration& to) { Get(static_cast<absl::Duration&>(to)); }
+  void Get(FailoverMode& to) {
+    const bool is_available = how_.GetString(from_, field_) == ToString(FailoverMode::kAvailable);
+    to = is_available ? FailoverMode::kAvailable : FailoverMode::kStrict;
+  }
   void Get(absl::Time& to) {
     absl::Duration since;
     Get(since);

@@ -328,7 +328,7 @@ void ClientAck(Call& call) {
   // Refuse a quorum level unless the failover mode is "strict" (a failover needs a majority). In
   // any other mode, the node would refuse each of the client's writes.
   if (const Node* const node = call.service().node();
-      node != nullptr && IsQuorum(ack) && node->status().failover_mode != "strict")
+      node != nullptr && IsQuorum(ack) && node->status().failover_mode != FailoverMode::kStrict)
     return call.reply.Error(
         "ERR this group may fail over without a majority, and lose quorum "
         "writes. Use WAIT, or put write-ack quorum into the files of all "
