@@ -58,6 +58,11 @@ if(VIGIL_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link)
 endif()
 
+# Some warnings of g++ depend on what it has inlined. They are false alarms at -O3, and each version
+# has different ones. So only the Dev build with g++ 12, which CI runs, keeps them.
+set(false_alarms
+  $<AND:$<CXX_COMPILER_ID:GNU>,$<OR:$<NOT:$<CONFIG:Dev>>,$<VERSION_GREATER_EQUAL:$<CXX_COMPILER_VERSION>,13>>>)
+
 # Warnings are errors in our code, and only in the trees that tests are built in: with more
 # optimisation a compiler sees what is not there, and nobody's build is to end for that.
 add_library(vigil_warnings INTERFACE)
@@ -66,11 +71,8 @@ target_compile_options(vigil_warnings INTERFACE
   $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>
   # GCC 12 at -O3 sees overlaps in std::string that are not there (GCC bug 105651).
   $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>
-  # These, too, depend on what it has inlined, and are false alarms at -O3. Dev keeps them.
-  $<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Dev>>>:-Wno-array-bounds>
-  $<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Dev>>>:-Wno-stringop-overflow>
-  $<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Dev>>>:-Wno-stringop-overread>
-  $<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Dev>>>:-Wno-maybe-uninitialized>
+  "$<${false_alarms}:-Wno-array-bounds;-Wno-stringop-overflow;-Wno-stringop-overread>"
+  $<${false_alarms}:-Wno-maybe-uninitialized>
   # It takes the files of a unity build for headers, in which unnamed namespaces are a mistake.
   $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>
   # Aggregates with defaults are initialised by name: what is left out is meant.
