@@ -76,6 +76,21 @@ jobs:
             build/*/Testing/Temporary/LastTest.log
             build/fuzz/found
 
+  # README's two commands, on the other system that README names.
+  debian-13:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    container:
+      image: debian:13
+      options: --privileged --init
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: ./examples/demo && ./tests/run
+
   wheel:
     if: github.ref_type == 'tag'
     strategy:
