@@ -11,7 +11,8 @@
 // The value reaches the other nodes in the background. While the master is unreachable, the node
 // keeps loaded values locally. So a Get on a node never waits for a message or fails because of the
 // group, unless once_per_group is set. A Client reads from the master. If the master does not
-// answer within a second, the client behaves like a node that is cut off.
+// answer within a second, or a shorter default_timeout, the client behaves like a node that is cut
+// off. After each pause of a second, one call waits for the master again.
 //
 // The promise: after Invalidate has returned OK, no node that is in sync serves the old value. No
 // other node serves it for longer than CacheOptions::max_staleness. The price is that a node

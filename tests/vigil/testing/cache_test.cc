@@ -335,6 +335,20 @@ TEST(CacheInAGroup, TheLastNodeAndAClientContinueAsLocalCaches) {
   EXPECT_EQ(Load(on_node, "before", "2"), "2");
 }
 
+TEST(CacheInAGroup, AClientWaitsForItsMasterNoLongerThanItsDefaultTimeout) {
+  constexpr int kClients = 5;
+  Group group(1);
+  std::vector<Client*> clients;
+  for (int i = 0; i < kClients; ++i)
+    clients.push_back(&group.Connect({.default_timeout = absl::Milliseconds(5)}));
+  group.Pause(0);
+  const absl::Time begun = absl::Now();
+  for (Client* const client : clients) EXPECT_EQ(Load(Pages(*client, "pages"), "k", "1"), "1");
+  // With a longer default_timeout, each client would wait for a second.
+  EXPECT_LT(absl::Now() - begun, absl::Seconds(kClients));
+  group.Resume(0);
+}
+
 TEST(CacheInAGroup, CloseDeliversKeptInvalidationsOrReportsThem) {
   Group group(3, InMemory([](Options& o) {
                 o.close_timeout =

@@ -31,8 +31,8 @@ class CacheBackend {
  public:
   using Observed = absl::AnyInvocable<void(std::vector<Observation>)>;
 
-  // How long a client waits for the master's answer to a lookup, as documented in cache.h. It is
-  // also the pause after a lookup that got no answer.
+  // How long a client waits at most for the master's answer to a lookup, as documented in cache.h.
+  // It is also the pause after a lookup that got no answer.
   static constexpr absl::Duration kObserveTimeout = absl::Seconds(1);
 
   virtual ~CacheBackend() = default;

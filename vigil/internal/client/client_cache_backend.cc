@@ -71,7 +71,7 @@ absl::Status ClientCacheBackend::AskOnce(absl::Span<const CacheQuery> queries,
       {},
       admin::QueryRequest{
           CopyCommand({.kind = Command::Kind::kRead, .rule = kObserveRule, .value = encoded})},
-      kObserveTimeout);
+      std::min(kObserveTimeout, parts_.default_timeout()));
   if (!reply.ok()) return reply.status();
   const auto& answer = std::get<admin::QueryReply>(*reply);
   auto answered = DecodeObservations(answer.result);

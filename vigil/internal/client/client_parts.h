@@ -60,6 +60,7 @@ class ClientParts {
   absl::StatusOr<admin::Reply> Call(const CallTarget& target, const admin::Request& request,
                                     absl::Duration timeout);
 
+  absl::Duration default_timeout() const { return timeout_; }
   ClientAsync& async() { return async_; }
   const std::shared_ptr<ClientWaits>& waits() { return waits_; }
   const std::shared_ptr<CacheService>& caches() { return caches_; }
