@@ -64,7 +64,8 @@ enum class FailoverMode {
   kStrict = 0,
   // The group has a master as long as one node is alive, as with Redis Sentinel: witnesses
   // (witness.h) let that node take over alone. A takeover can lose any write, so the group refuses
-  // Ack::kQuorum, kQuorumDurable and locks. Requires Options::autopilot.
+  // Ack::kQuorum and kQuorumDurable. So it has no locks, and a Queue or RateLimiter must name
+  // another Ack. Requires Options::autopilot.
   kAvailable = 1,
 };
 // Returns "strict" or "available".

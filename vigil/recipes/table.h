@@ -43,6 +43,8 @@ struct TableOptions {
   // renewal, and the key's next Get tries again.
   bool sliding = false;
   Ack ack = Ack::kDefault;
+  // The time-out of the writes, and of a Get with a Freshness. As in Store, other reads have none of
+  // their own: a Node never waits for them, and a Client waits for its default_timeout.
   Duration timeout = kDefaultTimeout;
   int database = 0;
 };

@@ -6,7 +6,8 @@
 namespace vigil::redis {
 namespace {
 
-constexpr std::string_view kNoLua = "this Vigil was built with VIGIL_BUILD_LUA=OFF";
+constexpr std::string_view kNoLua =
+    "this Vigil was built without Lua, which was missing or turned off by VIGIL_BUILD_LUA";
 
 }  // namespace
 
