@@ -781,7 +781,7 @@ class WhoseDataWin(WithFiles):
     def test_a_sentinel_that_starts_in_an_outage_does_not_promote_the_first_server_to_return(self):
         master, other, stale = servers = [server.start() for server in self.hosts(3)]
         sentinel = self.sentinel(master, "sentinel quorum m 1",
-                                 "sentinel down-after-milliseconds m 500").start()
+                                 "sentinel down-after-milliseconds m 2000").start()
         until(lambda: all(map(votes, servers)) and len(sentinel.redis.sentinel_slaves("m")) == 2)
         until(lambda: f" {stale.port}\n" in (sentinel.folder / "sentinel.conf").read_text())
         for process in sentinel, stale:
@@ -790,7 +790,7 @@ class WhoseDataWin(WithFiles):
         for server in other, master:
             server.stop()
         sentinel.start().ready()
-        time.sleep(4)  # the outage, in which the sentinel tries each server
+        time.sleep(2)  # The stale server just misses the first failover attempt.
         stale.start().ready()
         with self.assertRaises(TimeoutError):
             until(lambda: stale.redis.role()[0] == "master", seconds=12)

@@ -210,7 +210,6 @@ void MasterMonitor::SurveyRedis(const MonitorConfig& config) {
 // Asks a server's Redis port for its node's address, and for the group's name and secret.
 void MasterMonitor::Identify(const Endpoint& server, const MasterView& seen) {
   const MonitorConfig& config = seen.config();
-  const absl::Duration since_start = SystemClock().Mono() - started_;
   auto connection = ConnectTo(server, config);
   const auto info = connection.ok() ? connection->Info() : connection.status();
   const bool master_is_redis =
@@ -227,7 +226,7 @@ void MasterMonitor::Identify(const Endpoint& server, const MasterView& seen) {
   WarnOnce("Cannot watch " + server.ToString(), absl::IsUnavailable(info.status()) && seen.master()
                                                     ? absl::UnavailableError("it does not answer")
                                                     : info.status());
-  if (!info.ok() && own_.group.empty()) own_.outages[server.ToString()] = since_start;
+  if (!info.ok() && own_.group.empty()) own_.unreached.insert(server.ToString());
   if (!info.ok()) return;
   const auto node = Endpoint::Parse(info->Text("address"));
   WithView([&](MasterView& view) {
@@ -255,9 +254,19 @@ void MasterMonitor::Identify(const Endpoint& server, const MasterView& seen) {
   if (!LearnSecret(*connection, config)) return;
   // The witness cannot start before a server has named the group. Tell it that this server has
   // returned late, because the witness delays the promotion of such a server.
-  own_.outage = std::exchange(own_.outages, {})[server.ToString()];
+  if (own_.group.empty()) own_.outage = OutageOf(server, *info);
   own_.group = info->Text("group");
   own_.password = config.auth_pass;
+}
+
+// Returns how long after this monitor's start `server` returned, given its first answer. The rounds
+// try a server only now and then, so the result is the latest possible time. An earlier time could
+// let an outdated server count as on time.
+absl::Duration MasterMonitor::OutageOf(const Endpoint& server, const ServerInfo& info) const {
+  const absl::Duration since_start = SystemClock().Mono() - started_;
+  if (own_.unreached.contains(server.ToString())) return since_start;
+  const absl::Duration uptime = absl::Seconds(info.Number("uptime_in_seconds"));
+  return std::max(since_start - uptime, absl::ZeroDuration());
 }
 
 bool MasterMonitor::LearnSecret(ServerConnection& server, const MonitorConfig& config) {

@@ -16,6 +16,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "absl/functional/function_ref.h"
@@ -70,6 +71,7 @@ class MasterMonitor {
                                              const MonitorConfig& config) const;
   bool Answers(const Endpoint& server, const MonitorConfig& config) const;
   void Identify(const Endpoint& server, const MasterView& seen);
+  absl::Duration OutageOf(const Endpoint& server, const ServerInfo& info) const;
   // Asks `server` for the group's secret. Returns false if the connection is broken.
   bool LearnSecret(ServerConnection& server, const MonitorConfig& config);
   void Link(const MasterView& seen);
@@ -94,10 +96,9 @@ class MasterMonitor {
   struct {              // Used only by job_.
     std::string group;  // Empty until a server has answered.
     std::string secret;
-    std::string password;  // The auth-pass with which `group` and `secret` were learnt.
-    size_t turn = 0;       // The round-robin counter for choosing a missing server.
-    // Until a server has answered: for each address, how long after started_ it last failed to.
-    std::map<std::string, absl::Duration> outages;
+    std::string password;             // The auth-pass with which `group` and `secret` were learnt.
+    size_t turn = 0;                  // The round-robin counter for choosing a missing server.
+    std::set<std::string> unreached;  // The addresses that failed while `group` was empty.
     absl::Duration outage;  // The outage of the server that answered first, until Link() uses it.
     std::map<std::string, ServerConnection> connections;  // Indexed by address.
     // For each node, its run ID and the timeouts that were last sent to it.
