@@ -138,11 +138,14 @@ class Deployment : public testing::TestWithParam<int>, private Seed, protected S
     Run(2);
     const std::string master = Master()->address();
     for (Server* server : all()) server->Kill();
-    if (GetParam() % 2 == 1) {
-      for (VirtualWitness& sentinel : sentinels_) sentinel.RestartWith({master, "a", "b", "c"});
-    }
     Run(14);
     stale.Start();
+    // A sentinel that restarts in the outage starts its witness when the first server answers.
+    if (GetParam() % 2 == 1) {
+      for (VirtualWitness& sentinel : sentinels_) {
+        sentinel.RestartWith({master, "a", "b", "c"}, /*outage=*/absl::Seconds(14));
+      }
+    }
     Run(20);
     StartAll();
     EXPECT_TRUE(BecomesOneGroupWith("new"));

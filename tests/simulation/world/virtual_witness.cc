@@ -9,7 +9,7 @@ void VirtualWitness::Restart() {
   RestartWith({world_.network.AddressOf(0), world_.network.AddressOf(1)});
 }
 
-void VirtualWitness::RestartWith(std::vector<std::string> addresses) {
+void VirtualWitness::RestartWith(std::vector<std::string> addresses, absl::Duration outage) {
   ++starts_;
   core_.emplace(sentinel::Options{.group = "g",
                                   .name = sentinel::kWitnessPrefix,
@@ -18,7 +18,7 @@ void VirtualWitness::RestartWith(std::vector<std::string> addresses) {
                                   .quorum = world_.profile.witnesses / 2 + 1,
                                   .down_after = world_.profile.down_after,
                                   .failover_timeout = world_.profile.down_after},
-                world_.scheduler.now());
+                world_.scheduler.now(), outage);
   Step(sentinel::TimePassed{});
 }
 

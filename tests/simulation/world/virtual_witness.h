@@ -19,8 +19,9 @@ class VirtualWitness {
       : world_(world), calls_(calls), machine_(20 + number) {}
 
   void Restart();
-  // `addresses`: of the nodes that its file names, the master first.
-  void RestartWith(std::vector<std::string> addresses);
+  // `addresses`: of the nodes that its file names, the master first. WitnessCore describes
+  // `outage`.
+  void RestartWith(std::vector<std::string> addresses, absl::Duration outage = {});
   void InjectFault();
   void ForceFailover();
   void Lose(int machine) { world_.network.Cut(machine_, machine); }
