@@ -66,7 +66,7 @@ target_compile_definitions(operator_test PRIVATE
 if(VIGIL_BUILD_EXAMPLES AND NOT VIGIL_SANITIZE)
   vigil_program(fleet_client SOURCES fleet/client_main.cc LINK vigil::vigil)
   function(fleet_test name label suite)
-    add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/fleet/fleet_test.py
+    add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/tests/cluster/fleet/fleet_test.py
       $<TARGET_FILE_DIR:hello>/web_service $<TARGET_FILE:vigil-cli> $<TARGET_FILE:fleet_client> ${suite})
     set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT 900 SKIP_RETURN_CODE 77)
     add_dependencies(${label}_tests fleet_client vigil-cli)

@@ -1,4 +1,4 @@
-"""Django workers of release 0.5 and of this build replace each other, as in a reload.
+"""Django workers of release 0.6 and of this build replace each other, as in a reload.
 
     host_upgrade_test.py LIBRARY OLD_FOLDER
 
@@ -8,7 +8,6 @@ OLD_FOLDER is a result of tests/server/upgrade/build_old_version.
 import contextlib
 import os
 import pathlib
-import socket
 import sys
 import unittest
 
@@ -53,7 +52,7 @@ class Reload(programs.ProgramTest):
             return [os.readlink(f"/proc/{host}/exe").startswith(OLD) for host in programs.hosts_in(self.directory)] == [is_old]
 
     def test_the_data_stay_through_an_upgrade_and_back(self):
-        worker = Worker(self, True, **self.member, data_dir="data", revision=7).await_caching()
+        worker = Worker(self, True, **self.member, data_dir="data").await_caching()
         worker("cache.set('k', 'v'), cache.node.set('session', 's')")
         for is_old, memory in (False, "64mb"), (True, "32mb"):
             former, worker = worker, Worker(self, is_old, **self.member, data_dir="data", max_memory=memory).await_caching()
@@ -65,41 +64,36 @@ class Reload(programs.ProgramTest):
     def test_a_site_moves_from_members_to_peers_and_back_in_one_directory(self):
         peers = {"group": "shop", "peers": self.address}
         worker = Worker(self, True, **self.member, socket_dir="socket").await_caching()
-        for is_old, options in (False, peers), (False, self.member), (False, peers), (True, self.member):
+        for is_old, options in (False, peers), (False, self.member), (True, peers), (False, self.member):
             former, worker = worker, Worker(self, is_old, **options, socket_dir="socket", idle_timeout="inf")
             self.assertEqual(worker("cache.get('probe')"), "None")
             former.await_caching().end()
             worker.await_caching()
 
-    def test_an_old_host_with_keys_and_no_disk_stays_and_serves_new_workers(self):
-        Worker(self, True, socket_dir="socket").await_caching()("cache.node.set('session', 's')")
-        new = Worker(self, False, socket_dir="socket", max_memory="64mb").await_caching()
-        new("cache.set_many({'a': 1, 'b': 2, 'c': 3}), cache.delete_many('b'), cache.delete('c')")
-        self.assertEqual(new("cache.get_many('abc'), cache.node.get('session')"), "({'a': 1}, b's')")
-        self.assertTrue(self.has_host(is_old=True))
+    def test_a_host_with_keys_and_no_disk_stays_and_serves_workers_of_the_other_version(self):
+        for is_old in True, False:
+            options = {"socket_dir": f"socket{is_old}"}
+            (first := Worker(self, is_old, **options).await_caching())("cache.node.set('session', 's')")
+            other = Worker(self, not is_old, **options, max_memory="64mb").await_caching()
+            other("cache.set_many({'a': 1, 'b': 2, 'c': 3}), cache.delete_many('b'), cache.delete('c')")
+            self.assertEqual(other("cache.get_many('abc'), cache.node.get('session')"), "({'a': 1}, b's')")
+            self.assertTrue(self.has_host(is_old))
+            first.end(), other.end(), programs.kill_hosts_in(self.directory)
 
-    def test_an_old_host_delivers_a_new_journal_and_leaves_its_file(self):
-        options = dict(self.member, data_dir="data", default_ack="disk")
-        # Version 0.5 must found the group, because it cannot open a group that has begun with the new protocol.
-        Worker(self, True, **options).await_caching().end()
-        programs.kill_hosts_in(self.directory)
-        new = Worker(self, False, **options).await_caching()
-        until(lambda: new("cache.set_many({'deleted': 1, 'kept': 1}), cache.node.set('synced', '', timeout=60)").startswith("([],"))
-        programs.pause_host_in(self.directory)
-        new("cache.get('any'), cache.delete('deleted')"), new.end()
-        programs.kill_hosts_in(self.directory)
-        old = Worker(self, True, **options).await_caching()
-        self.assertEqual(old("cache.get('deleted')"), "None")
-        until(lambda: old("cache.get('kept')") == "1")
-        until(lambda: not any(each.is_file() for each in (self.directory / "data/invalidations").iterdir()))
-        self.assertTrue(any((self.directory / "data/invalidations").glob("members-*/*")))
-
-    def test_options_that_cannot_start_stop_an_old_host_only_once(self):
-        old = Worker(self, True, **self.member, data_dir="data").await_caching()
-        with socket.create_server(("127.0.0.1", 0)) as taken:
-            Worker(self, False, **self.member, data_dir="data", listen="%s:%d" % taken.getsockname()).await_caching()
-            old.await_caching()
-        self.assertEqual((self.directory / "data/host-log.txt").read_text().count("it was asked to"), 1)
+    def test_a_host_delivers_and_removes_the_journal_of_the_other_version(self):
+        options, journal = dict(self.member, data_dir="data", default_ack="disk"), self.directory / "data/invalidations"
+        worker = Worker(self, True, **options).await_caching()
+        for is_old in False, True:
+            until(lambda: worker("cache.set_many({'deleted': 1, 'kept': 1}), cache.node.set('synced', '', timeout=60)")
+                  .startswith("([],"))
+            programs.pause_host_in(self.directory)
+            worker("cache.get('any'), cache.delete('deleted')"), worker.end()
+            programs.kill_hosts_in(self.directory)
+            self.assertTrue(any(journal.glob("members-*/*")))
+            worker = Worker(self, is_old, **options).await_caching()
+            until(lambda: worker("cache.get('kept')") == "1")
+            self.assertEqual(worker("cache.get('deleted')"), "None")
+            until(lambda: all(each.is_dir() for each in journal.rglob("*")))
 
 
 if __name__ == "__main__":

@@ -42,8 +42,8 @@ if(NOT VIGIL_SANITIZE)
   server_test(dashboard_test.slow slow dashboard_test.py InChromium)
   server_test(redis_demo slow ../../examples/redis_deployment/demo.py)
 
-  # The release that a group must be able to upgrade from: 0.5. It is built once.
-  set(old_commit 2896e2759cc97a076076afa40df0e443b52aacf7)
+  # The release that a group must be able to upgrade from: 0.6. It is built once.
+  set(old_commit 16a84c6eb330bc102d1e9db1a462bf64c9a0989b)
   set(old_folder ${PROJECT_BINARY_DIR}/old/${old_commit})
   set(old_server ${old_folder}/build/bin/vigil-server)
   set(old_application ${old_folder}/build/upgrade_application)
@@ -60,4 +60,7 @@ if(NOT VIGIL_SANITIZE)
   add_dependencies(upgrade_tests old_server upgrade_application)
   server_test(rolling_upgrade_test upgrade rolling_upgrade_test.py ${old_server}
     $<TARGET_FILE:upgrade_application> ${old_application})
+  fleet_test(fleet_test.upgrade upgrade upgrade)
+  set_tests_properties(fleet_test.upgrade PROPERTIES
+    ENVIRONMENT OLD_WEB_SERVICE=${old_folder}/build/examples/web_service)
 endif()

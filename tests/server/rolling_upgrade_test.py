@@ -25,7 +25,7 @@ NEW, OLD = os.path.abspath(PROGRAM), os.path.abspath(sys.argv.pop(1))
 NEW_APPLICATION, OLD_APPLICATION = (os.path.abspath(sys.argv.pop(1)) for _ in range(2))
 PIPELINES = 1, 1, 12  # the commands in flight on each connection to a server
 COUNTER = "counter"
-OLD_PROTOCOL, NEW_PROTOCOL = 8, 9
+PROTOCOL = 9  # Both versions have it, so there is no upgrade to finish. upgrade_test.cc tests a change.
 
 # A write of each type, a read of it, and the reply to that read if the write was applied once.
 # KEY stands for a new name in each write, so that most kinds show a write that is applied twice,
@@ -174,21 +174,14 @@ class Servers(WithFiles):
 
         self.upgrade(last)
         self.stage("all are new", self.others(last))
-        self.assertRegex(cli(first, "status").stdout,
-                         f"protocol {OLD_PROTOCOL}, and admits the previous version")
 
         for server in self.servers:
             self.roll_back(server)
             self.stage("a server is rolled back", self.others(server))
-            if server is first:
-                refused = cli(first, "--timeout", "1s", "upgrade", "finish")
-                self.assertIn("older version", refused.stderr)
         for server in self.servers:
             self.upgrade(server)
             self.stage("a server is upgraded again", self.others(server))
-        self.assertEqual(cli(first, "upgrade", "finish").returncode, 0)
-        self.stage("the upgrade is finished", self.servers)
-        self.assertRegex(cli(first, "status").stdout, rf"uses protocol {NEW_PROTOCOL}\.")
+        self.assertRegex(cli(first, "status").stdout, rf"uses protocol {PROTOCOL}\.")
 
         self.stop_writers()
         self.check_data()
@@ -323,7 +316,6 @@ class ServersWithoutSentinels(WithFiles):
         self.promote(second)
         self.replace(third, NEW)
         self.replace(first, NEW)
-        self.assertIn(f"protocol {OLD_PROTOCOL},", cli(second, "status").stdout)
         self.replace(first, OLD)
         self.replace(third, OLD)
         self.promote(first)
@@ -376,15 +368,6 @@ class Application(Test):
         self.deploy(OLD_APPLICATION)
         self.kill_master()
         self.deploy(NEW_APPLICATION)
-        self.assertEqual(cli(self.nodes[0], "upgrade", "finish").returncode, 0)
-        self.stage("the upgrade is finished")
-
-        last = self.nodes[-1]
-        last.stop(signal.SIGTERM)
-        last.command[0] = OLD_APPLICATION
-        self.assertEqual(last.start().wait(), 1)
-        self.assertIn(f"knows only protocol {OLD_PROTOCOL}", self.lines("refused")[0])
-        self.deploy(NEW_APPLICATION, [last])
 
         pushed = set(self.lines("pushed"))
         until(lambda: pushed <= set(self.lines("handled")))
@@ -398,12 +381,11 @@ class Application(Test):
             self.assertLess(value, next_value)
         self.assertEqual(self.lines("error"), [])
 
-    def deploy(self, program, nodes=None):
+    def deploy(self, program):
         """Each node that gets the program is master for a while, beside those that lack it."""
-        for node in nodes or self.nodes:
+        for node in self.nodes:
             name = f"n{self.nodes.index(node)}"
-            if node.child:
-                node.stop(signal.SIGTERM)
+            node.stop(signal.SIGTERM)
             written = len(self.lines("wrote", [node]))
             node.command[0] = program
             node.start()

@@ -1,7 +1,8 @@
 """Identical replicas with a CacheNode each must become one cache again, whatever an orchestrator does.
 
-    fleet_test.py WEB_SERVICE VIGIL-CLI FLEET_CLIENT short|long|CASE...
+    fleet_test.py WEB_SERVICE VIGIL-CLI FLEET_CLIENT short|long|upgrade|CASE...
 
+For the suite `upgrade`, the variable OLD_WEB_SERVICE names the program of the previous release.
 The cases mostly wait, so several run at a time, each in a sandbox of its own.
 """
 
@@ -12,6 +13,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 
 from fleet import SANDBOX, Fleet, Host, environment_in, until
@@ -19,7 +21,7 @@ from fleet import SANDBOX, Fleet, Host, environment_in, until
 WEB_SERVICE, CLI, CLIENT = sys.argv[1:4]
 AT_A_TIME = 4
 SKIPPED = 77
-SUITES = {"short": [], "long": []}
+SUITES = {"short": [], "long": [], "upgrade": []}
 
 
 def case(suite):
@@ -108,6 +110,73 @@ def roll_outs_change_the_secret_and_the_memory_limit(fleet):
             until(lambda: all(each.metric("memory_limit_bytes") == mib << 20 for each in fleet.replicas),
                   f"the limit is {mib} MiB")
             until(lambda: "max_memory" not in cli(fleet, "status"), "the group has given up its old limit")
+
+
+class Traffic:
+    """Reads a few products on all replicas, and changes them through each replica in turn."""
+
+    PRODUCTS = [f"busy{i}" for i in range(5)]
+
+    def __init__(self, fleet):
+        self.fleet, self.replicas, self.lock, self.has_ended = fleet, fleet.replicas, threading.Lock(), False
+
+    def __enter__(self):
+        self.running = concurrent.futures.ThreadPoolExecutor(1).submit(self.run)
+        return self
+
+    def __exit__(self, *_):
+        self.has_ended = True
+        self.running.result()
+
+    def run(self):
+        turn = 0
+        while not self.has_ended:
+            with self.lock:
+                product = self.PRODUCTS[turn % len(self.PRODUCTS)]
+                for replica in self.replicas:
+                    replica.get(product)
+                self.replicas[turn % len(self.replicas)].change(product)
+            turn += 1
+            time.sleep(0.02)
+
+    def send_to(self, replicas):
+        with self.lock:
+            self.replicas = replicas
+
+    def check(self):
+        """No invalidation so far was lost, and the next one of each replica takes effect before it is acknowledged."""
+        fleet = self.fleet
+
+        def is_in_sync():
+            """An invalidation waits only for the replicas in sync. One that is slow drops out for seconds."""
+            return fleet.master().metric("replica_in_sync") == len(fleet.replicas) - 1
+        with self.lock:
+            until(lambda: not any(each.metric("cache_undelivered_invalidations") for each in fleet.replicas)
+                  and fleet.replicas[0].change("barrier") and is_in_sync(), "all replicas have all invalidations")
+            assert all(is_current(fleet, product) for product in self.PRODUCTS), "an invalidation was lost"
+        for replica in fleet.replicas:
+            until(is_in_sync, "all replicas are in sync")
+            for each in fleet.replicas:
+                each.get("checked")
+            assert replica.change("checked"), f"{replica.ip} has not acknowledged an invalidation"
+            assert is_current(fleet, "checked") or not is_in_sync(), "a replica in sync serves an old value"
+
+
+@case("upgrade")
+def a_roll_out_from_the_previous_release_and_back_keeps_the_entries(fleet):
+    """Each roll-out begins with a master of one version and a replica of the other."""
+    fleet.program = old = os.environ["OLD_WEB_SERVICE"]
+    fleet.scale(3)
+    with keeping_entries(fleet), Traffic(fleet) as traffic:
+        for program in [WEB_SERVICE] * 3 + [old] * 3:
+            fleet.program = program
+            fleet.scale(4)
+            traffic.send_to(fleet.replicas)
+            traffic.check()
+            traffic.send_to(fleet.replicas[1:])
+            fleet.stop(fleet.replicas[:1])
+            fleet.await_voters(3)
+            traffic.check()
 
 
 # --- Faults

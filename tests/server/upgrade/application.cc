@@ -94,8 +94,8 @@ absl::StatusOr<std::string> GetPage(vigil::Node& node, const std::string& key,
   return pages.Get(key, [&] { return Render(key); });
 }
 
-// The marks of these tags share a bucket, which they overflow. If the master sealed that bucket
-// before the upgrade is finished, a node of the previous release would miss the invalidations.
+// The marks of these tags share a bucket, which they overflow. So each version must find the marks
+// that the other one has put into the overflow buckets.
 void InvalidateTags(vigil::Node& node, std::stop_token stop) {
   constexpr int kTags[] = {440,  854,   1773,  2624,  2781,  3173,  5324,  7596, 8713,
                            8951, 12042, 12157, 13388, 13835, 13875, 14784, 15036};
