@@ -55,7 +55,7 @@ class CacheTest(programs.ProgramTest):
 
     def journal_files(self, directory="data"):
         return [pathlib.Path(folder, name) for folder, _, names in os.walk(self.directory / directory / "invalidations")
-                for name in names if not os.path.islink(f"{folder}/{name}")]
+                for name in names]
 
     def calls_of(self, command):
         return self.node.redis().info("commandstats").get("cmdstat_" + command, {"calls": 0})["calls"]
@@ -218,7 +218,7 @@ class Outages(CacheTest):
         self.open()
         self.assertEqual((file.exists(), self.backend().get("k")), (True, "v"))
 
-    def test_a_host_of_version_0_5_finds_a_journal_but_cannot_remove_it(self):
+    def test_a_new_host_delivers_the_journals_of_a_killed_host_and_of_its_worker(self):
         members = dict(zip("ab", programs.free_addresses(2)))
         a, b = ({"group": "g", "node_id": name, "members": members, "data_dir": self.directory / name} for name in "ab")
         writer, reader = self.backend(host_timeout=0.1, close_timeout=0.1, **a), self.backend(**b)
@@ -230,10 +230,6 @@ class Outages(CacheTest):
         programs.pause_host_in(self.directory / "a")
         writer.get("any"), writer.delete("by_worker"), writer.node.close()
         programs.kill_hosts_in(self.directory / "a")
-        found = list(filter(os.path.isfile, (self.directory / "a/invalidations").iterdir()))
-        self.assertEqual(sum(file.read_text().count("CACHE.INVALIDATE") for file in found), 2)
-        for file in found:  # That host does so, whatever its group.
-            file.unlink()
         self.assertEqual(len(self.journal_files("a")), 2)
         self.open(**a), os.kill(peer, signal.SIGCONT)
         until(lambda: reader.get_many(["by_host", "by_worker", "kept"]) == {"kept": 1})
@@ -246,9 +242,9 @@ class Outages(CacheTest):
             (cache := self.backend(host_timeout=0.1, open_timeout=0, **peer)).delete("k"), cache.node.close()
         vigil.stop_host(self.directory / "socket"), self.open(**member).close(), vigil.stop_host(self.directory / "socket")
         self.assertEqual(len(self.journal_files("socket")), 1)
-        (former := self.directory / "socket/invalidations/of version 0.5").write_text("CACHE.CLEAR Yw==\n")
+        (other := self.directory / "socket/invalidations/of a member").write_text("CACHE.CLEAR Yw==\n")
         self.open(**peer)
-        until(lambda: self.journal_files("socket") == [former])
+        until(lambda: self.journal_files("socket") == [other])
 
     def test_invalidations_outlast_a_process_that_is_killed_while_the_host_is_away(self):
         cache, other = (vigil.Cache(self.node, name, ack="disk", ttl=3600) for name in ("c", "other"))

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
 #include "engine/concurrency/fork.h"
-#include "vigil/c/former_host.h"
 #include "vigil/c/shared_directory.h"
 #include "vigil/internal/option_text.h"
 
@@ -43,19 +43,14 @@ Attempt Attachment::Connect(MonoTime deadline, std::optional<OwnerConnection>& c
   if (absl::Status s = opened->CheckListener(*user); !s.ok()) return {s};
   const auto answer = opened->Ask({kAttachCommand, config_.lines}, {deadline, closed_});
   if (!answer.ok()) return {answer.status(), /*repeat=*/true};
-  std::string result = answer->result.value_or("");
-  if (FormerHost::HasSent(result)) {
-    const auto host = FormerHost::Inspect(*opened, result, config_.options, {deadline, closed_});
-    if (!host.ok()) return {host.status(), /*repeat=*/true};
-    result = absl::StrCat("the node of '", config_.dir, "' still runs with version 0.5");
-    if (host->may_be_replaced && !accepts_former_host_)
-      return {absl::UnavailableError(result), /*repeat=*/true, /*needs_host=*/true};
-    if (!host->is_same_node) return {OtherNodeError("another group, node_id or data_dir")};
-    if (!host->has_ack) return {OtherNodeError("a weaker default_ack")};
-  } else {
-    accepts_former_host_ = false;
-    if (!answer->status.ok()) return {answer->status};
+  const std::string result = answer->result.value_or("");
+  // A host from before version 0.6 answers with a number. It would not keep failed writes.
+  if (absl::ascii_isdigit(result[0])) {
+    return {absl::UnavailableError(absl::StrCat(
+        "the host is older than version 0.6. End its processes, and run: vigil-host stop ",
+        config_.dir))};
   }
+  if (!answer->status.ok()) return {answer->status};
   connection = *std::move(opened);
   return {.status = absl::OkStatus(), .warning = result};
 }

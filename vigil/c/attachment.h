@@ -24,7 +24,7 @@ struct Attempt {
   // why.
   bool repeat = false;
   // True if this process must start a *host*, a vigil-host process that becomes the owner. That is
-  // needed if no owner is listening, or to replace a host of version 0.5.
+  // needed if no owner is listening.
   bool needs_host = false;
   // After a successful Connect, says how the owner's options or version differ, if they do.
   std::string warning = {};
@@ -39,9 +39,6 @@ class Attachment {
   // Connects to the owner, and stores the connection in `connection`. Fails if the owner runs
   // another node.
   Attempt Connect(MonoTime deadline, std::optional<OwnerConnection>& connection);
-  // Records that this process has started a host. If it still finds a host of version 0.5, it does
-  // not replace that host again: each attempt would stop a working host for one that cannot start.
-  void NoteHostStart() { accepts_former_host_ = true; }
   // Sends `request` to the owner. If the answer to a write is lost, the result is kDeadlineExceeded
   // and the write must not be retried.
   Attempt Run(const ApiRequest& request, MonoTime deadline, TakeResult take);
@@ -53,7 +50,6 @@ class Attachment {
 
   const NodeConfig& config_;
   const std::atomic<bool>& closed_;
-  std::atomic<bool> accepts_former_host_ = false;
   Mutex mutex_;
   std::vector<OwnerConnection> idle_ ABSL_GUARDED_BY(mutex_);
 };

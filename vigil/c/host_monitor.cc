@@ -60,7 +60,6 @@ std::optional<absl::Status> HostMonitor::TryToAttach() {
     deaths_ = absl::IsAborted(*started) ? deaths_ + 1 : 0;
     const bool is_passing =
         absl::IsAlreadyExists(*started) || (deaths_ > 0 && deaths_ < kDeathsMax);
-    if (!is_passing) attachment_.NoteHostStart();
     if (!started->ok() && !is_passing) return started;
   }
   const Attempt attempt = attachment_.Connect(SystemClock().Mono() + absl::Minutes(1), connection_);

@@ -91,7 +91,7 @@ std::shared_ptr<Journal> Journal::Open(std::shared_ptr<CacheService> caches, con
     return root / (kFolderPrefixes[static_cast<int>(each)] +
                    absl::BytesToHexString(group.substr(0, kGroupBytesInName)));
   };
-  const std::shared_ptr<Journal> journal(new Journal(std::move(caches), folder_of(kind), kind));
+  const std::shared_ptr<Journal> journal(new Journal(std::move(caches), folder_of(kind)));
   if (kind == Kind::kMembers) journal->replayed_folders_.push_back(root);
   if (kind == Kind::kPeers) journal->replayed_folders_.push_back(folder_of(Kind::kPrivate));
   journal->ReplayFiles(/*including_locked=*/true, [] { return false; });
@@ -147,8 +147,7 @@ void Journal::ReplayFiles(bool including_locked, absl::FunctionRef<bool()> has_c
     const Path renamed = NewPath();
     const MutexLock lock(mu_);
     mkdir(folder_.c_str(), 0700);
-    const bool has_moved =
-        LinkForVersion05(renamed) && ::rename(path.c_str(), renamed.c_str()) == 0;
+    const bool has_moved = ::rename(path.c_str(), renamed.c_str()) == 0;
     owned_.insert(has_moved ? renamed : path);
     lines_ += lines;
   }
@@ -161,11 +160,6 @@ bool Journal::Owns(const Path& path) {
 
 Journal::Path Journal::NewPath() const {
   return folder_ / absl::StrCat("host-", absl::Hex(RandomFromSystem()));
-}
-
-bool Journal::LinkForVersion05(const Path& path) const {
-  return kind_ != Kind::kMembers || symlink((folder_.filename() / path.filename()).c_str(),
-                                            (folder_.parent_path() / path.filename()).c_str()) == 0;
 }
 
 absl::Status Journal::Append(absl::Span<const KeptInvalidation> failed) {
@@ -184,7 +178,6 @@ absl::Status Journal::Append(absl::Span<const KeptInvalidation> failed) {
     Descriptor file(open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
     if (file.get() < 0) return error();
     owned_.insert(path);
-    if (!LinkForVersion05(path)) return error();
     file_ = std::move(file);
   }
   std::string text = "\n";  // Ends a line that a full disk may have truncated.

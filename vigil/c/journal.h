@@ -10,13 +10,12 @@
 // by the group's name in hexadecimal. A host with peers also takes the files of `private-`, because
 // such a process may attach to it.
 //
-// Version 0.5 has no peers, and keeps its files directly in `invalidations`. Its host replays and
-// removes every file there, whatever its group. So each file of `members-` has only a symbolic link
-// there. That host removes the link, and the file stays for a later host of the file's own group.
+// A host of `members-` also looks in `invalidations` itself. Version 0.6 keeps a symbolic link to each
+// file there, which this host removes once the file is gone. Version 0.6 may also have left files of
+// its predecessor there, which this host replays.
 //
 // Each line has the name of a command and its arguments in Base64. A failed set ends with the word
-// SET, which version 0.5 ignores. The files are not synced, so they survive the death of a process
-// but not a power cut.
+// SET. The files are not synced, so they survive the death of a process but not a power cut.
 //
 // Thread-safety: thread-safe, but Maintain() has one caller at a time.
 #ifndef VIGIL_C_JOURNAL_H_
@@ -70,17 +69,15 @@ class Journal {
  private:
   using Path = std::filesystem::path;
 
-  Journal(std::shared_ptr<CacheService> caches, Path folder, Kind kind)
-      : kept_(std::move(caches)), folder_(std::move(folder)), kind_(kind) {}
+  Journal(std::shared_ptr<CacheService> caches, Path folder)
+      : kept_(std::move(caches)), folder_(std::move(folder)) {}
   void ReplayFiles(bool including_locked, absl::FunctionRef<bool()> has_closed_connections);
   bool Owns(const Path& path);
   Path NewPath() const;
-  bool LinkForVersion05(const Path& path) const;
   absl::Status Append(absl::Span<const KeptInvalidation> failed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   const KeptInvalidations kept_;
   const Path folder_;
-  const Kind kind_;
   std::vector<Path> replayed_folders_ = {folder_};
   std::set<Path> replayed_early_;  // The files that wait for their second replay.
 

@@ -11,8 +11,8 @@ namespace {
 // A refused process that keeps the node open asks again each second (host_monitor.cc).
 constexpr absl::Duration kRefusedWait = absl::Seconds(2);
 
-}  // namespace
-
+// Returns the weakest level that gives both `present` and `wanted`. A number of replicas cannot be
+// combined with another level, because it also changes what locks and queues wait for.
 std::optional<Ack> CombineAcks(Ack present, Ack wanted) {
   if (wanted == present || wanted.level() == Ack::kMemory) return present;
   if (present.level() == Ack::kReplicas && wanted.level() == Ack::kReplicas)
@@ -20,6 +20,8 @@ std::optional<Ack> CombineAcks(Ack present, Ack wanted) {
   if (present.level() == Ack::kReplicas || wanted.level() == Ack::kReplicas) return std::nullopt;
   return present.level() == Ack::kMemory ? wanted : Ack(Ack::kQuorumDurable);
 }
+
+}  // namespace
 
 bool Openers::RaiseAck(Ack wanted) {
   const MutexLock lock(mutex_);

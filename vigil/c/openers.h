@@ -18,10 +18,6 @@
 
 namespace vigil::c {
 
-// Returns the weakest level that gives both `present` and `wanted`. A number of replicas cannot be
-// combined with another level, because it also changes what locks and queues wait for.
-std::optional<Ack> CombineAcks(Ack present, Ack wanted);
-
 class Openers {
  public:
   // A host is outdated when for this long only processes with other options or another version have

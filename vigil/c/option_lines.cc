@@ -24,7 +24,7 @@ namespace {
 
 using option_text::Allowed;
 
-// The version is in a comment, because a host of version 0.5 refuses lines that it does not know.
+// The version is in a comment, because the same lines are also parsed as options.
 constexpr char kVersionComment[] = "# version ";
 constexpr char kIdleTimeoutComment[] = "# idle_timeout ";
 
@@ -140,8 +140,7 @@ absl::Status ParseLines(const std::string& text, auto parse) {
   return absl::OkStatus();
 }
 
-// Version 0.5 had no failover_mode, and takeover_after selected the available mode. A text that
-// names no mode still has that meaning.
+// In a text that names no failover_mode, takeover_after selects the available mode (vigil/c.h).
 void InferFailoverMode(const std::string& text, SentinelOptions& options) {
   bool names_mode = false;
   ParseLines(text, [&](const std::string& name, const std::string&) {
@@ -228,7 +227,6 @@ absl::StatusOr<NodeConfig> NodeConfig::Of(const std::string& text) {
     if (name == of_host || name == "shared" || name == "socket_dir")
       return ParseSharing(name, value, config.sharing);
     given[name] = value;
-    if (name == "revision") return Allowed();
     if (name.starts_with("tls_") && name.ends_with("_file"))
       value = std::filesystem::absolute(value);
     if (name != "log_descriptor") absl::StrAppend(&config.lines, name, " ", value, "\n");
@@ -239,8 +237,6 @@ absl::StatusOr<NodeConfig> NodeConfig::Of(const std::string& text) {
   if (!valid.ok()) return valid;
   absl::StrAppend(&config.lines, kIdleTimeoutComment,
                   absl::FormatDuration(config.sharing.idle_timeout), "\n");
-  if (given.erase("revision") > 0)
-    config.Warn("remove the option revision: a host now follows the options of its processes");
   if (given.contains("peers")) {
     const absl::StatusOr<CacheNodeOptions> options = ToCacheNodeOptions(given, config.options);
     if (!options.ok()) return options.status();
@@ -281,7 +277,7 @@ void NodeConfig::Warn(const std::string& text) const {
 
 std::string VersionOf(const std::string& lines) {
   absl::string_view rest = lines;
-  if (!absl::ConsumePrefix(&rest, kVersionComment)) return "0.5";
+  if (!absl::ConsumePrefix(&rest, kVersionComment)) return "unknown";
   return std::string(rest.substr(0, rest.find('\n')));
 }
 

@@ -39,8 +39,8 @@ inline constexpr char kStopCommand[] = "vigil.stop";
 inline constexpr char kCallCommand[] = "vigil.call";
 
 // The successors in VIGIL.STOP. Only a spawned host yields, and only to a host in the foreground.
-// The number is for a spawned host of version 0.5, which also yields to a higher number than its own.
-inline constexpr char kSpawnedSuccessor[] = "18446744073709551615";
+// A host of version 0.6 recognizes such a successor by the ending " foreground".
+inline constexpr char kSpawnedSuccessor[] = "spawned";
 inline constexpr char kForegroundSuccessor[] = "0 foreground";
 
 enum class OwnerKind { kApplication, kSpawnedHost, kForegroundHost };

@@ -54,12 +54,6 @@ absl::StatusOr<OwnerConnection> OwnerConnection::Open(const std::string& dir) {
 
 absl::StatusOr<OwnerConnection::Answer> OwnerConnection::Ask(const std::vector<std::string>& words,
                                                              Wait wait) {
-  absl::StatusOr<redis::Response> response = Exchange(words, wait);
-  return response.ok() ? AnswerOf(*std::move(response)) : response.status();
-}
-
-absl::StatusOr<redis::Response> OwnerConnection::Exchange(const std::vector<std::string>& words,
-                                                          Wait wait) {
   // Report a failed send as kUnavailable, which allows a retry. The other process never runs a
   // partly sent command.
   if (!Send(redis::EncodeRequest(words), wait))
@@ -73,8 +67,8 @@ absl::StatusOr<redis::Response> OwnerConnection::Exchange(const std::vector<std:
     if (size <= 0) return absl::DeadlineExceededError("the owner ended before its answer");
     parser.Append({block, static_cast<size_t>(size)});
     auto response = parser.Next();
-    if (!response.ok()) return redis::Response();
-    if (*response) return **std::move(response);
+    if (!response.ok()) return AnswerOf(redis::Response());
+    if (*response) return AnswerOf(**std::move(response));
   }
   return absl::DeadlineExceededError("the owner has not answered in time");
 }

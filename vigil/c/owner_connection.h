@@ -15,7 +15,6 @@
 #include "absl/status/statusor.h"
 #include "engine/base/descriptor.h"
 #include "engine/concurrency/clock.h"
-#include "vigil/redis/resp/response_parser.h"
 
 namespace vigil::c {
 
@@ -37,8 +36,6 @@ class OwnerConnection {
   //   kUnavailable       the owner has not run the command, and never will
   //   kDeadlineExceeded  the command was sent, but no answer came
   absl::StatusOr<Answer> Ask(const std::vector<std::string>& words, Wait wait);
-  // Like Ask, for any Redis command.
-  absl::StatusOr<redis::Response> Exchange(const std::vector<std::string>& words, Wait wait);
 
   // Returns kPermissionDenied unless the process that listens runs as `user` or as root.
   absl::Status CheckListener(uid_t user) const;

@@ -75,7 +75,6 @@ TEST_F(RedisQueue, AJobThatFailsTooOftenIsADeadLetter) {
   const auto pop = [&] { return AttemptOf(client_("queue.pop q attempts 1")); };
   client_("queue.push q data id a");
   EXPECT_EQ(client_("queue.release q " + pop()), kDone);
-  EXPECT_EQ(client_("queue.giveback q " + pop()), kDone);
   EXPECT_EQ(client_("queue.retry q " + pop() + " error why"), kDone);
   EXPECT_EQ(FieldsOf(ElementsOf(client_("queue.dead q")).at(0))["error"], "why");
   EXPECT_EQ(client_("queue.dead q skip 1"), "*0\r\n");

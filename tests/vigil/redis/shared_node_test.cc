@@ -73,9 +73,8 @@ TEST_F(SharedDirectory, AnAttachedOpenerGetsTheOwnersAnswers) {
 TEST_F(SharedDirectory, AnOpenerWithOtherOptionsAttachesAndWarns) {
   Opened();
   testing::internal::CaptureStderr();
-  Opened("shared yes\nmax_memory 64mb\nrevision 1");
-  EXPECT_THAT(testing::internal::GetCapturedStderr(),
-              testing::AllOf(HasSubstr("max_memory '0', not '67108864'"), HasSubstr("revision")));
+  Opened("shared yes\nmax_memory 64mb");
+  EXPECT_THAT(testing::internal::GetCapturedStderr(), HasSubstr("max_memory '0', not '67108864'"));
 }
 
 TEST_F(SharedDirectory, ASecondEmbeddedNodeIsToldToShare) {

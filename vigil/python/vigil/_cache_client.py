@@ -162,9 +162,8 @@ class CacheClient:
         try:
             for reply in connection.call_for_each(verb, cache, items, (*options, "TIMEOUT", to_ms(seconds)),
                                                   seconds + self.host_seconds):
-                if isinstance(reply, Error) and not isinstance(reply, InvalidArgumentError):
-                    if connection.is_version_0_5 or not is_transient(reply):
-                        raise reply
+                if isinstance(reply, Error) and not isinstance(reply, InvalidArgumentError) and not is_transient(reply):
+                    raise reply
                 replies.append(reply)
             return replies
         finally:

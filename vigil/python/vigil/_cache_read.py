@@ -132,8 +132,7 @@ class CacheRead:
                 # Send a PING first, to detect a hung host quickly. MGET has a long time-out,
                 # because it may wait for another caller's slow load.
                 yield ("PING",)
-                assert self._connection is not None
-                words += staleness_option(self._connection, self.max_staleness)
+                words += staleness_option(self.max_staleness)
             return fields((yield ("CACHE." + verb, self.cache, *words)))
         except HOST_DOWN as error:
             self.client.note_host_down(error)

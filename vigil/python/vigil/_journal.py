@@ -50,7 +50,7 @@ class Journal:
         if file is not None:
             with file:
                 if file.tell() > 0:  # The host ignores an empty file.
-                    self._released.append(self._link_to(file.name) or file.name)
+                    self._released.append(file.name)
 
     def is_replayed(self) -> bool:
         """Whether the host has applied all released files."""
@@ -66,10 +66,6 @@ class Journal:
             return os.stat(self._directory + "/JOINING").st_mtime
         except OSError:
             return None if has_host else time.time()
-
-    def _link_to(self, path):
-        """Returns the path of the link through which a host of version 0.5 finds a file."""
-        return f"{self._directory}/invalidations/{os.path.basename(path)}" if self.kind == "members" else None
 
     def _restore(self):
         """Writes the file again if somebody has removed it."""
@@ -102,10 +98,8 @@ class Journal:
             os.makedirs(folder, 0o700, exist_ok=True)
             if os.path.islink(folder):
                 raise NotADirectoryError(folder + " is a link")
-        file = open(f"{folder}/{(name := os.urandom(8).hex())}", "xb+", buffering=0)
+        file = open(f"{folder}/{os.urandom(8).hex()}", "xb+", buffering=0)
         fcntl.lockf(file, fcntl.LOCK_EX)  # Unlike flock(), this lock is not inherited by a forked child.
-        if link := self._link_to(name):
-            os.symlink(f"{self._subfolder}/{name}", link)
         return file
 
 

@@ -19,9 +19,9 @@ _ANY_ENTRY = b"\0"
 DEFAULT_MAX_STALENESS = 10
 
 
-def staleness_option(connection: Connection, seconds: float) -> tuple[object, ...]:
+def staleness_option(seconds: float) -> tuple[object, ...]:
     """Returns the words for a read's max_staleness."""
-    return () if seconds == DEFAULT_MAX_STALENESS or connection.is_version_0_5 else ("MAXSTALENESS", to_ms(seconds))
+    return () if seconds == DEFAULT_MAX_STALENESS else ("MAXSTALENESS", to_ms(seconds))
 
 
 class LocalCopy:
@@ -53,9 +53,7 @@ class LocalCopy:
     def fetch(self, cache: bytes, keys: list[bytes], max_staleness: float, seconds: float) -> dict[bytes, bytes]:
         """Fetches the values from the node, and applies the invalidations that have arrived."""
         connection, asked, found = self._connect(seconds), now(), {}
-        options = staleness_option(connection, max_staleness)
-        if len(keys) == 1 or not connection.is_version_0_5:  # Several requests would repeat the counts.
-            options += ("HITS", self.hits.pop(cache, 0), "MISSES", self.misses.pop(cache, 0))
+        options = (*staleness_option(max_staleness), "HITS", self.hits.pop(cache, 0), "MISSES", self.misses.pop(cache, 0))
         for key, reply in zip(keys, connection.call_for_each(b"CACHE.PEEK", cache, list(zip(keys)), options, seconds)):
             self.drop(name := cache + b"\0" + key)
             if isinstance(reply, Error):

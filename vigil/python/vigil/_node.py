@@ -74,7 +74,6 @@ class Node:
         host_timeout: Time = 0.5,
         data_dir: Path = _DEFAULT,
         socket_dir: Path = _DEFAULT,
-        revision: int = _DEFAULT,  # It has no effect, and gives a warning.
         idle_timeout: _Period = _DEFAULT,
         open_timeout: _Period = _DEFAULT,
         group: str = _DEFAULT,

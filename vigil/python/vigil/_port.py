@@ -96,8 +96,6 @@ class Connection:
         self._readable.register(connected, select.POLLIN)
         self.on_push: typing.Callable[[list], None] = lambda _: None
         self.is_reusable = True  # False if the next command could receive the previous command's reply.
-        # A host of version 0.5 has no batches, no max_staleness, and no journal for its own failed writes.
-        self.is_version_0_5 = False
 
     def close(self) -> None:
         self.is_reusable = False
@@ -143,7 +141,7 @@ class Connection:
                       options: typing.Sequence[object], seconds: float) -> typing.Iterator[typing.Any]:
         """Runs a CACHE command with the arguments in each of `items`, and yields each reply or error reply. Several
         items travel as one batch, such as CACHE.MSET for CACHE.SET."""
-        if len(items) == 1 or self.is_version_0_5:
+        if len(items) == 1:
             for item in items:
                 yield self.call(verb, cache, *item, *options, seconds=seconds, raises=False)
         else:
@@ -261,8 +259,6 @@ class Port:
     def _open(self, seconds):
         connection = Connection(self.connect(seconds))
         try:
-            known = connection.call("COMMAND", "INFO", "CACHE.MSET", seconds=seconds, raises=False)
-            connection.is_version_0_5 = known == [None]
             if self._ack is not None:
                 connection.call("CLIENT", "ACK", self._ack, seconds=seconds)
         except BaseException:

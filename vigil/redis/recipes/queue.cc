@@ -215,8 +215,6 @@ void AddQueueCommands(CommandTable& table) {
                     {"queue.dead", -2, kRecipeRead | kNoMulti, QueueDead, kName},
                     {"queue.done", 4, kRecipeWrite, AllOrNothing<QueueDone>, kName},
                     {"queue.extend", 5, kAlone, QueueExtend, kName},
-                    // An alias of QUEUE.RELEASE that the Python package of version 0.5 sends.
-                    {"queue.giveback", 4, kRecipeWrite, AllOrNothing<QueueRelease>, kName},
                     {"queue.pop", -2, kAlone | kBlocking, QueuePop, kName},
                     {"queue.push", -3, kRecipeWrite | kDenyOom, AllOrNothing<QueuePush>, kName},
                     {"queue.redrive", -2, kAlone, QueueRedrive, kName},
