@@ -18,10 +18,9 @@ constexpr char kRestoredMeta[] = "from_backup";
 constexpr char kFirstCatchUpMeta[] = "first_catch_up";
 constexpr std::string_view kAllSynced = "-";
 constexpr char kGroupLabel[] = "group";
-// Version 0.5 restores any backup with kStateLabel, whatever its protocol. So a backup that 0.5
-// would misread has its state under another label.
-constexpr char kStateLabel[] = "member_state";
-constexpr char kNewerStateLabel[] = "member_state_2";
+constexpr char kStateLabel[] = "member_state_2";
+// Version 0.6 uses this label instead for a group that still has protocol 8.
+constexpr char kProtocol8StateLabel[] = "member_state";
 
 bool IsPrivate(const Identity& identity) { return identity.group.empty(); }
 
@@ -274,12 +273,11 @@ absl::StatusOr<engine::MetaMap> BackupLabels(const engine::Engine& engine) {
   const absl::StatusOr<MemberState> state = DecodeMemberState(bytes);
   if (!state.ok()) return state.status();
   const std::string group = state->group == kUnnamed ? "" : state->group;
-  const bool is_newer = state->configurations.newest().protocol > kOldestProtocol;
-  return engine::MetaMap{{kGroupLabel, group}, {is_newer ? kNewerStateLabel : kStateLabel, bytes}};
+  return engine::MetaMap{{kGroupLabel, group}, {kStateLabel, bytes}};
 }
 
 absl::StatusOr<MemberState> FromBackupLabels(const engine::MetaMap& labels) {
-  const auto it = labels.find(labels.contains(kStateLabel) ? kStateLabel : kNewerStateLabel);
+  const auto it = labels.find(labels.contains(kStateLabel) ? kStateLabel : kProtocol8StateLabel);
   if (it == labels.end()) {
     return absl::FailedPreconditionError("the backup names no group and node");
   }

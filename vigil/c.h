@@ -98,8 +98,8 @@ void vigil_options_destroy(vigil_options* options);
  *
  * `lines` has a line for each option: its name, a space, and its value. Lines that begin
  * with # are comments. "" is a private store in memory. The names and values are those of
- * vigil/options.h, where OptionTexts explains them. There is no default_timeout. As in version 0.5,
- * takeover_after selects the available mode if no line names a failover_mode. In addition:
+ * vigil/options.h, where OptionTexts explains them. There is no default_timeout. If no line names a
+ * failover_mode, takeover_after selects the available mode. In addition:
  *
  *   members a=10.0.0.1:7000,b=10.0.0.2:7000     join 10.0.0.1:7000,10.0.0.2:7000
  *   autopilot yes                               secret TEXT (a line for each)

@@ -142,8 +142,7 @@ struct Command {
     kCall = 2,
     kWait = 3,
     kTouch = 4,
-    // The numbers 5 and 6 are reserved.
-    kRevokePrefix = 7,
+    // The numbers 5 to 7 are reserved.
     kCacheFills = 8,
   };
   static constexpr Kind kLastKind = Kind::kCacheFills;

@@ -99,7 +99,6 @@ bool FitsKind(const internal::Command& command) {
       return fits("iii");
     case kWait:
     case kTouch:
-    case kRevokePrefix:
       return fits("");
   }
   return false;

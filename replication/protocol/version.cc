@@ -25,7 +25,7 @@ std::string UnfinishedUpgrade(uint32_t of_group) {
   if (of_group >= kOldestProtocol) return {};
   return absl::StrCat("the group still uses protocol ", of_group,
                       ", which is older than version 0.5. Finish the upgrade with 0.5 first: start "
-                      "0.5 on all nodes, and run `vigil-cli upgrade finish`");
+                      "0.5 on all nodes, and run `vigil-cli upgrade finish`. Then upgrade to 0.6");
 }
 
 }  // namespace vigil::replication

@@ -11,7 +11,8 @@ namespace vigil::replication {
 
 inline constexpr uint32_t kProtocol = 9;
 
-// The oldest protocol that a group may use: that of version 0.5.
+// The oldest protocol that a group may use. Version 0.6 keeps it until its upgrade from 0.5 is
+// finished, and leaves it in directories and backups.
 inline constexpr uint32_t kOldestProtocol = 8;
 
 // The protocol that this build announces: kProtocol.

@@ -1,4 +1,4 @@
-// What replication stores, in the bytes of version 0.5.
+// What replication stores, in the bytes of version 0.6.
 // If a test fails, two versions would misread each other: change the code, not the bytes.
 #include <gtest/gtest.h>
 

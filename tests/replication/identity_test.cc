@@ -114,7 +114,6 @@ TEST_F(MemberIdentity, NoVersionRestoresABackupOfANewerProtocol) {
     ASSERT_TRUE(SaveMemberState(*engine_, state).ok());
     const engine::MetaMap labels = BackupLabels(*engine_).value();
     EXPECT_EQ(FromBackupLabels(labels).ok(), protocol <= kProtocol);
-    EXPECT_EQ(labels.contains("member_state"), protocol == kOldestProtocol) << "0.5 needs it";
   }
 }
 

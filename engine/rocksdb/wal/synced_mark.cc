@@ -25,7 +25,7 @@ struct MarkWords {
   uint64_t content_check = 0;
 };
 
-// These words follow MarkWords. Version 0.5 neither reads nor writes them.
+// These words may follow MarkWords.
 struct WrittenWords {
   uint64_t sequence = 0;
   uint64_t sequence_check = 0;

@@ -13,8 +13,7 @@
 namespace vigil::engine {
 namespace {
 
-// RocksDB ignores files with this suffix. Version 0.5 counts "*.dbtmp" among its own files, so its
-// repair moves the markers aside together with their logs.
+// RocksDB ignores files with this suffix.
 constexpr char kWalMarkerSuffix[] = ".marker.dbtmp";
 
 // Returns the `names` that consist of a number and `suffix`, without the suffix, by their numbers.

@@ -1,4 +1,4 @@
-// The bytes of records, heads, pages and digests, as version 0.5 stores and sends them. If a test
+// The bytes of records, heads, pages and digests, as version 0.6 stores and sends them. If a test
 // fails, nodes of two versions would misread each other: change the code, not the bytes.
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-// The rows of the database and the file SYNCED, in the bytes of version 0.5.
+// The rows of the database and the file SYNCED, in the bytes of version 0.6.
 // If a test fails, two versions would misread each other: change the code, not the bytes.
 #include <gtest/gtest.h>
 

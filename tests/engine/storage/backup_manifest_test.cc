@@ -40,7 +40,7 @@ TEST(BackupManifest, ReadsWhatItWrote) {
   EXPECT_EQ(Example().bytes(), 40977u);
 }
 
-// As version 0.5 stores it. If this test fails, change the code, not the bytes.
+// As version 0.6 stores it. If this test fails, change the code, not the bytes.
 TEST(GoldenBytes, OfABackupManifest) {
   const std::string text =
       "vigil-backup 1\n"

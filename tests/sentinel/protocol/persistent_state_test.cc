@@ -15,7 +15,7 @@ TEST(PersistentState, RoundTrips) {
   EXPECT_EQ(*DecodePersistentState(Encode({})), PersistentState{});
 }
 
-// As version 0.5 stores it. If this test fails, change the code, not the bytes.
+// As version 0.6 stores it. If this test fails, change the code, not the bytes.
 TEST(GoldenBytes, OfASentinelsVote) {
   const std::string text =
       "vigil-sentinel 1\n"

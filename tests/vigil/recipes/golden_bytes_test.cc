@@ -1,4 +1,4 @@
-// The commands that the recipes send, and the names of their keys, in the bytes of version 0.5.
+// The commands that the recipes send, and the names of their keys, in the bytes of version 0.6.
 // ../collections/golden_rules_test.cc has what their rules return and store.
 // If a test fails, two versions would misread each other: change the code, not the bytes.
 #include <gtest/gtest.h>

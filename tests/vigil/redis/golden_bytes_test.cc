@@ -1,4 +1,4 @@
-// What a replica's Redis port sends to the master, and the answer, in the bytes of version 0.5.
+// What a replica's Redis port sends to the master, and the answer, in the bytes of version 0.6.
 // If a test fails, two versions would misread each other: change the code, not the bytes.
 #include <gtest/gtest.h>
 

@@ -29,7 +29,7 @@ PlacementState State() {
           .down_after = absl::Milliseconds(7500)};
 }
 
-// Version 0.5 may have left such a file as it was.
+// Version 0.6 may have left such a file as it was.
 TEST(GoldenBytes, APlacementStateOfVersion04IsRead) {
   for (const auto& [lines, requested] :
        {std::pair("undecided yes\ndetached yes\nyoung yes\n", false),
@@ -62,7 +62,7 @@ TEST(GoldenBytes, OfAPlacementState) {
                                        "#+ left 7\n"
                                        "#+ peer \"d-4\" \"d:4\"\n"
                                        "ordered yes\nreplicated yes\ndown-after 7.5s\n");
-  EXPECT_EQ(PlacementState::Decode({"placement", text}).value(), state) << "as 0.5 writes it";
+  EXPECT_EQ(PlacementState::Decode({"placement", text}).value(), state) << "as 0.6 may leave it";
   EXPECT_EQ(state.Encode(),
             kHead + std::string("operators-master \"c:3\"\nbackup-ms 5\nleft 7\n"
                                 "peer \"d-4\" \"d:4\"\nordered yes\ndown-after 7.5s\n"));

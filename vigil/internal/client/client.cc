@@ -222,17 +222,7 @@ class ClientImpl final : public Client {
       return client_.Call({node_}, admin::SetOptionsRequest{options}, client_.timeout_).status();
     }
     absl::StatusOr<OptionTexts> ConfigGet() const override {
-      absl::StatusOr<OptionTexts> sent =
-          client_.Ask({node_}, admin::GetOptionsRequest{}, &admin::GetOptionsReply::options);
-      if (!sent.ok()) return sent.status();
-      // A node of version 0.5 sends three options under other names.
-      for (const auto& [theirs, ours] :
-           {std::pair<std::string, std::string>{"key_bytes_max", "max_key_bytes"},
-            {"value_bytes_max", "max_value_bytes"},
-            {"async_operations_max", "max_async_operations"}}) {
-        if (auto option = sent->extract(theirs)) sent->emplace(ours, std::move(option.mapped()));
-      }
-      return sent;
+      return client_.Ask({node_}, admin::GetOptionsRequest{}, &admin::GetOptionsReply::options);
     }
 
    private:

@@ -14,7 +14,7 @@
 namespace vigil {
 namespace {
 
-// The number of an added field (tuple.h). Version 0.5 skips the field.
+// The number of an added field (tuple.h).
 constexpr uint64_t kInSyncField = 6;
 
 }  // namespace

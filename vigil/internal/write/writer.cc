@@ -59,7 +59,6 @@ absl::StatusOr<Written> Writer::Apply(const Command& command, const WriteMode& m
   if (command.kind == kWait) return Wait(command);
   if (command.kind == kTouch) return Touch(command);
   if (command.kind == kCacheFills) return Fill(command, mode, outcome);
-  if (command.kind == kRevokePrefix) return Written();
   return absl::UnimplementedError("the kind of the command is unknown; nothing was applied");
 }
 

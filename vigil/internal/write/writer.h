@@ -18,7 +18,6 @@
 //   kWait          Waits for the Ack of the earlier write that `receipt` names.
 //   kTouch         Marks more_keys as recently used, for eviction.
 //   kCacheFills    Stores values that caches have loaded (cache_fills.h).
-//   kRevokePrefix  Does nothing. Version 0.5 sends it at the start of each DeletePrefix.
 //
 // Thread-safety: thread-safe if the ReplicationPort is. Writer has no thread of its own, and does
 // not block with OnFull::kRefuse.

@@ -11,11 +11,11 @@
 namespace vigil::redis {
 namespace {
 
-// Version 0.5 begins some lines with this prefix. These lines are not comments.
+// Version 0.6 rewrites the file only when the state changes, so its folder may still have a file of
+// any earlier version. Some lines of such a file begin with this prefix, and are not comments.
 constexpr char kLinePrefix[] = "\n#+ ";
 
-// The names of lines that are no longer written. Version 0.5 rewrites the file only when the state
-// changes, so its folder may still have a file of version 0.4.
+// The names of lines that only such a file has.
 constexpr std::string_view kObsolete[] = {"undecided", "follows-redis", "detached",
                                           "voted",     "replicated",    "young",
                                           "loaded",    "restored",      "established"};

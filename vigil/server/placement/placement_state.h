@@ -56,7 +56,7 @@ struct PlacementState {
   std::string superseded_by = {};
   // A copy of PlacementSettings::backup_ms, kept until the server has a group. It must be saved,
   // because only the first start recognizes a backup file as new. Decisions only ask whether it is
-  // 0. It is a time because version 0.5 reads it as one.
+  // 0. It is a time because the files of version 0.6 hold one.
   uint64_t backup_ms = 0;
   // The node's down_after, as last set by the sentinels. Zero if unknown.
   absl::Duration down_after = {};

@@ -1,4 +1,4 @@
-// How far an external replica has copied its source, in the bytes of version 0.5.
+// How far an external replica has copied its source, in the bytes of version 0.6.
 // If a test fails, two versions would misread each other: change the code, not the bytes.
 #include <gtest/gtest.h>
 
