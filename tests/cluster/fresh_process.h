@@ -28,6 +28,14 @@ inline void EnterSandboxOrSkip() {
   if (!entered.ok()) ExitAsSkipped(std::string(entered.message()));
 }
 
+// In the process of ExpectExitsCleanly, where GoogleTest prints no failures: prints them, and
+// returns the exit status.
+inline int PrintFailures() {
+  const auto& result = *testing::UnitTest::GetInstance()->current_test_info()->result();
+  for (int i = 0; i < result.total_part_count(); ++i) std::cerr << result.GetTestPartResult(i);
+  return result.Failed() ? 1 : 0;
+}
+
 // Runs the test anew in a fresh process, up to this call, and there `body`, which must exit with
 // status 0, or call ExitAsSkipped. A skip does not end the caller.
 inline void ExpectExitsCleanly(const std::function<void()>& body) {

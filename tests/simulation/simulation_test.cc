@@ -47,10 +47,12 @@ TEST(Simulation, KeepsTheInvariantsAndHeals) {
   uint64_t messages = 0;
   uint64_t checks = 0;
   uint64_t pipelined = 0;
+  uint64_t silent_deaths = 0;
   RunSeeds(kSeeds, {}, [&](const Outcome& outcome) {
     checks += Count(outcome, "check");
     repeated += outcome.transactions_repeated;
     pipelined += outcome.pipelined_batches;
+    silent_deaths += Count(outcome, "silent_death");
     messages += outcome.messages;
     promotions += outcome.promotions;
     acknowledged += outcome.acknowledged;
@@ -69,6 +71,7 @@ TEST(Simulation, KeepsTheInvariantsAndHeals) {
   EXPECT_GT(checks, kSeeds);
   EXPECT_GT(repeated, kSeeds / 2);
   EXPECT_GT(pipelined, 0u);
+  EXPECT_GT(silent_deaths, 0u);
   EXPECT_GT(messages, 100 * kSeeds);
 }
 

@@ -209,10 +209,7 @@ int ExitStatusOf(const std::function<void(Site&)>& scenario) {
     return test::kSkippedStatus;  // not by exiting: the site removes its folder
   }
   scenario(site);
-  // GoogleTest prints no failures in the child of a death test.
-  const auto& result = *testing::UnitTest::GetInstance()->current_test_info()->result();
-  for (int i = 0; i < result.total_part_count(); ++i) std::cerr << result.GetTestPartResult(i);
-  return result.Failed() ? 1 : 0;
+  return test::PrintFailures();
 }
 
 void InASite(const std::function<void(Site&)>& scenario) {

@@ -63,6 +63,9 @@ class ForwardPath {
   void Execute(ForwardCore::AwaitCommit& wait);
   void Execute(ForwardCore::CatchUp& wait);
   void Execute(ForwardCore::Finish& finish);
+  void Execute(ForwardCore::KeepAlive& keep) {
+    with_.calls.KeepAlive(with_.host.machine(), with_.machine_at(keep.address));
+  }
   // What is under way to an earlier master may still arrive there.
   void Execute(ForwardCore::KeepOnly&) {}
 

@@ -28,6 +28,7 @@ constexpr std::pair<std::string_view, bool FaultProfile::*> kKinds[] = {
     {"one_way_cuts", &FaultProfile::one_way_cuts},
     {"black_holes", &FaultProfile::black_holes},
     {"broken_streams", &FaultProfile::broken_streams},
+    {"silent_deaths", &FaultProfile::silent_deaths},
     {"breaks_in_syncs", &FaultProfile::breaks_in_syncs},
     {"replayed_welcomes", &FaultProfile::replayed_welcomes},
     {"damaged_messages", &FaultProfile::damaged_messages},
@@ -372,6 +373,7 @@ FaultProfile FaultProfile::Draw(Random& random, const std::vector<std::string>& 
     profile.Force("mixed_modes");
   if (kinds.empty() && rare.Uniform(32) == 0) profile.Force("copied_directory");
   if (kinds.empty() && rare.Uniform(32) == 0) profile.Force("damage");
+  profile.silent_deaths = kinds.empty() && rare.Uniform(4) == 0;
   for (const std::string& kind : kinds) {
     if (!profile.Force(kind)) std::abort();  // bugs.txt has a wrong word
   }

@@ -97,6 +97,7 @@ struct FaultProfile {
   bool one_way_cuts = false;
   bool black_holes = false;  // see Network::DropLargePackets
   bool broken_streams = false;
+  bool silent_deaths = false;  // see forward_calls.h
   bool breaks_in_syncs = false;
   // A process is sent the Welcome that was meant for an earlier one.
   bool replayed_welcomes = false;

@@ -9,6 +9,9 @@ namespace {
 constexpr uint64_t kBreaks = 5;
 // Until the sender notices, and until a late request arrives.
 constexpr absl::Duration kLate = absl::Milliseconds(100);
+// One in so many calls dies silently, and its kernel acknowledges further requests for up to so long.
+constexpr uint64_t kSilentDeaths = 30;
+constexpr absl::Duration kHalfOpenMax = absl::Milliseconds(500);
 
 }  // namespace
 
@@ -23,8 +26,16 @@ void ForwardCalls::Listen(int machine, ForwardHandler* handler) {
 
 void ForwardCalls::Call(int from, int to, const ForwardBatch& batch, Answered answered) {
   const auto connection = std::make_shared<Connection>(Connection{from, to, std::move(answered)});
+  const Ends ends = {to, from};
+  if (world_.profile.silent_deaths && !half_open_.contains(ends) && world_.Bad(kSilentDeaths)) {
+    world_.Fault("silent_death", "*");
+    half_open_[ends] = {world_.scheduler.now() + world_.random.Between({}, kHalfOpenMax)};
+    if (newest_.contains(ends)) half_open_[ends].connections.push_back(newest_[ends]);
+  }
   // A repeat may be about an earlier batch than the newest.
-  if (!batch.repeat) newest_[{to, from}] = connection;
+  if (!batch.repeat) newest_[ends] = connection;
+  if (half_open_.contains(ends)) half_open_[ends].connections.push_back(connection);
+  if (Reset(ends)) return;
   absl::Duration delay = world_.network.Delay();
   if (world_.profile.broken_streams && world_.Bad(kBreaks)) {
     world_.Fault("broken_call", "*");
@@ -32,6 +43,20 @@ void ForwardCalls::Call(int from, int to, const ForwardBatch& batch, Answered an
     delay += world_.random.Between({}, kLate);
   }
   world_.scheduler.After(delay, [this, connection, batch] { Arrive(connection, batch); });
+}
+
+void ForwardCalls::KeepAlive(int from, int to) { Reset({to, from}); }
+
+bool ForwardCalls::Reset(const Ends& ends) {
+  const auto it = half_open_.find(ends);
+  if (it == half_open_.end() || world_.scheduler.now() < it->second.forgotten_at) return false;
+  for (const Shared& connection : it->second.connections) {
+    // No late answer may follow, and the sender hears of the end only once.
+    Break(std::make_shared<Connection>(Connection{connection->from, connection->to,
+                                                  std::exchange(connection->answered, nullptr)}));
+  }
+  half_open_.erase(it);
+  return true;
 }
 
 void ForwardCalls::Arrive(const Shared& connection, const ForwardBatch& batch) {
@@ -43,6 +68,7 @@ void ForwardCalls::Arrive(const Shared& connection, const ForwardBatch& batch) {
     return;
   }
   handler->Serve(batch, [this, connection](ForwardAnswer answer) {
+    if (half_open_.contains({connection->to, connection->from})) return;
     if (!world_.network.Reaches(connection->to, connection->from)) return Break(connection);
     world_.scheduler.After(world_.network.Delay(), [connection, answer = std::move(answer)] {
       if (connection->answered) connection->answered(answer);

@@ -4,6 +4,8 @@
 #include <bit>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+#include "engine/command/requests.h"
 #include "tests/simulation/checks/convergence.h"
 #include "tests/support/collections/forest.h"
 
@@ -12,6 +14,8 @@ namespace {
 
 // Elections, back-offs, full syncs and the last slow write of a disk take far less than this.
 constexpr absl::Duration kHealing = absl::Seconds(30);
+// In a group that has healed, no connection that died earlier may delay a write for longer.
+constexpr absl::Duration kWritesResume = absl::Seconds(5);
 constexpr absl::Duration kLook = absl::Milliseconds(100);
 // Until every sentinel knows who is up, or a group has elected a master.
 constexpr absl::Duration kSettling = absl::Seconds(2);
@@ -32,7 +36,7 @@ void Healing::Run() {
       return group.IsLevel();
     });
   };
-  if (!await_level() || !AwaitWrite() || !await_level()) return;
+  if (!await_level() || !AwaitWrite() || !AwaitForwardedWrites() || !await_level()) return;
   if (!Master()->member().branch().Holds(written_))
     world_.checks.Fail("3: the write of the healed group is gone");
   if (!world_.profile.collections) return;
@@ -264,6 +268,25 @@ bool Healing::AwaitWrite() {
     if (const Operation* op = master ? clients_.Probe(*master) : nullptr) tried.push_back(op);
     return false;
   });
+}
+
+bool Healing::AwaitForwardedWrites() {
+  // A write may end after this function has given up.
+  const auto waiting = std::make_shared<size_t>(0);
+  for (const auto& process : processes_) {
+    if (!process->alive()) continue;
+    ++*waiting;
+    internal::Request request =
+        internal::DeleteRequest("absent", {.ack = Ack::kMemory, .timeout = kWritesResume});
+    const auto done = [&checks = world_.checks, waiting,
+                       name = process->name()](const absl::StatusOr<ForwardReply>& reply) {
+      --*waiting;
+      if (!reply.ok())
+        checks.Fail(absl::StrCat("5: ", name, " cannot write: ", reply.status().message()));
+    };
+    process->forwards().Write(request.command(), done);
+  }
+  return Await("5: a forwarded write does not end", [&] { return *waiting == 0; });
 }
 
 Process* Healing::Master() const {

@@ -6,7 +6,7 @@
 //   majority_is_lost      the operator recovers the group from the survivors. The
 //                         lost members go on among themselves, then return, must
 //                         be refused, and are emptied and added again
-//   always                all run, are level, and take a write
+//   always                all run, are level, and can write
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_HEALING_H_
@@ -48,6 +48,8 @@ class Healing {
   // Fails with `otherwise` unless `done` becomes true in time.
   bool Await(const char* otherwise, absl::FunctionRef<bool()> done);
   bool AwaitWrite();
+  // Forwards one write from each node. Fails unless the master answers all of them in time.
+  bool AwaitForwardedWrites();
   bool IsDown(const Process& process) const { return down_ >> process.machine() & 1; }
   // The settled master of the highest epoch, not among `down_`; nullptr: none.
   Process* Master() const;

@@ -90,6 +90,8 @@ class ForwardCoreTest : public ::testing::Test {
         catch_up_ = *wait;
       } else if (auto* commit = std::get_if<ForwardCore::AwaitCommit>(&action)) {
         commit_ = *commit;
+      } else if (std::holds_alternative<ForwardCore::KeepAlive>(action)) {
+        ++keep_alives_;
       }
     }
     return sends;
@@ -118,12 +120,17 @@ class ForwardCoreTest : public ::testing::Test {
   }
 
   MonoTime now_{1'000'000'000};
-  ForwardCoreOptions options_{.slots = 2, .writes_max = 4, .bytes_max = 1000};
+  // Without keep-alives, Wait() always advances to a retry or a deadline.
+  ForwardCoreOptions options_{.slots = 2,
+                              .writes_max = 4,
+                              .bytes_max = 1000,
+                              .keep_alive_period = absl::InfiniteDuration()};
   ForwardCore core_{options_, 1};
   std::optional<absl::StatusOr<ForwardReply>> ended_;
   std::optional<ForwardCore::CatchUp> catch_up_;
   std::optional<ForwardCore::AwaitCommit> commit_;
   int repeats_ = 0;
+  int keep_alives_ = 0;
 };
 
 TEST_F(ForwardCoreTest, AWriteThatWasNeverSentIsNotInDoubt) {
@@ -350,6 +357,34 @@ TEST_F(ForwardCoreTest, WritesQueuedForAFrozenMasterAreNeverSentAndNotInDoubt) {
   }
   EXPECT_TRUE(absl::IsUnavailable(Ended())) << Ended();
   EXPECT_EQ(repeats_, 1);
+}
+
+TEST_F(ForwardCoreTest, AnUnansweredBatchCausesAKeepAliveEachSecondEvenAfterItsWritesHaveEnded) {
+  options_ = {};
+  Restart(kA);
+  const MonoTime end = now_ + 2 * kTimeout;
+  Begin();
+  const Sent sent = TheSend();
+  while (now_ < end) {
+    Wait();
+    Sends();
+  }
+  EXPECT_TRUE(core_.empty());
+  EXPECT_EQ(keep_alives_, 10);
+  Answer(sent, kBroken);
+  EXPECT_EQ(core_.next_time(), MonoTime::InfiniteFuture());
+}
+
+TEST_F(ForwardCoreTest, AWriteThatWaitsForItsAckCausesKeepAlives) {
+  options_ = {};
+  Restart(kA);
+  const MonoTime begun = now_;
+  Begin();
+  Receive(TheSend());
+  Wait();
+  Sends();
+  EXPECT_EQ(keep_alives_, 1);
+  EXPECT_EQ(now_ - begun, absl::Seconds(1));
 }
 
 TEST_F(ForwardCoreTest, ABrokenConnectionLosesEarlierBatchesTooButOneNotSentDoesNot) {

@@ -285,6 +285,17 @@ void ForwardCore::OnTime(MonoTime now) {
   if (!route_) return;
   while (const std::optional<uint64_t> batch = window_.TakeOverdue(now))
     actions_.push_back(Send{.batch = *batch, .route = *route_, .repeat = true});
+  if (now < next_keep_alive()) return;
+  sent_at_ = now;
+  actions_.push_back(KeepAlive{route_->address});
+}
+
+MonoTime ForwardCore::next_keep_alive() const {
+  // A write may wait for its reply after its batch was answered. Conversely, a batch may be
+  // unanswered after its writes have timed out, and would then block the next write.
+  const bool waits = !writes_.empty() || window_.size() > 0;
+  if (!waits || !route_ || route_->here) return MonoTime::InfiniteFuture();
+  return sent_at_ + options_.keep_alive_period;
 }
 
 void ForwardCore::Cancel(uint64_t number) {
@@ -317,7 +328,7 @@ std::vector<ForwardCore::Action> ForwardCore::TakeActions() { return std::exchan
 MonoTime ForwardCore::next_time() const {
   MonoTime next = deadlines_.empty() ? MonoTime::InfiniteFuture() : deadlines_.begin()->first;
   if (!route_) return next;
-  next = std::min(next, window_.next_repeat());
+  next = std::min({next, window_.next_repeat(), next_keep_alive()});
   const MonoTime opens_at = window_.opens_at();
   for (const uint64_t number : idle_) {
     if (next <= opens_at) break;  // No write can be sent before the window opens.
@@ -373,6 +384,7 @@ void ForwardCore::Flush(MonoTime now) {
                           .copies = std::move(copies),
                           .round_trip = window_.RoundTripIfBusy(now)});
   window_.OnSent(bytes, now, now + options_.repeat_after);
+  sent_at_ = now;
 }
 
 void ForwardCore::TakeSlots(MonoTime now) {

@@ -51,6 +51,10 @@
 // result that the master has recorded in its log settles the outcome. A copy that could not be sent
 // for lack of a connection does not put the write in doubt.
 //
+// A connection can die silently: the master drops it during an outage, and the sender has nothing
+// left to transmit, so no reset ever comes. A sender that waits for the master therefore sends a
+// keep-alive after each second in which it has sent no batch.
+//
 // Cancel() does not end a pop whose answer is missing, because the popped element exists only in
 // that answer. The pop continues until the answer arrives or its deadline passes.
 //
@@ -117,6 +121,9 @@ struct ForwardCoreOptions {
   // on the replication stream is lost if the stream ends, and late if this node applies records
   // slowly.
   absl::Duration repeat_after = absl::Milliseconds(100);
+  // TCP gives up an unacknowledged keep-alive after three seconds, so a dead connection is replaced
+  // within four seconds.
+  absl::Duration keep_alive_period = absl::Seconds(1);
 };
 
 // The place of a write among the other writes of its thread (write_order.h).
@@ -175,10 +182,14 @@ class ForwardCore {
     // should free that result by sending an empty write in the same slot.
     bool large_entry = false;
   };
+  // These two ask the caller to call the ForwardTransport methods of the same names.
+  struct KeepAlive {
+    std::string address;
+  };
   struct KeepOnly {
     std::string address;
   };
-  using Action = std::variant<Send, AwaitCommit, CatchUp, Finish, KeepOnly>;
+  using Action = std::variant<Send, AwaitCommit, CatchUp, Finish, KeepAlive, KeepOnly>;
 
   ForwardCore(const ForwardCoreOptions& options, uint64_t seed);
 
@@ -267,6 +278,8 @@ class ForwardCore {
   void TakeReply(uint64_t number, Write& write, ForwardReply reply, MonoTime now);
   void TakeUnknown(Write& write, ForwardReply reply);
   void Lose(uint64_t number, Write& write, const absl::Status& why, MonoTime now);
+  // Returns the time of the next keep-alive, or the infinite future if none is needed.
+  MonoTime next_keep_alive() const;
   void TakeSlots(MonoTime now);
   static bool IsTooLate(const Write& write, MonoTime now);
   Copy MakeCopy(uint64_t number, Write& write, MonoTime now);
@@ -294,6 +307,7 @@ class ForwardCore {
   size_t bytes_ = 0;
   uint64_t numbers_ = 0;
   BatchWindow window_;
+  MonoTime sent_at_;  // The time of the last batch or keep-alive.
   std::vector<Action> actions_;
   ForwardingStatus counters_;
 };

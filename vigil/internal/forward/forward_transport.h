@@ -130,6 +130,10 @@ class ForwardTransport {
   // way, because it could overtake the lost writes.
   // REQUIRES: one call at a time, always with the same listener.
   virtual void Send(const std::string& address, const ForwardBatch& batch, Listener& listener) = 0;
+  // Makes the transport find out whether the connection to `address` has died silently, without
+  // blocking. If it has, the listener gets OnBroken(). A transport whose connections always report
+  // their end has nothing to do. REQUIRES: no concurrent call of Send() or KeepAlive().
+  virtual void KeepAlive(const std::string& /*address*/) {}
   // Closes the connections to all other addresses.
   virtual void KeepOnly(const std::string& address) = 0;
   // Closes all connections. No callback runs after it has returned. Idempotent.

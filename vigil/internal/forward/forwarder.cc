@@ -326,6 +326,11 @@ void Forwarder::Execute(ForwardCore::Finish& finish) {
   ended.done(std::move(outcome));
 }
 
+void Forwarder::Execute(ForwardCore::KeepAlive& keep) {
+  // If memory runs out, the next keep-alive takes the place of this one.
+  CatchBadAlloc([&] { transport_.KeepAlive(keep.address); });
+}
+
 void Forwarder::Execute(ForwardCore::KeepOnly& keep) { transport_.KeepOnly(keep.address); }
 
 MonoTime Forwarder::Run() {

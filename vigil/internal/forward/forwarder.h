@@ -134,6 +134,7 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
   void Execute(ForwardCore::AwaitCommit& wait);
   void Execute(ForwardCore::CatchUp& wait);
   void Execute(ForwardCore::Finish& finish);
+  void Execute(ForwardCore::KeepAlive& keep);
   void Execute(ForwardCore::KeepOnly& keep);
   void ApplyRoute(MonoTime now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool TakeLeftActions();

@@ -12,10 +12,12 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
+#include "engine/concurrency/clock.h"
 #include "engine/concurrency/mutex.h"
 #include "proto/forwarding.pb.h"
 #include "replication/net/grpc_authentication.h"
@@ -23,6 +25,7 @@
 #include "replication/net/grpc_connection.h"
 #include "replication/net/grpc_server_stream.h"
 #include "replication/net/grpc_service.h"
+#include "replication/net/grpc_unary.h"
 #include "vigil/internal/forward/answer_coding.h"
 #include "vigil/internal/forward/wire.h"
 
@@ -51,11 +54,74 @@ constexpr size_t kCommandPartBytes = 1 << 20;
 // message of 16 MiB.
 constexpr size_t kSharedOutcomeBytesMax = 64 << 10;
 
+// The time limit for the handshakes of a connection, during which no keep-alive can be sent. The
+// master would close the connection then anyway (ConnectionTable). If an outage swallows the
+// master's half of a handshake, TCP's last retransmission within this time comes at about 6 s.
+constexpr int kConnectTimeoutMs = 10'000;
+
 absl::Status Broken(const std::string& why) {
   return absl::UnavailableError(absl::StrCat("the connection to the master broke: ", why));
 }
 
 // --- The node's end
+
+// Sends keep-alives on the connection of a stream. Their only purpose is to make TCP transmit. TCP
+// then closes a dead connection, because it gets a reset or no acknowledgement (MakeChannel).
+//
+// A keep-alive is a call of a method that no node has, and its result is ignored. A message on the
+// stream would not do, because HTTP/2's flow control can hold it back behind a large write. gRPC's
+// own pings would not do either, because a node closes a connection that pings every second.
+class KeepAlives {
+ public:
+  explicit KeepAlives(GrpcLoop& loop) : loop_(loop) {}
+
+  // Does nothing after Stop(), or while the previous keep-alive is in flight.
+  // REQUIRES: one call at a time. `connection` has a channel, and lives until idle() is true.
+  void Send(const GrpcConnection& connection) {
+    replication::UnaryCaller* caller = nullptr;
+    {
+      MutexLock lock(mu_);
+      if (stopped_ || in_flight_) return;
+      caller = &caller_.emplace(loop_, connection, SystemClock().Mono() + kTimeout);
+      in_flight_ = true;
+    }
+    absl::Cleanup if_out_of_memory = [this] { OnEnd(); };
+    caller->Call(kPath, /*request=*/{}, /*session_token=*/{}, [this](const auto&) { OnEnd(); });
+    std::move(if_out_of_memory).Cancel();
+  }
+
+  void Stop() {
+    MutexLock lock(mu_);
+    stopped_ = true;
+    if (in_flight_) caller_->Cancel();
+  }
+  bool idle() const {
+    MutexLock lock(mu_);
+    return !in_flight_;
+  }
+  void AwaitIdle() {
+    MutexLock lock(mu_);
+    while (in_flight_) changed_.Wait(mu_);
+  }
+
+ private:
+  static constexpr char kPath[] = "/vigil.v1.Forwarding/KeepAlive";
+  // Shorter than ForwardCoreOptions::keep_alive_period, so that no keep-alive is skipped.
+  static constexpr absl::Duration kTimeout = absl::Milliseconds(900);
+
+  void OnEnd() {
+    MutexLock lock(mu_);
+    in_flight_ = false;
+    changed_.NotifyAll();
+  }
+
+  GrpcLoop& loop_;
+  mutable Mutex mu_;
+  CondVar changed_;
+  std::optional<replication::UnaryCaller> caller_ ABSL_GUARDED_BY(mu_);
+  bool in_flight_ ABSL_GUARDED_BY(mu_) = false;
+  bool stopped_ ABSL_GUARDED_BY(mu_) = false;
+};
 
 class ClientStream final : private GrpcClientStream<v1::ForwardRequest, v1::ForwardReply>::Handler {
  public:
@@ -64,6 +130,7 @@ class ClientStream final : private GrpcClientStream<v1::ForwardRequest, v1::Forw
   ClientStream(GrpcLoop& loop, GrpcConnection connection, Listener& listener, std::string failure)
       : listener_(listener),
         failure_(std::move(failure)),
+        keep_alives_(loop),
         stream_(loop, std::move(connection), kForwardPath, *this) {}
 
   // Returns false if nothing was sent: the stream has not begun, or is ending. The queue stays
@@ -79,17 +146,25 @@ class ClientStream final : private GrpcClientStream<v1::ForwardRequest, v1::Forw
     return true;
   }
 
+  void KeepAlive() {
+    if (stream_.has_begun()) keep_alives_.Send(stream_.connection());
+  }
+
   void Close() { stream_.Cancel(); }
   // Gives up connecting if the master's IP address has changed. The attempt could take long to
   // fail.
   void CloseIfOutdated() {
     if (!stream_.has_begun() && stream_.connection().IsOutdated()) Close();
   }
-  void AwaitEnd() { stream_.AwaitEnd(); }
+  void AwaitEnd() {
+    stream_.AwaitEnd();
+    keep_alives_.AwaitIdle();
+  }
 
+  // Returns true if the stream may be destroyed. Otherwise call AwaitEnd() first.
   bool ended() const {
     MutexLock lock(mu_);
-    return ended_;
+    return ended_ && keep_alives_.idle();
   }
 
   // Returns the reason why Send() returns false.
@@ -130,6 +205,7 @@ class ClientStream final : private GrpcClientStream<v1::ForwardRequest, v1::Forw
   }
 
   void OnEnd(const absl::Status& why) override {
+    keep_alives_.Stop();
     uint64_t last_batch = 0;
     {
       MutexLock lock(mu_);
@@ -149,6 +225,7 @@ class ClientStream final : private GrpcClientStream<v1::ForwardRequest, v1::Forw
   // True once the stream has ended and the listener has been notified.
   bool ended_ ABSL_GUARDED_BY(mu_) = false;
   std::string failure_ ABSL_GUARDED_BY(mu_);
+  KeepAlives keep_alives_;
   // Declared last, because its callbacks use the other members.
   GrpcClientStream<v1::ForwardRequest, v1::ForwardReply> stream_;
 };
@@ -169,6 +246,15 @@ class GrpcForwardTransport final : public ForwardTransport {
     if (!is_new && stream->Send(batch)) return;
     stream->CloseIfOutdated();
     listener.OnBroken(batch.number, NotSentError(batch, stream->failure()));
+  }
+
+  void KeepAlive(const std::string& address) override {
+    std::shared_ptr<ClientStream> stream;
+    {
+      MutexLock lock(mu_);
+      if (const auto it = streams_.find(address); it != streams_.end()) stream = it->second;
+    }
+    if (stream != nullptr) stream->KeepAlive();
   }
 
   void KeepOnly(const std::string& address) override {
@@ -200,10 +286,13 @@ class GrpcForwardTransport final : public ForwardTransport {
     if (closed_) return {};
     std::shared_ptr<ClientStream>& stream = streams_[address];
     if (stream != nullptr && !stream->ended()) return {stream, false};
-    stream = std::make_shared<ClientStream>(
-        loop_,
-        GrpcConnection(loop_.resolver(), address, credentials_.now(), message_bytes_max_, {}),
-        listener, stream == nullptr ? "" : stream->failure());
+    grpc::ChannelArguments arguments;
+    arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, kConnectTimeoutMs);
+    stream =
+        std::make_shared<ClientStream>(loop_,
+                                       GrpcConnection(loop_.resolver(), address, credentials_.now(),
+                                                      message_bytes_max_, arguments),
+                                       listener, stream == nullptr ? "" : stream->failure());
     return {stream, true};
   }
 
