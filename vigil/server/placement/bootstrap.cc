@@ -132,7 +132,8 @@ BootstrapPlan PlanBootstrap(const PlacementSettings& settings, const PlacementSt
               "this server has a backup in its dir, but the group of " + group +
                   " already has writes. To ignore the backup, send this server REPLICAOF "
                   "with that address. To restore it, stop all servers, move the other "
-                  "servers' folders and dump files away, and start this server first"};
+                  "servers' folders and dump files away, give their files replicaof with this "
+                  "server's address, and start this server first"};
     }
     if (!own.DumpOutranks(*probes.at(group))) return {kJoin, group};
     if (has_list || !own.MayFound()) {
