@@ -324,9 +324,13 @@ void CacheClients::ChangeSource(Application& application) {
   fresh_.OnCalled(std::move(called));
 
   CachePath& backend = application.process.caches();
+  // Half of the writes name a quorum Ack, which must keep the promise of the default.
+  Ack ack = backend.invalidation_ack();
+  if (IsQuorum(ack) && version % 2 == 1)
+    ack = version % 8 == 1 && !world_.profile.memory_only ? Ack::kQuorumDurable : Ack::kQuorum;
   Command command{.rule = "cache.invalidate",
                   .key = {name, {engine::kCacheDatabase}},
-                  .ack = backend.invalidation_ack(),
+                  .ack = AckOfCacheWrite(ack),
                   .timeout = world_.random.Uniform(2) == 0 ? kCacheTimeout : kFailoverTimeout};
   SharedCommand sent = CopyCommand(command);
   SharedEntry kept;

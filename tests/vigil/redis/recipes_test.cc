@@ -477,10 +477,15 @@ TEST_F(RedisRecipesInAGroup, AnInvalidationWaitsForEveryReplicaThatIsInSync) {
   ASSERT_TRUE(test::Eventually(all_in_sync));
   group_.Delay(group_.master(), group_.replicas()[1], absl::Milliseconds(10));
   for (NodePort* port : {&on_master, &on_replica}) {
-    EXPECT_EQ(port->client("cache.set c k v"), kDone);
-    EXPECT_TRUE(slow.status().cache_entries == 1 || !all_in_sync());
-    EXPECT_EQ(Exec(port->client, {"cache.invalidate c k"}), "*1\r\n+OK\r\n");
-    EXPECT_TRUE(slow.status().cache_entries == 0 || !all_in_sync());
+    for (const bool names_ack : {false, true}) {
+      if (names_ack) {
+        EXPECT_EQ(port->client("client ack quorum"), kDone);
+      }
+      EXPECT_EQ(port->client("cache.set c k v"), kDone);
+      EXPECT_TRUE(slow.status().cache_entries == 1 || !all_in_sync()) << names_ack;
+      EXPECT_EQ(Exec(port->client, {"cache.invalidate c k"}), "*1\r\n+OK\r\n");
+      EXPECT_TRUE(slow.status().cache_entries == 0 || !all_in_sync()) << names_ack;
+    }
   }
 }
 

@@ -251,8 +251,8 @@ TEST(CacheInAGroup, AValueThatOneNodeHasLoadedServesAllEvenIfAnotherLoadFails) {
   EXPECT_TRUE(Has(Pages(group.Connect(), "pages"), "k", "good"));
 }
 
-TEST(CacheInAGroup, AnInvalidationWaitsForEveryReplicaThatIsInSync) {
-  Group group(3, InMemory([](Options& o) { o.sentinel.down_after = absl::Seconds(10); }));
+// Delays one replica, and makes each kind of write with each of `acks` on each kind of store.
+void ExpectWritesToWaitForASlowReplica(Group& group, const std::vector<Ack>& acks) {
   Node& master = Master(group);
   const int slow = group.replicas()[1];
   const auto is_in_sync = [&] {
@@ -267,17 +267,30 @@ TEST(CacheInAGroup, AnInvalidationWaitsForEveryReplicaThatIsInSync) {
   ASSERT_TRUE(Eventually(is_in_sync));
   group.Delay(group.master(), slow, absl::Milliseconds(10));
   for (Store* store : std::array<Store*, 3>{&master, &Replica(group, 0), &group.Connect()}) {
-    const Pages pages(*store, "pages", kPatientCache);
-    EXPECT_TRUE(is_applied(pages.Set("k", "v")));
-    EXPECT_TRUE(is_applied(pages.Invalidate("k")));
-    EXPECT_TRUE(is_applied(store->Update({pages.key("k")}, [&](Transaction& t) {
-      return CacheInTransaction(t, "pages").Invalidate("k");
-    })));
+    for (const Ack ack : acks) {
+      SCOPED_TRACE(static_cast<int>(ack.level()));
+      const Pages pages(*store, "pages", {.timeout = kPatientCache.timeout, .ack = ack});
+      EXPECT_TRUE(is_applied(pages.Set("k", "v")));
+      EXPECT_TRUE(is_applied(pages.Invalidate("k")));
+      EXPECT_TRUE(is_applied(store->Update({pages.key("k")}, [&](Transaction& t) {
+        return CacheInTransaction(t, "pages", ack).Invalidate("k");
+      })));
+    }
   }
   group.Pause(slow);
   EXPECT_TRUE(Pages(master, "pages", kPatientCache).Clear().ok());
   EXPECT_FALSE(is_in_sync());
   group.Resume(slow);
+}
+
+TEST(CacheInAGroup, AnInvalidationWaitsForEveryReplicaThatIsInSync) {
+  Group group(3, InMemory([](Options& o) { o.sentinel.down_after = absl::Seconds(10); }));
+  ExpectWritesToWaitForASlowReplica(group, {Ack::kDefault, Ack::kQuorum});
+}
+
+TEST(CacheInAGroup, WithDirectoriesADurableInvalidationWaitsForEveryReplicaThatIsInSync) {
+  Group group(3, OnDisk([](Options& o) { o.sentinel.down_after = absl::Seconds(10); }));
+  ExpectWritesToWaitForASlowReplica(group, {Ack::kQuorumDurable});
 }
 
 TEST(CacheInAGroup, EachMissOfAReplicaCountsOnce) {

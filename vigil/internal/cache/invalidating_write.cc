@@ -8,6 +8,8 @@
 
 namespace vigil {
 
+Ack AckOfCacheWrite(Ack ack) { return IsQuorum(ack) ? internal::WithInSync(ack) : ack; }
+
 InvalidatingWrite::InvalidatingWrite(const CacheRef& ref, std::string_view key, SharedEntry value)
     : service_(ref.service),
       cache_(ref.cache),

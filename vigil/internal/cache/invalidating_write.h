@@ -15,6 +15,10 @@
 
 namespace vigil {
 
+// Returns what a cache's write with the resolved Ack `ack` waits for. Every quorum Ack also waits
+// for the in-sync replicas (rule 8 in README.md).
+Ack AckOfCacheWrite(Ack ack);
+
 class InvalidatingWrite {
  public:
   // Invalidates `key`, a full key in kCacheDatabase, in this process. A Set passes its `value`, which

@@ -55,7 +55,7 @@ namespace {
 absl::Status InvalidateIn(Transaction& transaction, std::string_view name, const CacheKey& key,
                           Ack ack) {
   if (absl::Status s = CheckCacheName(name); !s.ok()) return s;
-  ack = internal::Resolve(ack, internal::WithInSync(Ack::kQuorum));
+  ack = AckOfCacheWrite(internal::Resolve(ack, Ack::kQuorum));
   Outcome outcome;
   return internal::Access::Execute(
       transaction, {.rule = "cache.invalidate", .key = key, .ack = ack, .timeout = kDefaultTimeout},
@@ -97,8 +97,8 @@ absl::StatusOr<std::shared_ptr<CacheCall>> CacheHandle::CallFor(
 
 Ack CacheHandle::ResolveAck() const {
   const Ack minimum = ref->service->backend().invalidation_ack();
-  return store ? internal::Access::Resolve(*store, ref->options.ack, minimum)
-               : internal::Resolve(ref->options.ack, minimum);
+  return AckOfCacheWrite(store ? internal::Access::Resolve(*store, ref->options.ack, minimum)
+                               : internal::Resolve(ref->options.ack, minimum));
 }
 
 absl::StatusOr<Outcome> CacheHandle::Execute(const Command& command) const {

@@ -164,7 +164,7 @@ Context ClientConnection::NewContext() const {
 }
 
 Ack ClientConnection::AckFor(uint32_t flags) const {
-  if ((flags & kAwaitsInSync) != 0 && !state_.ack)
+  if ((flags & kAwaitsInSync) != 0 && (!state_.ack || IsQuorum(*state_.ack)))
     return internal::WithInSync(AckFor(flags & ~kAwaitsInSync));
   // Ordinary commands use the connection's durability level. Lock, queue, rate limiter and cache
   // commands (kRecipe) do so too if write-ack is a number of replicas, because a vigil-server with
