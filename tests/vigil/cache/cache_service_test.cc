@@ -824,6 +824,28 @@ TEST_F(CacheInVirtualTime, TheStaleValueIsServedWhileTheLoaderFailsAndRetriesBac
   EXPECT_EQ(*result, "UNAVAILABLE");
 }
 
+TEST_F(CacheInVirtualTime, ANewerEntryFromAnotherNodeEndsTheBackOff) {
+  options_.stale_if_error = absl::InfiniteDuration();
+  Get();
+  node_.AnswerAll();
+  node_.Pass(options_.ttl);
+  BeginGet();
+  EndLoad(1, absl::UnavailableError(""));
+  engine::CacheEntry newer =
+      service_->MakeEntry(*cache_, options_, {"newer"}, node_.clock().Wall()).value();
+  newer.load_index = node_.log_end()->index;
+  const std::string key = cache_->entry_prefix + "k", bytes = newer.Encode();
+  ASSERT_TRUE(node_.Execute(FillRequest({key, bytes}).command()).As<bool>());
+  node_.Pass(options_.ttl);
+
+  const Result first = BeginGet(), second = BeginGet();
+  EXPECT_EQ(*second, "(waiting)");
+  EndLoad(2, absl::UnavailableError(""));
+  EXPECT_EQ(*second, "newer");
+  node_.Pass(absl::Milliseconds(100));
+  EXPECT_EQ(Get(), "load 4") << "the pauses begin with the shortest again";
+}
+
 TEST_F(CacheInVirtualTime, AWaiterWhoseTimeIsUpGetsTheStaleValue) {
   options_.stale_if_error = absl::Minutes(1);
   Get();

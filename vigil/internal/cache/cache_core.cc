@@ -99,9 +99,11 @@ CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, M
                         (load->stamp.sequence > read.began ||
                          (!is_outdated && IsCurrent(load->stamp, {hash, cache}, seen)));
 
+  const EntryVersion version = decision.entry ? EntryVersion::Of(*decision.entry) : EntryVersion{};
   if (decision.entry != nullptr) {
     const auto found = backoffs_.find(hash);
-    const Backoff backoff = found == backoffs_.end() ? Backoff{} : found->second;
+    const bool has_backoff = found != backoffs_.end() && found->second.stale_version == version;
+    const Backoff backoff = has_backoff ? found->second : Backoff{};
     const bool is_trusted = mono < decision.trusted_until;
     decision.revalidates =
         is_trusted && now < After(decision.entry->fresh_until, read.options.stale_while_revalidate);
@@ -123,6 +125,7 @@ CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, M
                             .began_at = mono,
                             .hung_at = mono + read.options.abandon_load_after,
                             .stale_until = decision.entry ? decision.entry->expires_at : WallTime{},
+                            .stale_version = version,
                             .is_stopgap = is_stopgap});
   decision.load->callers.insert(read.caller);
   if (!may_join) loads_.insert_or_assign(read.query.key, decision.load);
@@ -214,7 +217,7 @@ void CacheCore::Finish(Load& load, absl::StatusOr<CacheEntry> loaded, const Cach
     ++status.load_errors;
     load.result = loaded.status();
     if (load.stale_until == WallTime{}) return;
-    Backoff& backoff = BackoffOf(hash);
+    Backoff& backoff = BackoffOf(load);
     const int doublings = std::min(backoff.failures++, 16);
     backoff.until = mono + std::min(kBackoffMin * (1 << doublings), kBackoffMax);
     return;
@@ -255,14 +258,17 @@ void CacheCore::Abandon(Load& load) {
 }
 
 void CacheCore::PostponeReload(const Load& load, MonoTime mono) {
-  BackoffOf(HashOfCacheKey(load.key)).until = mono + kBackoffMin;
+  BackoffOf(load).until = mono + kBackoffMin;
 }
 
-CacheCore::Backoff& CacheCore::BackoffOf(uint64_t hash) {
+CacheCore::Backoff& CacheCore::BackoffOf(const Load& load) {
+  const uint64_t hash = HashOfCacheKey(load.key);
   if (backoffs_.size() == kBackoffsMax && !backoffs_.contains(hash))
     backoffs_.erase(backoffs_.begin());
   assert(backoffs_.size() <= kBackoffsMax);
-  return backoffs_[hash];
+  Backoff& backoff = backoffs_[hash];
+  if (backoff.stale_version != load.stale_version) backoff = {.stale_version = load.stale_version};
+  return backoff;
 }
 
 std::vector<std::shared_ptr<Load>> CacheCore::ClaimedLoads(MonoTime mono) const {

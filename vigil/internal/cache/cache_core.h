@@ -175,10 +175,12 @@ class CacheCore {
   bool idle() const { return pending_.empty() && invalidations_.empty() && loads_.empty(); }
 
  private:
-  // Delays reloading a key whose loader has failed, as long as a stale value can be served.
+  // Delays reloading a key whose loader has failed, as long as the same stale value can be served.
+  // A newer entry, for example one that another node has loaded, ends the back-off.
   struct Backoff {
+    EntryVersion stale_version;
     int failures = 0;
-    MonoTime until;
+    MonoTime until = {};
   };
   // The hashes of an entry's key, of its cache and of its tags. Invalidating any of these
   // invalidates the entry. For each hash, the stored data may hold a "mark": the log index of the
@@ -196,7 +198,7 @@ class CacheCore {
   bool HasChangedSince(const Marks& marks, uint64_t sequence) const;
   bool IsCurrent(const LoadStamp& stamp, const Marks& marks, const Observation& seen) const;
   void NoteChange(uint64_t hash) { changed_at_[hash % changed_at_.size()] = ++sequence_; }
-  Backoff& BackoffOf(uint64_t hash);
+  Backoff& BackoffOf(const Load& load);
   void AddFill(const Load& load, SharedEntry entry, const CacheLimits& limits, WallTime now,
                MonoTime mono);
 

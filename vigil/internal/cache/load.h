@@ -31,6 +31,17 @@ struct LoadStamp {
   uint64_t sequence = 0;
 };
 
+// Tells the successive entries of one key apart.
+struct EntryVersion {
+  static EntryVersion Of(const engine::CacheEntry& entry) {
+    return {entry.load_index, entry.fresh_until};
+  }
+  friend bool operator==(const EntryVersion&, const EntryVersion&) = default;
+
+  uint64_t load_index = 0;
+  WallTime fresh_until = {};
+};
+
 struct Load {
   NamedCache& cache;
   const std::string key;  // The full key in kCacheDatabase.
@@ -38,6 +49,7 @@ struct Load {
   const MonoTime began_at;
   const MonoTime hung_at;      // From this time on, no caller joins the load.
   const WallTime stale_until;  // The expiry of the stale value, or zero if there is none.
+  const EntryVersion stale_version = {};
   // True if only the lack of a confirmation has caused the load. Such a load takes no claim, and its
   // value is not sent to the master (rule 7 in README.md).
   const bool is_stopgap = false;
