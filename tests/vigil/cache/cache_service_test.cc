@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/reason.h"
 #include "engine/engine.h"
 #include "tests/support/fakes/manual_clock.h"
 #include "vigil/internal/cache/cache_call.h"
@@ -344,6 +345,32 @@ TEST_F(CacheInVirtualTime, AValueThatIsTooLargeCountsAsDroppedOnce) {
   node_.Pass(absl::Seconds(2));
   EXPECT_EQ(status().pending_fills, 0u);
   EXPECT_EQ(status().dropped_fills, 1u);
+}
+
+TEST_F(CacheInVirtualTime, AFillThatIsEvictedInFlightCountsAsDroppedOnlyIfItIsNotStored) {
+  node_.allowed.pending_bytes_max = 1;
+  for (const bool is_outdated : {false, true}) {
+    const std::string key = absl::StrCat("sent", is_outdated);
+    Get(key);
+    Get(absl::StrCat("evicting", is_outdated));
+    if (is_outdated) InvalidateOnAnotherNode(CacheKey::OfEntry("c", key));
+    node_.AnswerAll();
+    EXPECT_EQ(status().pending_fills, 0u);
+    EXPECT_EQ(status().dropped_fills, is_outdated ? 1u : 0u);
+  }
+}
+
+TEST_F(CacheInVirtualTime, AStoredFillWhoseAnswerIsLostDoesNotCountAsDropped) {
+  Get();
+  VirtualNode::Message lost = std::move(node_.messages.at(0));
+  node_.messages.clear();
+  node_.Execute(*lost.command);
+  lost.done(engine::WithUnknownOutcome(absl::DeadlineExceededError("")));
+  node_.Pass(absl::Seconds(1));
+  ASSERT_EQ(node_.messages.size(), 1u);
+  node_.AnswerAll();
+  EXPECT_EQ(status().pending_fills, 0u);
+  EXPECT_EQ(status().dropped_fills, 0u);
 }
 
 TEST_F(CacheInVirtualTime, UnloadingTheMarksBringsNoInvalidatedFillBack) {

@@ -282,7 +282,7 @@ std::vector<std::shared_ptr<Load>> CacheCore::ClaimedLoads(MonoTime mono) const 
 // --- Fills
 
 MonoTime CacheCore::FillsDueAt() const {
-  if (!pending_.has_unsent() || !fills_in_flight_.empty()) return MonoTime::InfiniteFuture();
+  if (!pending_.has_unsent() || pending_.in_flight() > 0) return MonoTime::InfiniteFuture();
   return std::max(fills_paused_until_, next_batch_.due_at);
 }
 
@@ -291,7 +291,6 @@ std::vector<Fill> CacheCore::TakeFills(size_t bytes_max, absl::Duration period,
   using Visit = PendingFills::Visit;
   std::vector<Fill> batch;
   if (mono < FillsDueAt()) return batch;
-  std::vector<uint64_t> sequences;
   size_t bytes = 0;
   bool has_more = false;
   pending_.VisitUnsent([&](const Fill& fill) {
@@ -309,25 +308,17 @@ std::vector<Fill> CacheCore::TakeFills(size_t bytes_max, absl::Duration period,
     if (has_more) return Visit::kStop;
     assert(fill.stamp.end.epoch && fill.entry->load_index == fill.stamp.end.index);
     batch.push_back(fill);
-    sequences.push_back(fill.stamp.sequence);
     return Visit::kNext;
   });
-  fills_in_flight_ = std::move(sequences);
+  pending_.BeginBatch(batch);
   next_batch_ = {.due_at = batch.empty() || has_more ? MonoTime{} : mono + period};
   return batch;
 }
 
 void CacheCore::OnFillsAnswered(absl::Span<const FillResult> results, uint64_t record,
-                                MonoTime mono) {
-  const std::vector<uint64_t> sent = std::exchange(fills_in_flight_, {});
-  if (results.size() < sent.size()) fills_paused_until_ = mono + kFillPause;
-  for (size_t i = 0; i < std::min(sent.size(), results.size()); ++i) {
-    if (results[i] == FillResult::kStored || results[i] == FillResult::kOutdated) {
-      pending_.AwaitRecord(sent[i], record, results[i] == FillResult::kStored);
-    } else {
-      pending_.KeepLocal(sent[i]);
-    }
-  }
+                                bool is_in_doubt, MonoTime mono) {
+  if (results.size() < pending_.in_flight()) fills_paused_until_ = mono + kFillPause;
+  pending_.EndBatch(results, record, is_in_doubt);
 }
 
 // Drops the in-memory fills that the master has answered, once this node's log has reached the

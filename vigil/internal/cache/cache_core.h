@@ -136,7 +136,9 @@ class CacheCore {
   void ExpediteFills() { next_batch_.due_at = {}; }
   // Records the master's answer to the batch in flight. `record` is the log index in that answer.
   // `results` may be shorter than the batch. Fills without a result are resent after a pause.
-  void OnFillsAnswered(absl::Span<const FillResult> results, uint64_t record, MonoTime mono);
+  // `is_in_doubt` is true if the master may have stored those fills nevertheless.
+  void OnFillsAnswered(absl::Span<const FillResult> results, uint64_t record, bool is_in_doubt,
+                       MonoTime mono);
 
   // --- Invalidations.
   Invalidation Invalidate(NamedCache& cache, std::string key, bool is_set);
@@ -217,7 +219,6 @@ class CacheCore {
   // Each element holds the sequence number of the latest such change in its hash bucket. Decide()
   // makes the read start again if that change came after Prepare().
   std::array<uint64_t, 1024> changed_at_ = {};
-  std::vector<uint64_t> fills_in_flight_;  // The sequence numbers of the fills in flight.
   MonoTime fills_paused_until_;
   struct {
     MonoTime due_at;

@@ -7,6 +7,7 @@
 #include "engine/base/out_of_memory.h"
 #include "engine/base/reason.h"
 #include "vigil/internal/write/log_position.h"
+#include "vigil/store.h"
 
 namespace vigil {
 namespace {
@@ -352,7 +353,7 @@ void CacheService::SendFills() {
   });
   is_sending = false;
   const MonoTime due = WithCore([&](CacheCore& core) {
-    if (!sent) core.OnFillsAnswered({}, 0, mono);
+    if (!sent) core.OnFillsAnswered({}, 0, /*is_in_doubt=*/false, mono);
     return core.FillsDueAt();
   });
   ScheduleTick(std::max(due, mono + absl::Milliseconds(1)));
@@ -365,15 +366,17 @@ void CacheService::FlushFills() {
 
 void CacheService::OnFillsAnswered(size_t count, const absl::StatusOr<Outcome>& outcome) {
   std::vector<FillResult> results;
+  bool is_in_doubt = true;
   CatchBadAlloc([&] {
     if (outcome.ok()) results = outcome->As<std::vector<FillResult>>();
     // Give up on the fills after a permanent error. Resending them would only delay other fills.
     if (IsPermanentRefusal(outcome.status())) results.assign(count, FillResult::kRefused);
+    is_in_doubt = !outcome.ok() && MayHaveBeenApplied(outcome.status());
   });
   const std::optional<LogEnd> end = backend_.log_end();
   const MonoTime mono = backend_.clock().Mono();
   WithCore([&](CacheCore& core) {
-    core.OnFillsAnswered(results, outcome.ok() ? outcome->receipt.index : 0, mono);
+    core.OnFillsAnswered(results, outcome.ok() ? outcome->receipt.index : 0, is_in_doubt, mono);
     core.RemoveArrivedFills(end);
   });
   SendFills();

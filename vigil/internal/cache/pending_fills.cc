@@ -1,5 +1,6 @@
 #include "vigil/internal/cache/pending_fills.h"
 
+#include <algorithm>
 #include <cassert>
 
 namespace vigil {
@@ -50,15 +51,35 @@ void PendingFills::VisitUnsent(absl::FunctionRef<Visit(const Fill&)> visit) {
   }
 }
 
-void PendingFills::KeepLocal(uint64_t sequence) { unsent_.erase(sequence); }
+void PendingFills::BeginBatch(absl::Span<const Fill> fills) {
+  assert(batch_.empty());
+  batch_.reserve(fills.size());
+  for (const Fill& fill : fills) batch_.push_back({fill.stamp.sequence});
+  assert(std::ranges::is_sorted(batch_, {}, &Sent::sequence));
+}
 
-void PendingFills::AwaitRecord(uint64_t sequence, uint64_t record, bool is_stored) {
-  const auto found = unsent_.extract(sequence);
-  if (found.empty()) return;
-  awaiting_.emplace(std::pair(record, sequence), found.mapped());
-  found.mapped()->record = record;
-  found.mapped()->is_stored = is_stored;
-  AssertInvariants(*found.mapped());
+void PendingFills::EndBatch(absl::Span<const FillResult> results, uint64_t record,
+                            bool is_in_doubt) {
+  const std::vector<Sent> batch = std::exchange(batch_, {});
+  // Count first, because the second loop can run out of memory.
+  for (size_t i = 0; i < batch.size(); ++i) {
+    const bool may_be_stored = i < results.size() ? results[i] == FillResult::kStored : is_in_doubt;
+    if (NamedCache* const cache = batch[i].counted_in) {
+      --cache->status.pending_fills;
+      cache->status.dropped_fills += !may_be_stored;
+    } else if (const auto found = unsent_.find(batch[i].sequence); found != unsent_.end()) {
+      // The master answers kOutdated to the repetition of a fill that it has stored.
+      found->second->may_be_stored |= may_be_stored;
+    }
+  }
+  for (size_t i = 0; i < std::min(batch.size(), results.size()); ++i) {
+    const auto found = unsent_.extract(batch[i].sequence);
+    if (found.empty() || (results[i] != FillResult::kStored && results[i] != FillResult::kOutdated))
+      continue;
+    awaiting_.emplace(std::pair(record, batch[i].sequence), found.mapped());
+    found.mapped()->record = record;
+    AssertInvariants(*found.mapped());
+  }
 }
 
 void PendingFills::RemoveUpTo(uint64_t index, absl::FunctionRef<void(const Fill&)> removed) {
@@ -86,11 +107,17 @@ void PendingFills::Remove(Slots::iterator slot, bool counts_as_dropped) {
   AssertInvariants(*slot);
   const uint64_t sequence = slot->fill.stamp.sequence;
   CacheStatus& status = slot->fill.cache->status;
-  --status.pending_fills;
   status.pending_bytes -= slot->bytes;
   // A tombstone stands for a value that was already counted as dropped, or was not to be cached.
-  status.dropped_fills += counts_as_dropped && !slot->is_stored && !slot->fill.is_stopgap &&
-                          slot->fill.entry->kind != engine::CacheEntry::Kind::kTombstone;
+  const bool counts = counts_as_dropped && !slot->may_be_stored && !slot->fill.is_stopgap &&
+                      slot->fill.entry->kind != engine::CacheEntry::Kind::kTombstone;
+  const auto sent = std::ranges::lower_bound(batch_, sequence, {}, &Sent::sequence);
+  if (counts && sent != batch_.end() && sent->sequence == sequence) {
+    sent->counted_in = slot->fill.cache;
+  } else {
+    --status.pending_fills;
+    status.dropped_fills += counts;
+  }
   bytes_ -= slot->bytes;
   unsent_.erase(sequence);
   awaiting_.erase({slot->record, sequence});

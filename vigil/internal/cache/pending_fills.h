@@ -7,6 +7,9 @@
 // A fill is also removed when it expires or a newer fill replaces it. When the fills exceed their
 // memory limit, the least recently used fills are evicted. The newest fill is always kept.
 //
+// A removed fill counts in CacheStatus::dropped_fills unless the master may have stored it. So a
+// fill that is removed while its batch is in flight counts as pending until the master answers.
+//
 // Pure. Thread-safety: thread-compatible. A pointer to a fill is valid until the next change.
 #ifndef VIGIL_INTERNAL_CACHE_PENDING_FILLS_H_
 #define VIGIL_INTERNAL_CACHE_PENDING_FILLS_H_
@@ -19,10 +22,13 @@
 #include <string_view>
 #include <unordered_map>
 #include <utility>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "absl/types/span.h"
 #include "engine/record/hash.h"
 #include "vigil/internal/cache/load.h"
+#include "vigil/internal/write/cache_fills.h"
 
 namespace vigil {
 
@@ -48,13 +54,17 @@ class PendingFills {
   void Add(Fill fill, bool is_local, size_t bytes_max);
 
   // VisitUnsent() calls `visit` for each unsent fill, oldest load first. A fill stays unsent until
-  // `visit` returns kKeepLocal, or KeepLocal() or AwaitRecord() is called for the fill.
+  // `visit` returns kKeepLocal, or EndBatch() has a result for the fill.
   enum class Visit { kNext, kKeepLocal, kStop };
   void VisitUnsent(absl::FunctionRef<Visit(const Fill&)> visit);
-  // KeepLocal() stops a fill from being sent. AwaitRecord() makes a fill wait for the log index
-  // `record`. Both do nothing if the fill with this sequence number has been removed.
-  void KeepLocal(uint64_t sequence);
-  void AwaitRecord(uint64_t sequence, uint64_t record, bool is_stored);
+  // Notes that `fills` are in flight. REQUIRES: they are in the order of VisitUnsent(), and no other
+  // batch is in flight.
+  void BeginBatch(absl::Span<const Fill> fills);
+  // Takes the results of the batch's first fills. Such a fill then waits for the log index `record`,
+  // or becomes local if the master has refused it. `is_in_doubt` is true if the master may have
+  // stored the other fills.
+  void EndBatch(absl::Span<const FillResult> results, uint64_t record, bool is_in_doubt);
+  size_t in_flight() const { return batch_.size(); }
 
   // Removes the fills that wait for a record at or before `index`. Calls `removed` just before
   // removing each fill.
@@ -73,7 +83,11 @@ class PendingFills {
     Fill fill;
     size_t bytes = 0;
     uint64_t record = 0;  // The awaited log index, or 0 if the slot is not in awaiting_.
-    bool is_stored = false;
+    bool may_be_stored = false;
+  };
+  struct Sent {
+    uint64_t sequence = 0;
+    NamedCache* counted_in = nullptr;  // Set if the answer decides whether a removed fill counts.
   };
   using Slots = std::list<Slot>;
   struct SeededHash {
@@ -89,6 +103,7 @@ class PendingFills {
   std::map<uint64_t, Slots::iterator> unsent_;  // Indexed by sequence number.
   // The fills that the master has answered, ordered by log index and sequence number.
   std::map<std::pair<uint64_t, uint64_t>, Slots::iterator> awaiting_;
+  std::vector<Sent> batch_;  // The fills in flight, ordered by sequence number.
   LostFills lost_;
   size_t bytes_ = 0;
 };
