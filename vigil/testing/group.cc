@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <filesystem>
 #include <list>
+#include <map>
 #include <optional>
 #include <set>
 #include <stdexcept>
@@ -97,17 +98,13 @@ struct Group::Parts {
     if (options.on_start) options.on_start(node, at(node).latest->node());
   }
 
-  // Returns whether WaitForMaster may return `node`. The role alone is not enough, because a master
-  // that is cut off still has the role.
-  bool Leads(int node) {
+  // Returns whether `node` leads a sound group whose reachable members hold its log up to `index`.
+  // The role alone is not enough, because a master that is cut off still has the role.
+  bool Leads(int node, uint64_t index) {
     const Node& candidate = at(node).latest->node();
     if (!at(node).latest->running() || paused.contains(node) ||
         candidate.role().role != NodeRole::kMaster)
       return false;
-    // Fix the target index first, because replicas never reach the very end of a log that keeps
-    // growing.
-    const uint64_t index = candidate.status().last_index;
-    absl::SleepFor(kPollInterval);
     const NodeStatus status = candidate.status();
     int margin = 0;  // The reachable voters minus the unreachable voters.
     for (int other = 0; other < size(); ++other) {
@@ -180,9 +177,19 @@ Client& Group::Connect(ClientOptions options) {
 int Group::WaitForMaster() {
   const SystemClock clock;
   const MonoTime deadline = clock.Mono() + parts_->options.timeout;
+  // The end of a master's log when its group was first seen to be sound, by node and epoch. The
+  // target must stay fixed, because replicas never reach the end of a log that keeps growing.
+  std::map<std::pair<int, uint64_t>, uint64_t> targets;
   for (; clock.Mono() < deadline; absl::SleepFor(kPollInterval)) {
     for (int node = 0; node < size(); ++node) {
-      if (parts_->Leads(node)) return parts_->master = node;
+      if (!parts_->Leads(node, /*index=*/0)) {
+        std::erase_if(targets, [&](const auto& each) { return each.first.first == node; });
+        continue;
+      }
+      const NodeStatus status = (*this)[node].status();
+      const auto [target, is_new] =
+          targets.try_emplace({node, status.role.epoch}, status.last_index);
+      if (!is_new && parts_->Leads(node, target->second)) return parts_->master = node;
     }
   }
   std::string why = "no master after " + absl::FormatDuration(parts_->options.timeout);

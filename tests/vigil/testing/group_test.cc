@@ -87,6 +87,18 @@ absl::StatusOr<std::string> Count(Transaction& t, absl::Span<const KeyName>, std
 }
 void AddCount(Options& options) { options.procedures["count"] = Count; }
 
+TEST(TestGroup, WaitForMasterReturnsUnderSteadyWritesToADelayedReplica) {
+  Group group(3, {.configure = [](Options& o) { o.sentinel.down_after = absl::Seconds(10); }});
+  const int master = group.master(), distant = group.replicas()[0];
+  group.Delay(master, distant, absl::Milliseconds(50));
+  const std::jthread writer([&node = group[master]](const std::stop_token& stop) {
+    while (!stop.stop_requested()) EXPECT_TRUE(node.Set("steady", "v", kSafely).ok());
+  });
+  ASSERT_TRUE(group[master].Set("k", "v").ok());
+  EXPECT_EQ(group.WaitForMaster(), master);
+  EXPECT_EQ(ValueOf(group[distant]), "v");
+}
+
 TEST(ProceduresInOptions, AreThereFromTheStartUntilTheEndOfALoneNode) {
   const auto captured = std::make_shared<int>();
   auto node =
