@@ -177,12 +177,33 @@ class DataThatAreThere(Test):
         original.start().ready()
         with socket.create_server(("127.0.0.1", copy.port)):  # The copy must not need its port.
             self.assertEqual([copy.start().wait(), copy.start().wait()], [1, 1])
-        _, command = re.findall("is a copy of .* run `(.*)`", self.deployment.logs())
+        _, command = re.findall("is a copy of .* run `(.*?)`", self.deployment.logs())
         path = f"{pathlib.Path(self.deployment.program).parent}:{os.environ['PATH']}"
         subprocess.run(command, shell=True, check=True, env=os.environ | {"PATH": path})
         copy.start()
         self.assertEqual(until(lambda: copy.redis.getdel("key")), "value")
         self.assertEqual(master.redis.get("key"), "value")
+
+    def test_a_refused_copy_outlasts_its_original_until_the_refusal_is_lifted(self):
+        original, copy = self.server().start().ready(), self.server()
+        original.redis.set("key", "value")
+        original.stop(signal.SIGTERM)
+        shutil.copytree(original.folder / f"vigil-{original.port}", copy.folder / f"vigil-{copy.port}")
+        original.start().ready()
+        self.assertEqual(copy.start().wait(), 1)
+        original.stop(signal.SIGTERM)
+        self.assertEqual(copy.start().wait(), 1)
+        _, command = re.findall("lift this refusal with `(.*)`", self.deployment.logs())
+        subprocess.run(command, shell=True, check=True)
+        self.assertEqual(copy.start().ready().redis.get("key"), "value")
+
+    def test_a_server_that_moves_with_its_volume_starts_once_its_former_process_has_ended(self):
+        former, moved = self.server().start().ready(), self.server()
+        former.redis.set("key", "value")
+        (moved.folder / f"vigil-{moved.port}").symlink_to(former.folder / f"vigil-{former.port}")
+        self.assertEqual(moved.start().wait(), 1)
+        former.stop(signal.SIGTERM)
+        self.assertEqual(moved.start().ready().redis.get("key"), "value")
 
     def test_no_start_beside_a_backup_that_was_copied_in_but_beside_a_neighbours(self):
         server = self.server("--dbfilename", "own.rdb")

@@ -30,12 +30,12 @@ absl::Status CheckAnnouncedAddress(const Endpoint& dialled, const std::string& a
 
 absl::Status CopiedFolderError(const NodeFolder& folder, const std::string& original) {
   return absl::FailedPreconditionError(absl::Substitute(
-      "$0 is a copy of the folder of the server $1, which is running. To make this server an "
-      "independent master with these data, remove the original's group from its configuration, and "
-      "run `mv '$0' '$0.copied' && vigil-cli restore '$0.copied/data' '$0' --to-index last`. To "
-      "make it a replica, run only the mv. If this server has moved here, and that one is new, "
-      "stop that one first",
-      folder.path().string(), original));
+      "$0 is a copy of the folder of the server $1, which was found running. To make this server "
+      "an independent master with these data, remove the original's group from its configuration, "
+      "and run `mv '$0' '$0.copied' && vigil-cli restore '$0.copied/data' '$0' --to-index last`. "
+      "To make it a replica, run only the mv. If this server is to take the place of that one, "
+      "stop that one for good, and then lift this refusal with `rm -f '$2'`",
+      folder.path().string(), original, folder.refusal_file().string()));
 }
 
 }  // namespace
@@ -65,7 +65,7 @@ absl::Status Membership::Place(const Config& config) {
   // another server's, and the copy must not log in with a password that its config file lacks.
   if (saved.ok() && saved->address != placement_state.address) {
     std::remove(folder_.secret_file().c_str());
-    if (absl::Status s = CheckIsNoCopy(*saved, config); !s.ok()) return s;
+    if (absl::Status s = CheckIsNoCopy(*saved, placement_state.address, config); !s.ok()) return s;
   }
   driver_.emplace(static_cast<Host&>(*this), placement_state,
                   files_.SettingsFor(placement_state.address, folder_.data_dir()), files_.known(),
@@ -73,13 +73,24 @@ absl::Status Membership::Place(const Config& config) {
   return absl::OkStatus();
 }
 
-absl::Status Membership::CheckIsNoCopy(const PlacementState& saved, const Config& config) {
+absl::Status Membership::CheckIsNoCopy(PlacementState saved, const std::string& address,
+                                       const Config& config) {
   if (is_private()) return absl::OkStatus();
+  // A server that has moved with its volume may find its former process still running on the same
+  // folder. That folder is no copy, so the server may start as soon as that process has ended.
+  const bool is_shared = folder_.IsShared();
   Options options = config.NodeOptions();
   options.security = access_.ProbeSecurity();
   const absl::StatusOr<NodeFacts> other = ProbeBeforeOpen(options, saved.address);
-  if (other.ok() && saved.WasSavedBy(*other)) return CopiedFolderError(folder_, saved.address);
-  return absl::IsUnavailable(other.status()) ? absl::OkStatus() : other.status();
+  if (!saved.IsCopyAt(address, other.ok() ? &*other : nullptr))
+    return absl::IsUnavailable(other.status()) ? absl::OkStatus() : other.status();
+  if (is_shared) {
+    return absl::FailedPreconditionError(
+        absl::Substitute("$0 is in use by the server $1", folder_.path().string(), saved.address));
+  }
+  saved.is_copy = true;
+  WarnOnce("Cannot remember that this folder is a copy", folder_.Save(saved)).IgnoreError();
+  return CopiedFolderError(folder_, saved.address);
 }
 
 Options Membership::OptionsFor(const Config& config) {

@@ -69,7 +69,8 @@ class Membership final : private PlacementDriver::Host {
   bool is_private() const { return files_.addresses().port() == 0; }
   absl::Status Place(const Config& config) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Fails if the server that wrote `saved` still answers at its address. Opens no port.
-  absl::Status CheckIsNoCopy(const PlacementState& saved, const Config& config);
+  absl::Status CheckIsNoCopy(PlacementState saved, const std::string& address,
+                             const Config& config);
   Options OptionsFor(const Config& config) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // `dump` is the RDB file to load into a node that has no data_dir, or empty to load nothing.
   absl::StatusOr<std::unique_ptr<Node>> OpenWith(Options options, const std::string& dump,

@@ -51,11 +51,11 @@ Descriptor OpenFolder(const fs::path& path) {
   return Descriptor(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
 }
 
-// Returns true if a running server has locked `folder`. Unlike flock(2), F_OFD_GETLK tests the lock
-// without taking it, so two servers can test at the same time.
-bool IsLocked(const fs::path& folder) {
+// Returns true if a running server has locked `folder` through another descriptor. Unlike flock(2),
+// F_OFD_GETLK tests the lock without taking it, so two servers can test at the same time.
+bool IsLocked(const Descriptor& folder) {
   struct flock whole = {.l_type = F_WRLCK};
-  return fcntl(OpenFolder(folder).get(), F_OFD_GETLK, &whole) == 0 && whole.l_type != F_UNLCK;
+  return fcntl(folder.get(), F_OFD_GETLK, &whole) == 0 && whole.l_type != F_UNLCK;
 }
 
 // Returns true if `data_dir` has a non-empty subfolder. That is where a node keeps damaged files,
@@ -144,7 +144,7 @@ absl::Status NodeFolder::Acquire(const Config& config) {
 absl::Status NodeFolder::AdoptOtherPort(const Config& config) const {
   const Addresses addresses(config);
   const NodeFolder other(addresses.other_port());
-  if (addresses.other_port() == 0 || IsThere(path_) || IsLocked(other.path_))
+  if (addresses.other_port() == 0 || IsThere(path_) || IsLocked(OpenFolder(other.path_)))
     return absl::OkStatus();
   std::error_code error;
   const auto move = [&error](const fs::path& from, const fs::path& to) {
@@ -168,6 +168,8 @@ absl::Status NodeFolder::AdoptRestoredData() const {
   if (!error && IsThere(moving / "data")) fs::rename(moving, path_, error);
   return FileStatus(path_, error);
 }
+
+bool NodeFolder::IsShared() const { return IsLocked(lock_); }
 
 uint64_t NodeFolder::DataBytes() const {
   uint64_t bytes = 0;
@@ -211,7 +213,7 @@ absl::Status NodeFolder::CheckOtherPorts(const Config& config) const {
     // Skip everything except unused server folders that may have data. A folder is unused if it has
     // the file `placement` but no lock, because a server takes the lock before it saves that file.
     if (!name.starts_with("vigil-") || !ParseInteger(name.substr(6)) ||
-        !IsThere(fs::path(name) / "placement") || IsLocked(name) ||
+        !IsThere(fs::path(name) / "placement") || IsLocked(OpenFolder(name)) ||
         IsBlank(NodeFolder(fs::path(name)), config))
       continue;
     return absl::FailedPreconditionError(
@@ -240,13 +242,22 @@ absl::StatusOr<PlacementState> NodeFolder::Load() {
   const auto file = ReadFile(path_ / "placement");
   if (!file.ok()) return file.status();
   auto placement_state = PlacementState::Decode(*file);
-  if (placement_state.ok()) saved_ = *placement_state;
-  return placement_state;
+  if (!placement_state.ok()) return placement_state;
+  placement_state->is_copy = IsThere(refusal_file());
+  return saved_ = *placement_state;
 }
 
 absl::Status NodeFolder::Save(const PlacementState& placement_state) {
   if (!stores_ || placement_state == saved_) return absl::OkStatus();
-  const absl::Status written = ReplaceFile(path_ / "placement", placement_state.Encode());
+  absl::Status written;
+  if (const std::string text = placement_state.Encode(); text != saved_.Encode())
+    written = ReplaceFile(path_ / "placement", text);
+  // The refusal comes second, because it counts only if `placement` has the original's address.
+  if (written.ok() && placement_state.is_copy) written = ReplaceFile(refusal_file(), "");
+  if (std::error_code error; written.ok() && !placement_state.is_copy) {
+    fs::remove(refusal_file(), error);
+    written = FileStatus(refusal_file(), error);
+  }
   if (written.ok()) saved_ = placement_state;
   return written;
 }

@@ -1,8 +1,9 @@
 // NodeFolder: a server's own folder inside `dir`. Several servers may share one `dir`.
 //
-//   vigil-6379/data        the node's data_dir
-//   vigil-6379/placement   the server's PlacementState
-//   vigil-6379/private     the group's secret; readable only by the owner
+//   vigil-6379/data              the node's data_dir
+//   vigil-6379/placement         the server's PlacementState
+//   vigil-6379/refused-as-copy   empty; exists while PlacementState::is_copy is true
+//   vigil-6379/private           the group's secret; readable only by the owner
 //
 // A running server holds a lock on its folder. The lock lets a starting server distinguish another
 // server's folder from its own folder for a previous port.
@@ -53,6 +54,7 @@ class NodeFolder {
 
   std::string data_dir() const { return stores_ ? path_ / "data" : ""; }
   std::string secret_file() const { return stores_ ? path_ / "private" / "secret" : ""; }
+  std::filesystem::path refusal_file() const { return path_ / "refused-as-copy"; }
   // Creates the folder if necessary, and locks it. If `config` disables persistence, nothing is
   // stored, and data_dir() and secret_file() are empty.
   //
@@ -60,6 +62,9 @@ class NodeFolder {
   // the case if the unused folder of another port has keys or a group, or if this folder has data
   // although persistence is disabled.
   absl::Status Acquire(const Config& config);
+
+  // Returns true if another running server has acquired this very folder, too.
+  bool IsShared() const;
 
   // Returns the total size of the files in data_dir().
   uint64_t DataBytes() const;

@@ -131,11 +131,11 @@ absl::Status PlacementDriver::Decide(const Probes& probes, MonoTime now,
   const Placement before = placement_;
   const Step step = placement_.Decide(own, probes, now);
   if (step.kind == Step::kExit) {
-    // The original was unreachable when this copy started. Save the original's address again, so
-    // that the next start asks the original before it opens a port.
+    // The original was unreachable when this copy started. Save the original's address again, and
+    // the refusal, so that the next start ends before it opens a port.
     PlacementState copied = placement_.state();
     copied.address = original_ = step.text;
-    wants_reopen_ = true;
+    copied.is_copy = wants_reopen_ = true;
     host_.Save(copied).IgnoreError();
     return absl::FailedPreconditionError("this server is a copy of " + original_);
   }

@@ -297,6 +297,20 @@ TEST_P(Deployment, ACopyOfARunningServerDoesNotStart) {
   EXPECT_FALSE(stranger().serves());
 }
 
+TEST_P(Deployment, ARefusedCopyDoesNotStartWhileItsOriginalIsDownUntilAnOperatorAllowsIt) {
+  DeployWithoutStranger();
+  Server& original = Any();
+  stranger().CopyPlacementFileOf(original);
+  stranger().Start();
+  original.Kill();
+  stranger().Start();
+  EXPECT_FALSE(stranger().serves());
+  stranger().LiftRefusal();
+  stranger().Start();
+  EXPECT_TRUE(stranger().serves());
+  stranger().Kill();  // It is no stranger to the group, which is what the fixture would check.
+}
+
 TEST_P(Deployment, AReplicaOfAReplicaVotesOnlyWhenItsSourceIsMaster) {
   DeployWithoutStranger();
   stranger().file = {"c"};

@@ -21,7 +21,9 @@ void Server::Start() {
   redis::PlacementState state = disk_.state.value_or(redis::PlacementState{.name = node_.name()});
   if (disk_.state && state.address != address()) {
     const Server* const other = Reach(state.address);
-    if (other != nullptr && state.WasSavedBy(other->facts())) return;
+    const ServerFacts answer = other != nullptr ? other->facts() : ServerFacts{};
+    disk_.state->is_copy = state.IsCopyAt(address(), other != nullptr ? &answer : nullptr);
+    if (disk_.state->is_copy) return;
   }
   state.address = address();
   state.down_after = world_.profile.down_after;

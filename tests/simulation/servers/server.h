@@ -30,6 +30,7 @@ class Server final : private redis::PlacementDriver::Host {
   void Terminate();  // SIGTERM. It lets time pass.
   void Wipe();
   void CopyPlacementFileOf(const Server& original) { disk_.state = original.disk_.state; }
+  void LiftRefusal() { disk_.state->is_copy = false; }
   // Kills it, and damages the files of its node.
   void Damage();
   // The process dies before its `step`th change of a file or of the node from now, counted from 1.

@@ -228,6 +228,17 @@ TEST(Placement, ACopyWhoseOriginalAnswersExits) {
   EXPECT_EQ(ServerB().Run(copy), kStay);
 }
 
+TEST(Placement, ARefusalAsACopyHoldsEverywhereButAtTheOriginalsAddress) {
+  const PlacementState refused{.name = "b", .address = "old:1", .is_copy = true};
+  EXPECT_TRUE(refused.IsCopyAt("new:1", nullptr));
+  EXPECT_FALSE(refused.IsCopyAt("old:1", nullptr));
+  EXPECT_FALSE(Placement(refused, {}, /*is_new=*/false).state().is_copy);
+  PlacementState moved = refused;
+  moved.is_copy = false;
+  EXPECT_FALSE(moved.IsCopyAt("new:1", nullptr));
+  EXPECT_EQ(refused.Encode(), moved.Encode()) << "version 0.6 refuses a line that it does not know";
+}
+
 TEST(Placement, AMasterDropsAVoterThatHasDetached) {
   const Others detached = {Server("c", 1, {kDetached})};
   EXPECT_EQ(ServerB().Run(Server("b", 1, {Members("abc")}), detached), kRemoveMember);

@@ -57,6 +57,7 @@ bool WouldBeReplaced(const ServerFacts& own, const ServerFacts& target) {
 
 Placement::Placement(PlacementState state, PlacementSettings settings, bool is_new)
     : state_(std::move(state)), settings_(std::move(settings)) {
+  state_.is_copy = false;  // A copy exits before it has a Placement.
   const std::string& line = settings_.replicaof;
   // Adopt a changed `replicaof` line. Ignore the removal of a line that Vigil itself added, because
   // that happens whenever a Helm chart regenerates redis.conf.

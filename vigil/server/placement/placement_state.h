@@ -60,11 +60,19 @@ struct PlacementState {
   uint64_t backup_ms = 0;
   // The node's down_after, as last set by the sentinels. Zero if unknown.
   absl::Duration down_after = {};
+  // True if the server has refused to run, because its folder is a copy of that of the server at
+  // `address`. NodeFolder stores it as a file of its own, which an operator can remove, and which
+  // version 0.6 ignores.
+  bool is_copy = false;
 
   bool follows_operator() const { return !master.empty() && master == operators_master; }
-  // Returns true if `other` is the server that saved this state. A server that is starting with the
-  // state then has a copy of that server's folder. REQUIRES: `other` has answered at `address`.
-  bool WasSavedBy(const NodeFacts& other) const { return other.name == name; }
+  // Returns true if a server that starts at `own_address` with this saved state has a copy of
+  // another server's folder. The caller must then save the state with `is_copy`, and exit. `answer`
+  // is from the server at `address`, or null. Once the original has answered, its silence no longer
+  // means that the server has moved: the original may only be restarting.
+  bool IsCopyAt(const std::string& own_address, const NodeFacts* answer) const {
+    return own_address != address && (is_copy || (answer != nullptr && answer->name == name));
+  }
 
   std::string Encode() const;
   static absl::StatusOr<PlacementState> Decode(const ConfigFile& file);
