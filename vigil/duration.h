@@ -14,14 +14,26 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
+namespace internal {
+
+// What a NaN converts to. It is a whole number of milliseconds, so that it survives the encoding of
+// a command, and is so far below zero that no caller means it.
+inline constexpr absl::Duration kNotADuration = absl::Milliseconds(-0x7FF8'0000'0000'0000);
+
+}  // namespace internal
+
 class Duration : public absl::Duration {
  public:
   constexpr Duration() = default;
   constexpr Duration(absl::Duration from) : absl::Duration(from) {}
-  // The max() of any std::chrono duration type converts to an infinite duration.
+  // The max() of any std::chrono duration type converts to an infinite duration. A NaN converts to a
+  // value that calls and options refuse with kInvalidArgument. Note that Abseil's own functions,
+  // such as absl::Seconds, turn a NaN into an infinite duration before Vigil can see it.
   template <typename Rep, typename Period>
   constexpr Duration(std::chrono::duration<Rep, Period> from) {
-    if (from == from.max()) {
+    if (from != from) {  // NOLINT(misc-redundant-expression): true for a NaN.
+      *this = internal::kNotADuration;
+    } else if (from == from.max()) {
       *this = absl::InfiniteDuration();
     } else if constexpr (requires { absl::FromChrono(from); }) {
       *this = absl::FromChrono(from);

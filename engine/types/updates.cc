@@ -6,6 +6,7 @@
 
 #include "engine/base/decimal.h"
 #include "engine/base/reason.h"
+#include "engine/command/duration_check.h"
 
 namespace vigil::engine {
 namespace {
@@ -77,11 +78,18 @@ std::optional<std::string> AddDecimal(Invocation& op, const KeyState& present,
   return FormatDecimal(*value + *delta);
 }
 
-WallTime ReadExpiry(Invocation& op) { return GivenExpiry(op.in).Time(op); }
+WallTime ReadExpiry(Invocation& op) {
+  const GivenExpiry given(op.in);
+  if (given.ttl) op.Fail(internal::CheckDuration("ttl", absl::Milliseconds(*given.ttl)));
+  return given.Time(op);
+}
 
 WallTime ReadExpiryOfValue(Invocation& op, bool keep) {
   const GivenExpiry given(op.in);
-  if (given.ttl && *given.ttl <= 0) op.Fail(CheckTtl(absl::Milliseconds(*given.ttl)));
+  if (given.ttl && *given.ttl <= 0) {
+    const absl::Duration ttl = absl::Milliseconds(*given.ttl);
+    op.Fail(ttl == internal::kNotADuration ? internal::NotADurationError("ttl") : CheckTtl(ttl));
+  }
   if (given.ttl.has_value() + given.at.has_value() + keep > 1) {
     op.Fail(absl::InvalidArgumentError("more than one of ttl, expires_at and keep_ttl is given"));
   }

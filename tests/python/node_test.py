@@ -112,6 +112,21 @@ class Python(programs.ProgramTest):
             self.assertIn("\nvigil_keys 1\n", node.metrics())
         self.assertRegex(vigil.__version__, r"^\d+\.\d+\.\d+$")
 
+    def test_a_time_that_is_nan_is_refused(self):
+        nan = float("nan")
+        with vigil.Node() as node:
+            for number, call in enumerate([
+                    lambda: node.set("key", "v", ttl=nan), lambda: node.set("key", "v", ttl="nan"),
+                    lambda: node.get("key", timeout=nan), lambda: node.get("key", freshness=nan),
+                    lambda: node.wait_until_ready(nan), lambda: vigil.Node(down_after=nan),
+                    lambda: vigil.Lock(node, "l", wait=nan).acquire(), lambda: vigil.Queue(node, "q").push("j", delay=nan),
+                    lambda: vigil.Cache(node, "c", ttl=nan), lambda: vigil.Cache(node, "c", max_staleness=nan),
+                    lambda: vigil.Cache(node, "c", jitter=nan).get("key", lambda: b"v")]):
+                with self.subTest(number):
+                    self.assertRaises(vigil.InvalidArgumentError, call)
+            for command in ["BLPOP l nan", "EXPIRE key nan", "CACHE.GET c key JITTER nan", "LOCK.ACQUIRE l WAIT nan"]:
+                self.assertRaises(redis.ResponseError, node.redis().execute_command, *command.split())
+
     def test_the_log_goes_to_logging(self):
         with self.assertLogs("vigil", "INFO") as log:
             vigil.Node(data_dir=self.directory / "data").close()

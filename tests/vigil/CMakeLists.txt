@@ -10,7 +10,8 @@ vigil_test(front_grpc_test unit
   LINK vigil_node vigil_front_grpc)
 
 # vigil::testing. Without directories it starts neither gRPC nor RocksDB.
-vigil_test(testing_test unit PRIVATE_STORE SOURCES testing/*.cc LINK vigil_test_group vigil_memory_storage
+vigil_test(testing_test unit PRIVATE_STORE SOURCES testing/*.cc
+  LINK vigil_test_group vigil_memory_storage vigil_recipes
   CRASH *.WithDirectories*)
 
 add_subdirectory(collections)

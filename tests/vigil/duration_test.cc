@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <limits>
 
 namespace vigil {
 namespace {
@@ -14,6 +15,15 @@ TEST(Duration, TakesAnyChronoDuration) {
   EXPECT_EQ(Duration(std::chrono::days(-2)), absl::Hours(-48));
   EXPECT_EQ(Duration(std::chrono::nanoseconds::max()), absl::InfiniteDuration());
   EXPECT_EQ(Duration(1h) / Duration(1min), 60);
+}
+
+TEST(Duration, KeepsANaNApartFromInfinity) {
+  using Seconds = std::chrono::duration<double>;
+  using Minutes = std::chrono::duration<float, std::ratio<60>>;
+  constexpr double kNaN = std::numeric_limits<double>::quiet_NaN();
+  static_assert(Duration(Seconds(kNaN)) == internal::kNotADuration);
+  static_assert(Duration(Minutes(-kNaN)) == internal::kNotADuration);
+  EXPECT_EQ(Duration(Seconds(std::numeric_limits<double>::infinity())), absl::InfiniteDuration());
 }
 
 }  // namespace

@@ -13,6 +13,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "engine/command/duration_check.h"
 #include "engine/concurrency/clock.h"
 #include "vigil/testing.h"
 #include "vigil/testing/group_network.h"
@@ -239,6 +240,7 @@ void Group::Cut(int node, int other) {
 }
 
 void Group::Delay(int node, int other, Duration delay) {
+  if (delay == internal::kNotADuration) Throw("delay is NaN");
   if (&parts_->at(node) == &parts_->at(other)) return;
   parts_->delays[std::minmax(node, other)] = delay;
   parts_->ApplyCuts();
@@ -256,7 +258,10 @@ void Group::Resume(int node) {
   if (parts_->paused.erase(node) != 0) parts_->ApplyCuts();
 }
 
-void Group::MoveClock(int node, Duration by) { parts_->at(node).clock->Move(by); }
+void Group::MoveClock(int node, Duration by) {
+  if (by == internal::kNotADuration) Throw("the clock cannot move by NaN");
+  parts_->at(node).clock->Move(by);
+}
 
 void Group::Heal() {
   parts_->delays.clear();

@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "engine/command/duration_check.h"
 #include "vigil/internal/access.h"
 #include "vigil/internal/api/batch_write.h"
 #include "vigil/internal/api/deferred.h"
@@ -138,6 +139,10 @@ Deferred<Receipt> Async::Update(Items<KeyName> keys, Body body, const TransactOp
 Deferred<ReadPoint> Async::Read(const Freshness& freshness, std::function<void()> read,
                                 Duration timeout) {
   return [this, freshness, read = std::move(read), timeout](Done<ReadPoint> done) {
+    if (absl::Status s = internal::CheckDuration("timeout", timeout); !s.ok())
+      return OperationOf(s);
+    if (absl::Status s = internal::CheckDuration("max_staleness", freshness.max_staleness); !s.ok())
+      return OperationOf(s);
     return Hooks(*this).BeginRead(freshness, read, timeout, std::move(done));
   };
 }

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "engine/base/out_of_memory.h"
+#include "engine/command/duration_check.h"
 #include "vigil/internal/cache_node/cache_node_parts.h"
 #include "vigil/internal/config/option_files.h"
 #include "vigil/internal/hooks.h"
@@ -51,6 +52,7 @@ absl::Status CacheNode::Close() {
 
 absl::Status CacheNode::WaitUntilReady(Duration timeout) {
   if (parts_->guard().refuses()) return parts_->guard().Refusal();
+  if (absl::Status s = internal::CheckDuration("timeout", timeout); !s.ok()) return s;
   return parts_->supervisor.AwaitReady(timeout);
 }
 

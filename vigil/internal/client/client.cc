@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "engine/command/duration_check.h"
 #include "engine/concurrency/fork.h"
 #include "engine/concurrency/mutex.h"
 #include "vigil/internal/client/client_parts.h"
@@ -46,6 +47,8 @@ class ClientImpl final : public Client {
   }
   absl::StatusOr<FreshValue> Get(std::string_view key, const Freshness& freshness,
                                  const ReadOptions& options, Duration timeout) const override {
+    if (absl::Status s = internal::CheckDuration("max_staleness", freshness.max_staleness); !s.ok())
+      return s;
     auto reply =
         Call({.or_any = true}, admin::GetRequest{std::string(key), options.database, freshness},
              internal::Resolve(timeout, timeout_));
@@ -115,6 +118,7 @@ class ClientImpl final : public Client {
   // position at which the watch begins.
   absl::StatusOr<Subscription> Watch(const WatchOptions& options,
                                      std::function<void(const ChangeBatch&)> callback) override {
+    if (absl::Status s = internal::CheckDuration("timeout", options.timeout); !s.ok()) return s;
     const auto reply = Call({}, admin::ChangesRequest{.watches = {options}},
                             std::max<absl::Duration>(options.timeout, timeout_));
     if (!reply.ok()) return reply.status();
@@ -284,6 +288,7 @@ absl::StatusOr<std::unique_ptr<Client>> ConnectOn(std::shared_ptr<ClientRuntime>
 absl::StatusOr<std::unique_ptr<Client>> ConnectOver(ClientNetwork network,
                                                     const ClientOptions& options,
                                                     absl::Duration wait) {
+  if (absl::Status s = internal::CheckDuration("wait", wait); !s.ok()) return s;
   auto parts = std::make_unique<ClientParts>(options, std::move(network));
   absl::Status started = parts->poller().Start();
   if (started.ok() && wait > absl::ZeroDuration())

@@ -8,6 +8,7 @@
 #include "absl/time/clock.h"
 #include "engine/base/random.h"
 #include "engine/base/reason.h"
+#include "engine/command/duration_check.h"
 #include "vigil/internal/client/remote_transaction.h"
 #include "vigil/internal/config/layer_options.h"
 #include "vigil/internal/forward/grpc_forwarding.h"
@@ -108,6 +109,8 @@ void ClientParts::Halt() {
 }
 
 absl::StatusOr<Outcome> ClientParts::Execute(const Command& command) {
+  if (internal::HasNotADuration(command)) [[unlikely]]
+    return internal::NotADurationError(command);
   const bool reads = command.kind == Command::Kind::kRead;
   if (command.wait <= absl::ZeroDuration()) return reads ? Read(command) : Write(command);
   return WaitLoop::Run(
@@ -188,6 +191,7 @@ absl::StatusOr<Receipt> ClientParts::Update(Items<KeyName> keys, Transaction::Bo
 absl::StatusOr<admin::Reply> ClientParts::Call(const CallTarget& target,
                                                const admin::Request& request,
                                                absl::Duration timeout) {
+  if (absl::Status s = internal::CheckDuration("timeout", timeout); !s.ok()) return s;
   const bool changes = admin::MethodOf(request).access == admin::Access::kAdmin;
   const MonoTime begun = clock_.Mono();
   const MonoTime deadline = begun + std::min(timeout, absl::Hours(24));

@@ -10,6 +10,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "engine/command/duration_check.h"
 #include "engine/concurrency/clock.h"
 #include "engine/record/element_effect.h"
 #include "engine/rocksdb/backup.h"
@@ -177,6 +178,7 @@ using Doing = std::function<absl::StatusOr<BackupInfo>(engine::TaskRegistry&, co
 // Runs `doing` on a new thread, and waits until it returns, times out or is cancelled.
 absl::StatusOr<BackupInfo> Bounded(const Task& task, const TaskOptions& options,
                                    const OnProgress& on_progress, Doing doing) {
+  if (absl::Status s = internal::CheckDuration("timeout", options.timeout); !s.ok()) return s;
   if (absl::Status s = CheckHeadroom(kStorageFootprint); !s.ok()) return s;
   const auto gate = std::make_shared<CallbackGate>();
   const auto info = std::make_shared<BackupInfo>();
@@ -201,6 +203,7 @@ absl::StatusOr<BackupInfo> Bounded(const Task& task, const TaskOptions& options,
 
 absl::Status NodeAdminImpl::Backup(const std::string& dir, const TaskOptions& options) {
   if (guard_.refuses()) return guard_.Refusal();
+  if (absl::Status s = internal::CheckDuration("timeout", options.timeout); !s.ok()) return s;
   const std::string to = AbsolutePath(dir);
   const Limit limit = Limit::In(options.timeout, options.cancel);
   engine::Engine& engine = *parts_.engine;

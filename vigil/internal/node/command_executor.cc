@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "engine/command/duration_check.h"
 #include "vigil/internal/forward/write_order.h"
 #include "vigil/internal/write/turn_waiter.h"
 
@@ -47,6 +48,8 @@ CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
 }
 
 absl::Status CommandExecutor::Execute(const Command& command, Outcome& outcome) {
+  if (internal::HasNotADuration(command)) [[unlikely]]
+    return internal::NotADurationError(command);
   if (command.wait > absl::ZeroDuration()) return AwaitElement(command, outcome);
   if (command.kind == Command::Kind::kRead) return Read(command, outcome);
   if (NeedsDefault(command.timeout)) return ExecuteWithDefaultTimeout(command, outcome);
@@ -117,6 +120,8 @@ absl::StatusOr<Receipt> CommandExecutor::AwaitAck(Written& written) {
 
 AsyncOperation CommandExecutor::Begin(const Command& command, Async::Done<Outcome> done,
                                       AckDelivery delivery) {
+  if (internal::HasNotADuration(command)) [[unlikely]]
+    return OperationOf(internal::NotADurationError(command));
   if (NeedsDefault(command.timeout))
     return Begin(WithDefaultTimeout(command), std::move(done), delivery);
   if (forwarder_->draining()) {

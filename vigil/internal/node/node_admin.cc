@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/command/duration_check.h"
 #include "vigil/internal/config/layer_options.h"
 #include "vigil/internal/config/validation.h"
 #include "vigil/internal/hooks.h"
@@ -17,6 +18,7 @@ namespace vigil {
 
 absl::Status NodeAdminImpl::Change(const replication::ChangeRequest& request, Duration timeout) {
   if (guard_.refuses()) return guard_.Refusal();
+  if (absl::Status s = internal::CheckDuration("timeout", timeout); !s.ok()) return s;
   const std::stop_token closing = parts_.closing.get_token();
   if (closing.stop_requested())
     return absl::CancelledError("the node is being destroyed; nothing was changed");
@@ -52,6 +54,7 @@ MonoTime NodeAdminImpl::DeadlineIn(absl::Duration timeout) const {
 
 absl::Status NodeAdminImpl::Failover(const std::string& target, Duration timeout) {
   if (guard_.refuses()) return guard_.Refusal();
+  if (absl::Status s = internal::CheckDuration("timeout", timeout); !s.ok()) return s;
   if (parts_.handovers)
     return parts_.handovers->Failover(target, timeout, parts_.closing.get_token());
   return absl::FailedPreconditionError(
@@ -93,6 +96,7 @@ absl::StatusOr<RecoveryReport> NodeAdminImpl::Recover(const RecoverOptions& opti
 
 absl::StatusOr<CheckReport> NodeAdminImpl::Check(const TaskOptions& options) {
   if (guard_.refuses()) return guard_.Refusal();
+  if (absl::Status s = internal::CheckDuration("timeout", options.timeout); !s.ok()) return s;
   const auto answer = std::make_shared<OneShot<absl::StatusOr<CheckReport>>>();
   const std::stop_callback on_close(parts_.closing.get_token(), [answer] {
     answer->Set(absl::CancelledError("the node is being destroyed"));
@@ -109,6 +113,7 @@ absl::StatusOr<CheckReport> NodeAdminImpl::Check(const TaskOptions& options) {
 
 absl::Status NodeAdminImpl::TakeOver(Duration timeout) {
   if (guard_.refuses()) return guard_.Refusal();
+  if (absl::Status s = internal::CheckDuration("timeout", timeout); !s.ok()) return s;
   const replication::Configuration group = parts_.replicator->view().configuration;
   if (parts_.options.sentinel.failover_mode == FailoverMode::kStrict ||
       (group.policy && !group.Is(replication::Mode::kAvailable))) {
@@ -145,6 +150,7 @@ absl::Status NodeAdminImpl::SetOptions(const OptionChanges& changes) {
 
 absl::Status NodeAdminImpl::UpdateSecurity(const SecurityOptions& security, Duration timeout) {
   if (guard_.refuses()) return guard_.Refusal();
+  if (absl::Status s = internal::CheckDuration("timeout", timeout); !s.ok()) return s;
   if (parts_.network != nullptr) {
     if (absl::Status s = parts_.network->CheckProtectedMode(security); !s.ok()) return s;
   }
@@ -153,6 +159,7 @@ absl::Status NodeAdminImpl::UpdateSecurity(const SecurityOptions& security, Dura
 
 absl::Status NodeAdminImpl::Checkpoint(const TaskOptions& options) {
   if (guard_.refuses()) return guard_.Refusal();
+  if (absl::Status s = internal::CheckDuration("timeout", options.timeout); !s.ok()) return s;
   engine::Engine& engine = *parts_.engine;
   if (engine.memory_only()) {
     return absl::FailedPreconditionError(
@@ -166,6 +173,7 @@ absl::Status NodeAdminImpl::Checkpoint(const TaskOptions& options) {
 
 absl::Status NodeAdminImpl::SyncLog(const TaskOptions& options) {
   if (guard_.refuses()) return guard_.Refusal();
+  if (absl::Status s = internal::CheckDuration("timeout", options.timeout); !s.ok()) return s;
   engine::Engine& engine = *parts_.engine;
   if (engine.memory_only())
     return absl::FailedPreconditionError("a node without data_dir has no disk to sync");

@@ -6,6 +6,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/out_of_memory.h"
+#include "engine/command/duration_check.h"
 #include "engine/concurrency/fork.h"
 #include "engine/concurrency/thread_slot.h"
 #include "engine/keyspace/key_waiters.h"
@@ -361,6 +362,9 @@ absl::StatusOr<ReadPoint> Node::Read(const Freshness& freshness, const std::func
                                      Duration timeout) const {
   const NodeImpl& self = NodeImpl::Of(*this);
   if (self.guard_.refuses()) return self.guard_.Refusal();
+  if (absl::Status s = internal::CheckDuration("timeout", timeout); !s.ok()) return s;
+  if (absl::Status s = internal::CheckDuration("max_staleness", freshness.max_staleness); !s.ok())
+    return s;
   return self.parts_->reader->Read(freshness, read, internal::Access::Resolve(self, timeout));
 }
 
@@ -402,6 +406,7 @@ absl::Status Node::PersistLog() {
 absl::Status Node::WaitUntilReady(Duration timeout) {
   NodeImpl& self = NodeImpl::Of(*this);
   if (self.guard_.refuses()) return self.guard_.Refusal();
+  if (absl::Status s = internal::CheckDuration("timeout", timeout); !s.ok()) return s;
   return self.parts_->AwaitReady(timeout);
 }
 

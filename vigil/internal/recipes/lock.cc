@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "engine/base/random.h"
+#include "engine/command/duration_check.h"
 #include "vigil/internal/recipes/contender.h"
 #include "vigil/internal/recipes/lease_keeper.h"
 #include "vigil/internal/recipes/remote_lock.h"
@@ -93,6 +94,7 @@ std::string ProcessName() {
 absl::StatusOr<std::shared_ptr<Contender>> NewContender(Store& store, LockCommands commands,
                                                         absl::Duration wait) {
   LockOptions& options = commands.options;
+  if (absl::Status s = internal::CheckDuration("wait", wait); !s.ok()) return s;
   if (options.ttl < absl::Milliseconds(100) || options.ttl > absl::Hours(24))
     return InvalidOption("ttl", absl::FormatDuration(options.ttl), "100ms to 24h");
   if (options.holder.size() > 256) return InvalidOption("holder", "too long", "up to 256 bytes");

@@ -9,6 +9,7 @@
 #include "absl/time/clock.h"
 #include "engine/base/random.h"
 #include "engine/base/reason.h"
+#include "engine/command/duration_check.h"
 #include "vigil/internal/recipes/lease_keeper.h"
 #include "vigil/internal/recipes/queue_commands.h"
 
@@ -210,6 +211,7 @@ absl::Status Queue::Work(const Handler& handler, const std::stop_token& cancel) 
 absl::StatusOr<Job> Queue::Pop(Duration wait, const std::stop_token& cancel) const {
   const absl::StatusOr<HookedAsync*> hooks = HooksToPop(target_, *commands_);
   if (!hooks.ok()) return hooks.status();
+  if (absl::Status s = internal::CheckDuration("wait", wait); !s.ok()) return s;
   recipes::Popper popper(commands_, wait, RandomFromSystem);
   (*hooks)->Run(popper, cancel);
   return std::move(popper.result);
@@ -259,6 +261,7 @@ Deferred<Job> AsyncQueue::Pop(Duration wait) const {
   return [queue = queue_, wait](Async::Done<Job> done) {
     const absl::StatusOr<HookedAsync*> hooks = HooksToPop(queue.target_, *queue.commands_);
     if (!hooks.ok()) return OperationOf(hooks.status());
+    if (absl::Status s = internal::CheckDuration("wait", wait); !s.ok()) return OperationOf(s);
     const auto popper = std::make_shared<recipes::Popper>(queue.commands_, wait, RandomFromSystem);
     return (*hooks)->Start(popper, [popper, done = std::move(done)]() mutable {
       if (done) done(std::move(popper->result));

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 
+#include "engine/command/duration_check.h"
+
 namespace vigil::recipes {
 namespace {
 
 absl::Status CheckFinite(const char* name, absl::Duration delay) {
-  if (delay != absl::InfiniteDuration()) return absl::OkStatus();
+  if (delay != absl::InfiniteDuration()) return internal::CheckDuration(name, delay);
   return InvalidOption(name, "infinite", "a finite one");
 }
 

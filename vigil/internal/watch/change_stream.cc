@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/cleanup/cleanup.h"
+#include "engine/command/duration_check.h"
 #include "engine/concurrency/mutex.h"
 #include "engine/concurrency/signal.h"
 #include "engine/concurrency/worker.h"
@@ -65,6 +66,7 @@ absl::StatusOr<Subscription> ChangeStream::Watch(const WatchOptions& options, Ca
   if (absl::Status valid = ChangeReader::Check(options, source_.engine.limits().databases);
       !valid.ok())
     return valid;
+  if (absl::Status s = internal::CheckDuration("timeout", options.timeout); !s.ok()) return s;
   Now start;
   if (ask_now_ && !options.after && !options.from_local_data) {
     start = ask_now_(options.timeout);

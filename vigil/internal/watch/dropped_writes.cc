@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/command/duration_check.h"
 #include "engine/concurrency/limit.h"
 #include "engine/record/cache_marks.h"
 #include "engine/record/databases.h"
@@ -224,6 +225,7 @@ absl::Status ListFilesIn(const std::string& dir, const Limit& limit,
 absl::Status ReadDroppedWrites(const std::string& file,
                                const std::function<void(const DroppedWrite&)>& visit,
                                const TaskOptions& options) {
+  if (absl::Status s = internal::CheckDuration("timeout", options.timeout); !s.ok()) return s;
   const auto gate = std::make_shared<CallbackGate>();
   // `visit` is held by reference, because the thread may outlive this call and must not keep the
   // captures of `visit` alive.
@@ -243,6 +245,7 @@ absl::Status ReadDroppedWrites(const std::string& file,
 
 absl::StatusOr<std::vector<DroppedFile>> ListDroppedFiles(const std::string& data_dir,
                                                           const TaskOptions& options) {
+  if (absl::Status s = internal::CheckDuration("timeout", options.timeout); !s.ok()) return s;
   const auto files = std::make_shared<std::vector<DroppedFile>>();
   if (data_dir.empty()) return *files;
   const auto blocking =

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "engine/base/reason.h"
+#include "engine/command/duration_check.h"
 #include "engine/concurrency/mutex.h"
 #include "vigil/internal/tasks/one_shot.h"
 #include "vigil/internal/write/wait_loop.h"
@@ -176,6 +177,8 @@ absl::StatusOr<Outcome> HookedAsync::Finish(const Command& command, const std::s
 }
 
 AsyncOperation HookedAsync::Call(const Command& command, Done<Outcome> done) {
+  if (internal::HasNotADuration(command)) [[unlikely]]
+    return OperationOf(internal::NotADurationError(command));
   if (command.wait <= absl::ZeroDuration())
     return Execute(command, std::move(done), AckDelivery::kPosted);
   const auto call = std::make_shared<WaitingCommand>(command);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/command/duration_check.h"
 #include "engine/transaction/transaction.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/internal/write/ack.h"
@@ -17,7 +18,8 @@ absl::Status CheckTransactOptions(const TransactOptions& options) {
                      "' in a read_only transaction; allowed: kMemory. For fresh data, run it "
                      "within Node::Read"));
   }
-  return absl::OkStatus();
+  if (absl::Status s = internal::CheckDuration("timeout", options.timeout); !s.ok()) return s;
+  return internal::CheckDuration("busy_after", options.busy_after);
 }
 
 absl::Status RunningTransaction::CalledFromBody() {
@@ -48,6 +50,8 @@ absl::Status RunningTransaction::Adopt(const Command& command) {
 }
 
 absl::Status RunningTransaction::Admit(const Command& command) {
+  if (internal::HasNotADuration(command)) [[unlikely]]
+    return internal::NotADurationError(command);
   if (command.kind == Command::Kind::kWait) {
     return absl::InvalidArgumentError("a transaction cannot wait; call Wait after it");
   }

@@ -7,6 +7,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "engine/command/duration_check.h"
 #include "engine/transaction/transaction.h"
 #include "vigil/internal/write/log_position.h"
 #include "vigil/internal/write/transaction_impl.h"
@@ -274,13 +275,14 @@ absl::StatusOr<FillResult> Writer::FillOne(const EncodedFill& fill, const Admitt
     if (mode.dedup != nullptr) mode.dedup->always |= IsQuorum(*ack);
     return absl::OkStatus();
   };
-  return AdmitAndWrite(raised, mode, [&](const Admitted& admitted) {
+  return AdmitAndWrite(raised, mode, [&](const Admitted& admitted) -> absl::StatusOr<uint64_t> {
     engine::TransactionScope scope = ScopeOf(call, admitted.gate);
     scope.keys = keys;
     internal::TupleReader in(call.arguments);
     in.String();
     in.Read(scope.all_keys);
     in.Read(scope.busy_after);
+    if (absl::Status s = internal::CheckDuration("busy_after", scope.busy_after); !s.ok()) return s;
     return engine_.Transact(scope, body, admitted.deadline, mode.dedup);
   });
 }

@@ -7,6 +7,8 @@ import math
 import os
 import typing
 
+from ._errors import InvalidArgumentError
+
 Bytes = typing.Union[str, bytes, bytearray, memoryview]  # or any other buffer
 Time = typing.Union[float, datetime.timedelta]  # a number is in seconds
 Path = typing.Union[str, bytes, "os.PathLike[str]"]
@@ -20,6 +22,8 @@ def to_bytes(data):
 
 
 def to_seconds(period):
+    if period != period:  # No deadline that is computed from a NaN ever passes.
+        raise InvalidArgumentError("a time is NaN; allowed: a number of seconds, or a timedelta")
     return period.total_seconds() if isinstance(period, datetime.timedelta) else period
 
 

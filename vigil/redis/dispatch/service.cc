@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/command/duration_check.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/internal/option_text.h"
 #include "vigil/redis/pubsub/notifications.h"
@@ -39,6 +40,12 @@ absl::Status RedisServerOptions::Validate() const {
           "0 or more");
   require(tcp_keepalive >= absl::ZeroDuration() && tcp_keepalive <= absl::Hours(9), "tcp_keepalive",
           absl::FormatDuration(tcp_keepalive), "0 to 9 h");
+  for (const auto& [name, time] :
+       {std::pair("slow_log_threshold", slow_log_threshold),
+        {"script_time_limit", script_time_limit},
+        {"output_soft_limit.time", output_soft_limit.time},
+        {"subscriber_output_soft_limit.time", subscriber_output_soft_limit.time}})
+    require(time != internal::kNotADuration, name, "NaN", "a number");
   for (const auto& [name, bytes] :
        {std::pair("max_bulk_bytes", max_bulk_bytes), {"max_input_bytes", max_input_bytes}})
     require(bytes >= 1024, name, bytes, "at least 1 KiB");
