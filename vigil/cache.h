@@ -73,7 +73,7 @@ namespace vigil {
 class CacheInTransaction {
  public:
   // Use this constructor where no Cache object is available, such as in a procedure. The
-  // transaction waits for `ack`: by default, for a quorum and for every node that is in sync.
+  // transaction waits for `ack`, by default a quorum. A quorum Ack includes every node in sync.
   CacheInTransaction(Transaction& transaction, std::string_view name, Ack ack = Ack::kDefault)
       : transaction_(transaction), name_(name), ack_(ack) {}
 

@@ -108,7 +108,7 @@ class Ack {
   friend struct internal::Command;
 
   Level level_;
-  // Not 0 in the default Ack of a cache's writes, which also wait for the replicas that are in sync
+  // Not 0 in the Ack of a cache's write that also waits for the replicas that are in sync
   // (CacheOptions::ack). It is not a bool, so that an Ack is one word without padding.
   int16_t in_sync_ = 0;
   int replicas_;

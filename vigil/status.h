@@ -407,7 +407,7 @@ struct CacheStatus {
   uint64_t load_errors = 0;       // The loads that failed with an error other than kNotFound.
   absl::Duration load_time = {};  // The total duration of all `loads`.
   // Loaded values that the group has not stored, because an invalidation or a failover came first,
-  // or because there was no room.
+  // or because there was no room. A value does not count if it is unknown whether it was stored.
   uint64_t dropped_fills = 0;
   // Loaded values that only this process has at the moment, and their memory.
   uint64_t pending_fills = 0;
