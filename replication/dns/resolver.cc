@@ -109,6 +109,7 @@ absl::StatusOr<std::vector<std::string>> Resolver::LatestAnswer(const std::strin
   const bool hangs = host->asking && now - *host->asked_at > absl::Seconds(7);
   if (failure.empty() || (!hangs && host->last_look_up.ok() && !host->endpoints.empty()))
     return host->endpoints;
+  if (!hangs && host->last_look_up.ok()) return absl::DeadlineExceededError(failure);
   return absl::UnavailableError(failure);
 }
 

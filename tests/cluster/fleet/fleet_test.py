@@ -204,7 +204,9 @@ def replicas_restart_at_their_addresses(fleet):
 
 @case("short")
 def a_replica_that_was_cut_off_delivers_its_invalidations(fleet):
-    fleet.scale(3)
+    fleet.scale(2)
+    assert fleet.start()[0].change("first"), "the first invalidation of a new replica has failed"
+    fleet.await_group()
     fleet.await_voters(3)
     alone, other, _ = fleet.replicas
     assert is_current(fleet, "theirs") and is_current(fleet, "local")

@@ -62,6 +62,49 @@ TEST_F(CacheNodes, TheOnlyReplicaIsReplacedOverTlsAndKeepsItsEntries) {
   }
 }
 
+TEST_F(CacheNodes, ANewReplicaInvalidatesFromItsFirstRequest) {
+  const auto old = OpenReady(0);
+  const Cache<int> theirs(*old, "c");
+  ASSERT_TRUE(theirs.Set("k", 1).ok());
+  const auto node = Open(1);
+  const Cache<int> cache(*node, "c");
+  EXPECT_EQ(cache.Invalidate("k").status(), absl::OkStatus());
+  EXPECT_TRUE(absl::IsNotFound(theirs.GetIfPresent("k").status()));
+  ASSERT_EQ(node->WaitUntilReady(), absl::OkStatus());
+  EXPECT_TRUE(absl::IsNotFound(cache.GetIfPresent("k").status()));
+}
+
+// The test acts as the supervisor's thread, and never attaches the caches.
+TEST_F(CacheNodes, AWriteThatIsAcknowledgedDuringACopyIsSentAgainInAnotherGroup) {
+  const auto node = CacheNode::Open().value();
+  InnerNode& inner = CacheNodeParts::Of(*node).supervisor.inner();
+  const Cache<int> cache(*node, "c");
+  std::vector<std::unique_ptr<CacheNode>> groups;
+  for (const size_t index : {0, 1}) {
+    options_.peers = {addresses_[index]};
+    groups.push_back(Open(index));
+  }
+  options_.listen = addresses_[2];
+  for (const size_t index : {0, 1}) {
+    ASSERT_EQ(groups[index]->WaitUntilReady(), absl::OkStatus());
+    const Cache<int> theirs(*groups[index], "c");
+    ASSERT_TRUE(theirs.Set("k", 1).ok());
+    inner.Discard();
+    const Options joining =
+        InnerOptionsOf(options_, {"n", addresses_[2]}, {.seeds = {addresses_[index]}});
+    ASSERT_EQ(inner.Open(joining), absl::OkStatus());
+    inner.Connect();
+    if (index == 0) {
+      EXPECT_EQ(cache.Set("k", 2).status(), absl::OkStatus());
+      EXPECT_EQ(theirs.GetIfPresent("k").value_or(0), 2);
+      EXPECT_EQ(cache.GetIfPresent("k").value_or(0), 2);
+    } else {
+      EXPECT_TRUE(Eventually([&] { return absl::IsNotFound(theirs.GetIfPresent("k").status()); }));
+    }
+    inner.Leave();
+  }
+}
+
 TEST_F(CacheNodes, AGroupRefusesKeysAndOrdinaryNodes) {
   const auto node = OpenReady(0);
   const auto client = Client::Connect({.addresses = {addresses_[0]}, .secret = kSecret}).value();

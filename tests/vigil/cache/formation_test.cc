@@ -108,6 +108,24 @@ TEST(Formation, ANodeJoinsTheLowestLineageEvenIfItIsNotListed) {
   EXPECT_EQ(replica.formation.note(), (PeerNote{kOwnId, true, {7}}));
 }
 
+TEST(Formation, WritesWaitForTheFirstSurveyAndForAJoinButNotForAFounding) {
+  Replica replica{{}, {.failures = {"no answer yet"}, .is_resolving = true}};
+  replica.Pass(2);
+  EXPECT_TRUE(replica.formation.ExpectsGroup());
+  replica.listing = {.own = 1, .others = {"silent"}};
+  replica.Pass(0.9);
+  EXPECT_TRUE(replica.formation.ExpectsGroup());
+  replica.Pass(0.6);
+  EXPECT_FALSE(replica.formation.ExpectsGroup());
+
+  replica.peers = {{"a", InLineage(7)}};
+  ASSERT_EQ(replica.Pass(2.5), "join(a)");
+  EXPECT_TRUE(replica.formation.ExpectsGroup());
+  replica.node.is_open = false;
+  replica.Pass(0.1);
+  EXPECT_FALSE(replica.formation.ExpectsGroup());
+}
+
 TEST(Formation, ANodeFoundsAGroupOrWarnsWhyItDoesNot) {
   const struct {
     Peers peers;
@@ -287,6 +305,16 @@ TEST(PeerNames, ANameThatStopsResolvingListsNobody) {
   EXPECT_EQ(later.own, 0u);
   EXPECT_THAT(later.others, IsEmpty());
   EXPECT_THAT(later.failures, ElementsAre(HasSubstr("SERVFAIL")));
+}
+
+TEST(PeerNames, ANameIsResolvingUntilItsFirstLookUpEndsOrHangs) {
+  replication::Resolver::Found answer;
+  replication::Resolver resolver([&](const auto&, auto found) { answer = found; });
+  PeerNames names({.peers = {"shop:7001"}}, resolver);
+  EXPECT_TRUE(names.List(MonoTime{1}).is_resolving);
+  EXPECT_FALSE(names.List(MonoTime{1} + absl::Seconds(8)).is_resolving);
+  answer(absl::NotFoundError("no such name"));
+  EXPECT_FALSE(names.List(MonoTime{1} + absl::Seconds(9)).is_resolving);
 }
 
 TEST(PeerNames, AnOldAnswerExpiresWhileTheNameServerHangs) {

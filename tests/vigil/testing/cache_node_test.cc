@@ -36,6 +36,7 @@ class PrivateCacheNode : public ::testing::Test {
   const std::unique_ptr<CacheNode> node_ =
       CacheNode::Open({.close_timeout = absl::Milliseconds(100), .logger = [](auto...) {}}).value();
   InnerNode& inner_ = CacheNodeParts::Of(*node_).supervisor.inner();
+  CacheNodeBackend& backend_ = CacheNodeParts::Of(*node_).backend;
   const Cache<int> cache_{*node_, "c"};
 };
 
@@ -66,6 +67,38 @@ TEST_F(PrivateCacheNode, WithoutAnInnerNodeItCachesLocallyAndKeepsInvalidations)
   EXPECT_TRUE(Eventually([&] { return cache_.status().undelivered_invalidations == 0; }));
   EXPECT_TRUE(Eventually([&] { return cache_.status().pending_fills == 0; }));
   EXPECT_EQ(Get(5), 5);
+}
+
+TEST_F(PrivateCacheNode, AHeldWriteEndsAtItsTimeoutAtCancelOrWhenNoGroupIsExpected) {
+  inner_.Discard();
+  backend_.HoldWrites(true);
+  const Cache<int> hasty(*node_, "c", {.timeout = absl::Milliseconds(1)});
+  EXPECT_TRUE(absl::IsUnavailable(hasty.Invalidate("k").status()));
+  EXPECT_TRUE(absl::IsUnavailable(StatusOf(hasty.async().Invalidate("k"))));
+
+  const Cache<int> patient(*node_, "c", {.timeout = absl::InfiniteDuration()});
+  std::promise<absl::Status> cancelled, refused;
+  const auto begin = [&](std::promise<absl::Status>& ended) {
+    return patient.async().Invalidate("k").Then(
+        [&ended](const auto& result) { ended.set_value(result.status()); });
+  };
+  begin(cancelled).Cancel();
+  EXPECT_TRUE(absl::IsCancelled(cancelled.get_future().get()));
+  ASSERT_TRUE(begin(refused).accepted());
+  backend_.HoldWrites(false);
+  EXPECT_TRUE(absl::IsUnavailable(refused.get_future().get()));
+}
+
+TEST_F(PrivateCacheNode, AnAnswerFromAnEarlierInnerNodeIsNotAwaitedInTheLogOfTheNext) {
+  CacheService& service = *backend_.caches();
+  const auto named = service.Register("c").value();
+  const Invalidation late = service.BeginInvalidation(*named, named->clear_key);
+  inner_.Discard();
+  OpenNext();
+  Outcome outcome;
+  outcome.receipt.epoch = 1000, outcome.receipt.leader = 1, outcome.receipt.index = 1000;
+  service.EndInvalidation(late, outcome);
+  EXPECT_TRUE(Eventually([&] { return named->local_invalidations == 0; }));
 }
 
 TEST_F(PrivateCacheNode, CloseReportsAnInvalidationThatNoGroupHasTaken) {

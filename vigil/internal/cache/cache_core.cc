@@ -349,7 +349,10 @@ void CacheCore::OnInvalidationAnswered(const Invalidation& invalidation,
                                        std::optional<Position> record,
                                        const std::optional<LogEnd>& end) {
   assert(0 < invalidation.sequence && invalidation.sequence <= sequence_);
-  invalidations_.OnAnswer(invalidation, record, end, [this](uint64_t hash) { NoteChange(hash); });
+  // The answer may come from the group of an earlier inner node, whose epochs cannot be ordered
+  // with that of `end`. The next sweep then resends the invalidation.
+  const std::optional<LogEnd> known = invalidation.sequence <= replaced_at_ ? LogEnd{} : end;
+  invalidations_.OnAnswer(invalidation, record, known, [this](uint64_t hash) { NoteChange(hash); });
 }
 
 void CacheCore::Sweep(const std::optional<LogEnd>& end, MonoTime confirmed_at,

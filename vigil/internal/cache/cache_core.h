@@ -142,7 +142,7 @@ class CacheCore {
 
   // --- Invalidations.
   Invalidation Invalidate(NamedCache& cache, std::string key, bool is_set);
-  // Serves the value of a failed Set in this process, like the result of a load that is not sent.
+  // Serves the value of a Set in this process, like the result of a load that is not sent.
   void KeepValueOfSet(Fill value, const CacheLimits& limits);
   // `record` is the log position of the invalidation, or nullopt if the write failed.
   void OnInvalidationAnswered(const Invalidation& invalidation, std::optional<Position> record,
@@ -174,6 +174,8 @@ class CacheCore {
              WallTime now);
   // Call this when a CacheNode gains or loses its stored data. Sweep() then frees the older fills.
   void OnDataReplaced() { replaced_at_ = sequence_; }
+  // Call this when a CacheNode begins to write to a group, which may be another one than before.
+  void OnGroupReplaced() { invalidations_.ResendDelivered(); }
   bool idle() const { return pending_.empty() && invalidations_.empty() && loads_.empty(); }
 
  private:

@@ -33,17 +33,15 @@ InvalidatingWrite::~InvalidatingWrite() {
 absl::StatusOr<Receipt> InvalidatingWrite::End(const absl::StatusOr<Outcome>& outcome) {
   service_->EndInvalidation(invalidation_, outcome);
   has_ended_ = true;
-  if (outcome.ok()) return outcome->receipt;
+  if (outcome.ok()) {
+    // A node that is still copying its group's data cannot read the value from them.
+    if (!value_.stamp.end.epoch) KeepValue();
+    return outcome->receipt;
+  }
   const absl::Status& cause = outcome.status();
   if (absl::Status s = service_->AppendToJournal(invalidation_); !s.ok())
     return engine::WithUnknownOutcome(std::move(s));
-  if (value_.entry != nullptr && (absl::IsUnavailable(cause) || absl::IsDeadlineExceeded(cause))) {
-    value_.key = invalidation_.key;
-    service_->WithBackend([&](CacheBackend& backend) {
-      const CacheLimits limits = backend.limits();
-      service_->WithCore([&](CacheCore& core) { core.KeepValueOfSet(std::move(value_), limits); });
-    });
-  }
+  if (absl::IsUnavailable(cause) || absl::IsDeadlineExceeded(cause)) KeepValue();
   absl::Status error(cause.code(),
                      absl::StrCat("the group has not confirmed the write (", cause.message(),
                                   "). The old value is invalid in this process, which tells the "
@@ -51,6 +49,15 @@ absl::StatusOr<Receipt> InvalidatingWrite::End(const absl::StatusOr<Outcome>& ou
   cause.ForEachPayload(
       [&](absl::string_view name, const absl::Cord& payload) { error.SetPayload(name, payload); });
   return engine::WithUnknownOutcome(std::move(error));
+}
+
+void InvalidatingWrite::KeepValue() {
+  if (value_.entry == nullptr) return;
+  value_.key = invalidation_.key;
+  service_->WithBackend([&](CacheBackend& backend) {
+    const CacheLimits limits = backend.limits();
+    service_->WithCore([&](CacheCore& core) { core.KeepValueOfSet(std::move(value_), limits); });
+  });
 }
 
 }  // namespace vigil

@@ -22,7 +22,7 @@ Ack AckOfCacheWrite(Ack ack);
 class InvalidatingWrite {
  public:
   // Invalidates `key`, a full key in kCacheDatabase, in this process. A Set passes its `value`, which
-  // this process serves if the group cannot be reached.
+  // this process serves if the group cannot be reached, or if this node has no log yet.
   InvalidatingWrite(const CacheRef& ref, std::string_view key, SharedEntry value = nullptr);
   ~InvalidatingWrite();
   InvalidatingWrite(const InvalidatingWrite&) = delete;
@@ -31,6 +31,8 @@ class InvalidatingWrite {
   absl::StatusOr<Receipt> End(const absl::StatusOr<Outcome>& outcome);
 
  private:
+  void KeepValue();
+
   const std::shared_ptr<CacheService> service_;
   const std::shared_ptr<NamedCache> cache_;
   const Invalidation invalidation_;

@@ -67,6 +67,7 @@ void LocalInvalidations::OnAnswer(const Invalidation& invalidation, std::optiona
 // Removes the invalidations that this node's log now contains. If the epoch has changed, marks the
 // other delivered invalidations for resending, because the failover may have lost them.
 void LocalInvalidations::OnLogEnd(const LogEnd& end, Removed removed) {
+  if (!end.epoch) return;  // A node without a log keeps them all.
   const Names& delivered = NamesIn(State::kDelivered);
   for (auto next = delivered.begin(); next != delivered.end();) {
     const auto it = items_.find(**next++);
@@ -76,10 +77,14 @@ void LocalInvalidations::OnLogEnd(const LogEnd& end, Removed removed) {
       Remove(it);
       continue;
     }
-    const bool has_moved_on =
-        end.epoch && end.epoch != item.record.epoch && end.epoch != item.followed;
+    const bool has_moved_on = end.epoch != item.record.epoch && end.epoch != item.followed;
     if (has_moved_on) Keep(it, State::kUndelivered);
   }
+}
+
+void LocalInvalidations::ResendDelivered() {
+  const Names& delivered = NamesIn(State::kDelivered);
+  while (!delivered.empty()) Keep(items_.find(*delivered.front()), State::kUndelivered);
 }
 
 std::vector<Invalidation> LocalInvalidations::TakeUndelivered(size_t bytes_max) {

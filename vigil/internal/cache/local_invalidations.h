@@ -4,7 +4,7 @@
 //
 //   Add ─▶ sending ─ acknowledged ─▶ delivered ─ this node's log has the record ─▶ removed
 //           │   ▲                        │
-//     error ▼   │ TakeUndelivered        │ this node follows another epoch
+//     error ▼   │ TakeUndelivered        │ this node follows another epoch, or ResendDelivered
 //         undelivered ◀──────────────────┘
 //
 // An invalidation can be removed once this node's log has its record, because the stored data then
@@ -52,6 +52,8 @@ class LocalInvalidations {
   void OnAnswer(const Invalidation& invalidation, std::optional<Position> record,
                 const std::optional<LogEnd>& end, Removed removed);
   void OnLogEnd(const LogEnd& end, Removed removed);
+  // Makes the acknowledged invalidations that this node's log has never had undelivered again.
+  void ResendDelivered();
   // Returns as many undelivered invalidations as fit into a record of `bytes_max`, but at least one
   // if there are any. The caller must later call OnAnswer() for each.
   std::vector<Invalidation> TakeUndelivered(size_t bytes_max);

@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "engine/base/out_of_memory.h"
 #include "engine/base/reason.h"
 #include "vigil/internal/cache/cache_service.h"
 #include "vigil/internal/tasks/one_shot.h"
@@ -17,12 +18,103 @@ absl::Status NoGroupError() {
 
 }  // namespace
 
+// A write that waits for a backend. Whichever of Begin() and Fail() comes first decides its fate.
+class ReplaceableBackend::HeldWrite final : public Cancellable,
+                                            public std::enable_shared_from_this<HeldWrite> {
+ public:
+  HeldWrite(const Command& command, MonoTime deadline, Answered done)
+      : command_(CopyCommand(command)), deadline_(deadline), done_(std::move(done)) {}
+
+  MonoTime deadline() const { return deadline_; }
+
+  void Begin(const ReplaceableBackend& owner, CacheBackend& inner) {
+    Command command = *command_;
+    command.timeout = deadline_ - owner.clock().Mono();
+    if (command.timeout <= absl::ZeroDuration()) return Expire();
+    if (!is_held_.exchange(false)) return;
+    AsyncOperation begun;
+    const absl::Status accepted = CatchOutOfMemory([&] {
+      begun = inner.Begin(command, [&owner, self = shared_from_this()](auto outcome) {
+        self->End(owner.WithoutEndOfNode(std::move(outcome)));
+      });
+      return begun.status();
+    });
+    if (!accepted.ok()) return End(accepted);
+    {
+      const MutexLock lock(mu_);
+      begun_ = begun;
+      if (!is_cancelled_) return;
+    }
+    begun.Cancel();
+  }
+
+  void Fail(absl::Status why) {
+    if (is_held_.exchange(false)) End(std::move(why));
+  }
+  void Expire() { Fail(NoGroupError()); }
+
+  void Cancel(uint64_t) override {
+    Fail(absl::CancelledError("the write was cancelled; nothing was applied"));
+    AsyncOperation begun;
+    {
+      const MutexLock lock(mu_);
+      is_cancelled_ = true;
+      begun = begun_;
+    }
+    begun.Cancel();
+  }
+
+ private:
+  void End(absl::StatusOr<Outcome> outcome) {
+    Answered done;
+    {
+      const MutexLock lock(mu_);
+      done.swap(done_);
+    }
+    if (done) done(std::move(outcome));
+  }
+
+  const SharedCommand command_;
+  const MonoTime deadline_;
+  std::atomic<bool> is_held_{true};
+  Mutex mu_;
+  Answered done_ ABSL_GUARDED_BY(mu_);
+  AsyncOperation begun_ ABSL_GUARDED_BY(mu_);
+  bool is_cancelled_ ABSL_GUARDED_BY(mu_) = false;
+};
+
+void ReplaceableBackend::HoldWrites(bool holds) {
+  std::vector<std::shared_ptr<HeldWrite>> refused;
+  {
+    const MutexLock lock(mu_);
+    holds_writes_ = holds;
+    if (!holds) refused.swap(held_);
+  }
+  for (const auto& write : refused) write->Expire();
+}
+
+// The held writes begin before any later write can use `inner`, so that they keep their order.
+void ReplaceableBackend::Connect(CacheBackend& inner, CacheService& service) {
+  service.WithCore(std::mem_fn(&CacheCore::OnGroupReplaced));
+  for (;;) {
+    std::vector<std::shared_ptr<HeldWrite>> writes;
+    {
+      const MutexLock lock(mu_);
+      if (held_.empty()) return connected_.Publish(inner);
+      writes.swap(held_);
+    }
+    for (const auto& write : writes) write->Begin(*this, inner);
+  }
+}
+
 void ReplaceableBackend::Attach(CacheBackend& inner, CacheService& service) {
+  if (!connected_.Read()) Connect(inner, service);
   service.WithCore(std::mem_fn(&CacheCore::OnDataReplaced));
   inner_.Publish(inner);
 }
 
 void ReplaceableBackend::Detach(CacheService& service) {
+  connected_.Retract();
   if (!inner()) return;
   service.WithCore(std::mem_fn(&CacheCore::OnDataReplaced));
   ++detachments_;
@@ -75,8 +167,9 @@ bool ReplaceableBackend::fills_need_messages() const {
 
 absl::Status ReplaceableBackend::CheckDeliverable() const {
   if (closed()) return absl::CancelledError("the node is closed");
-  const auto backend = inner();
-  return backend ? backend->CheckDeliverable() : NoGroupError();
+  if (const auto backend = connected_.Read()) return backend->CheckDeliverable();
+  const MutexLock lock(mu_);
+  return holds_writes_ ? absl::OkStatus() : NoGroupError();
 }
 
 void ReplaceableBackend::Send(const Command& command, Done<Outcome> done) {
@@ -84,15 +177,31 @@ void ReplaceableBackend::Send(const Command& command, Done<Outcome> done) {
   done(NoGroupError());
 }
 
-AsyncOperation ReplaceableBackend::BeginInline(const Command& command,
-                                               std::function<void(absl::StatusOr<Outcome>)> done) {
-  // The end of an inner node cancels its writes, but the CacheNode itself goes on.
-  auto answer = [this, done, before = detachments_.load()](absl::StatusOr<Outcome> outcome) {
-    if (absl::IsCancelled(outcome.status()) && (detachments_ != before || !inner()))
-      outcome = engine::WithUnknownOutcome(NoGroupError());
-    done(std::move(outcome));
+std::shared_ptr<ReplaceableBackend::HeldWrite> ReplaceableBackend::Hold(const Command& command,
+                                                                        const Answered& done) {
+  if (connected_.Read()) return nullptr;
+  const MutexLock lock(mu_);
+  if (!holds_writes_ || connected_.Read()) return nullptr;
+  const auto write = std::make_shared<HeldWrite>(command, clock().Mono() + command.timeout, done);
+  Post(command.timeout, [weak = std::weak_ptr(write)] {
+    if (const auto late = weak.lock()) late->Expire();
+  });
+  held_.push_back(write);
+  return write;
+}
+
+// The end of an inner node cancels its writes, but the CacheNode itself goes on.
+absl::StatusOr<Outcome> ReplaceableBackend::WithoutEndOfNode(
+    absl::StatusOr<Outcome> outcome) const {
+  if (!absl::IsCancelled(outcome.status()) || connected_.Read()) return outcome;
+  return engine::WithUnknownOutcome(NoGroupError());
+}
+
+AsyncOperation ReplaceableBackend::BeginInline(const Command& command, Answered done) {
+  auto answer = [this, done](absl::StatusOr<Outcome> outcome) {
+    done(WithoutEndOfNode(std::move(outcome)));
   };
-  const auto backend = inner();
+  const auto backend = connected_.Read();
   AsyncOperation begun =
       backend ? backend->Begin(command, std::move(answer)) : OperationOf(NoGroupError());
   if (begun.status().ok()) return begun;
@@ -102,8 +211,13 @@ AsyncOperation ReplaceableBackend::BeginInline(const Command& command,
 
 absl::StatusOr<Outcome> ReplaceableBackend::Execute(const Command& command) {
   const auto result = std::make_shared<OneShot<absl::StatusOr<Outcome>>>();
-  const auto done = [result](absl::StatusOr<Outcome> outcome) { result->Set(std::move(outcome)); };
-  BeginInline(command, done).status().IgnoreError();
+  Answered done = [result](absl::StatusOr<Outcome> outcome) { result->Set(std::move(outcome)); };
+  if (const auto held = Hold(command, done)) {
+    // The timer of Hold() needs the callback thread, which may be the caller.
+    if (!result->Await({held->deadline(), {}})) held->Expire();
+  } else {
+    BeginInline(command, std::move(done)).status().IgnoreError();
+  }
   return std::move(result->Get());
 }
 
@@ -114,10 +228,12 @@ AsyncOperation ReplaceableBackend::Begin(const Command& command, Done<Outcome> d
         if (done) done(std::move(*result));
       });
   if (!post.ok()) return OperationOf(post.status());
-  return BeginInline(command, [result, post = *std::move(post)](absl::StatusOr<Outcome> outcome) {
+  Answered answer = [result, post = *std::move(post)](absl::StatusOr<Outcome> outcome) {
     *result = std::move(outcome);
     post(absl::OkStatus());
-  });
+  };
+  if (const auto held = Hold(command, answer)) return OperationOf(held, 0);
+  return BeginInline(command, std::move(answer));
 }
 
 SharedCommand ClearAllCommand(const CacheBackend& backend) {

@@ -2,17 +2,27 @@
 // inner node, which can be replaced while the caches are in use. Without an inner node it acts like
 // an empty node that is cut off, so that the caches are local (rules 5 to 7 in README.md).
 //
+// Writes need no data, so they use an inner node before the reads do:
+//
+//   The inner node is   Reads               Invalidations and Sets
+//   missing             are local           wait if HoldWrites() says so, and otherwise fail at once
+//   connected           are local           go to the master of the group that the node joins
+//   attached            use the node's data the same
+//
 // A subclass supplies the clock, the log and the callback thread, which outlive the inner node.
 //
-// Thread-safety: thread-safe, except that one thread calls Attach() and Detach(). No call waits for
-// either of the two.
+// Thread-safety: thread-safe, except that one thread at a time calls HoldWrites(), Connect(),
+// Attach() and Detach(). No read waits for any of these.
 #ifndef VIGIL_INTERNAL_CACHE_REPLACEABLE_BACKEND_H_
 #define VIGIL_INTERNAL_CACHE_REPLACEABLE_BACKEND_H_
 
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <memory>
+#include <vector>
 
+#include "engine/concurrency/mutex.h"
 #include "engine/concurrency/rcu_pointer.h"
 #include "vigil/internal/cache/cache_backend.h"
 #include "vigil/internal/steps.h"
@@ -23,11 +33,17 @@ class CacheService;
 
 class ReplaceableBackend : public CacheBackend {
  public:
-  // Lets `service` use `inner`, whose Begin() must not need the callback thread for its answer.
+  // While `holds` is true and no backend is connected, a write waits for one within its timeout.
+  // Passing false fails the writes that wait. Initially false.
+  void HoldWrites(bool holds);
+  // Lets the writes of `service` use `inner`, whose Begin() must not need the callback thread for
+  // its answer. REQUIRES: no backend is connected.
+  void Connect(CacheBackend& inner, CacheService& service);
+  // Lets the reads use `inner`, too. Calls Connect() if necessary.
   // REQUIRES: no backend is attached, and a quorum has confirmed the data of `inner`.
   void Attach(CacheBackend& inner, CacheService& service);
-  // Returns when no thread uses the attached backend, if there is one. The caller must then end the
-  // writes that are in flight there.
+  // Returns when no thread uses the connected backend, if there is one. The caller must then end the
+  // writes that are in flight there, before it connects another backend.
   void Detach(CacheService& service);
   // Returns the attached backend, or null. Detach() waits until the result is destroyed.
   RcuPointer<CacheBackend>::Reader inner() const { return inner_.Read(); }
@@ -54,17 +70,27 @@ class ReplaceableBackend : public CacheBackend {
   AsyncOperation Begin(const Command& command, Done<Outcome> done) final;
 
  private:
+  class HeldWrite;
+  // Is called exactly once, on any thread, and must only signal.
+  using Answered = std::function<void(absl::StatusOr<Outcome>)>;
+
   // Returns the limits while no backend is attached.
   virtual CacheLimits LocalLimits() const = 0;
   // Returns true if no backend will be attached again.
   virtual bool closed() const { return false; }
-  // Begins `command`. `done` is called exactly once, on any thread, and must only signal.
-  AsyncOperation BeginInline(const Command& command,
-                             std::function<void(absl::StatusOr<Outcome>)> done);
+  // Makes `command` wait for Connect(). Returns null, and does nothing, if it should not wait.
+  std::shared_ptr<HeldWrite> Hold(const Command& command, const Answered& done);
+  // Begins `command` on the connected backend, or fails it if there is none.
+  AsyncOperation BeginInline(const Command& command, Answered done);
+  absl::StatusOr<Outcome> WithoutEndOfNode(absl::StatusOr<Outcome> outcome) const;
 
   RcuPointer<CacheBackend> inner_;
-  // Counts the calls of Detach(). Without a backend this is the index of the log's end, so that a
-  // value which was loaded in one local period is not served in the next.
+  RcuPointer<CacheBackend> connected_;  // Published only while mu_ is held and held_ is empty.
+  mutable Mutex mu_;
+  bool holds_writes_ ABSL_GUARDED_BY(mu_) = false;
+  std::vector<std::shared_ptr<HeldWrite>> held_ ABSL_GUARDED_BY(mu_);  // Oldest first.
+  // Counts the ends of attached backends. Without one this is the index of the log's end, so that
+  // a value which was loaded in one local period is not served in the next.
   std::atomic<uint64_t> detachments_{0};
 };
 

@@ -77,6 +77,7 @@ std::vector<Formation::Action> Formation::Tick(const InnerNodeFacts& node,
 void Formation::Follow(const InnerNodeFacts& node, MonoTime now) {
   const bool is_confirmed_anew = std::min(node.confirmed_at, now) > inner_.confirmed_at;
   if (is_confirmed_anew) inner_.confirmed_at = std::min(node.confirmed_at, now);
+  inner_.is_missing = !node.is_open;
   // A pause does not count as an outage, because the node has had no chance to hear its group.
   inner_.outage += std::min(now - ticked_at_, kTickGapMax);
   if (node.follows_quorum || is_confirmed_anew) inner_.outage = absl::ZeroDuration();
@@ -123,13 +124,17 @@ bool Formation::DelaysClose(const InnerNodeFacts& node) const {
   return owes_clear() || (is_sole_voter && !node.replicas.empty());
 }
 
+bool Formation::ExpectsGroup() const {
+  return !inner_.is_missing && (state_ != State::kLocal || !has_surveyed_);
+}
+
 bool Formation::HasQuorum() const {
   return inner_.confirmed_at != MonoTime{} && inner_.outage < kQuorumValidity;
 }
 
 // The actions come first, so that a failed allocation leaves the state unchanged.
 void Formation::Replace(ReplaceNode next, Lineage lineage, Log log) {
-  const bool has_group = next.founds || !next.seeds.empty();
+  const bool has_group = next.has_group();
   actions_.push_back(std::move(log));
   actions_.push_back(std::move(next));
   state_ = has_group ? State::kJoining : State::kLocal;
@@ -149,6 +154,7 @@ void Formation::BeginSurvey(const InnerNodeFacts& node, PeerListing listing, Mon
   for (const auto& [listed, advertised] : inner_.known_peers) listing.others.erase(listed);
   inner_.surveyed_at = now;
   inner_.survey_request = ++last_request_;
+  inner_.is_resolving = listing.is_resolving;
   for (const std::string& address : listing.others)
     actions_.push_back(SendProbe{inner_.survey_request, address});
   inner_.survey.emplace(id_, std::move(listing), now);
@@ -165,6 +171,7 @@ void Formation::Conclude(const PeerSurvey& survey, MonoTime now) {
   if (now - *inner_.surveyed_at >= kVoteValidity) return Vote(0, now);
 
   const Lineage lowest = survey.LowestLineage();
+  has_surveyed_ |= lowest || !inner_.is_resolving;
   if (state_ != State::kLocal) {
     if (lowest && lowest < inner_.lineage) {  // Rule 4.
       ++counters_.merges;

@@ -5,7 +5,7 @@
 //   kJoining   The inner node joins or founds a group. No quorum has confirmed its data yet.
 //   kClearing  The inner node is in another lineage than the last one that the caches have used,
 //              and clears all caches there.
-//   kMember    The caches use the inner node. In all other states they are local.
+//   kMember    The caches read the inner node's data. In all other states their reads are local.
 //
 //   From       Event                                                         To         Rule
 //   kLocal     A survey finds a group with a quorum.                         kJoining   1
@@ -17,7 +17,8 @@
 //   kLocal     The node could not be opened, and kOutageMax has passed.      kLocal     3
 //   not kLocal A survey finds a lower lineage with a quorum.                 kJoining   4
 //
-// Each transition to kLocal or kJoining replaces the inner node.
+// Each transition to kLocal or kJoining replaces the inner node. Invalidations go through the inner
+// node in every state but kLocal.
 //
 // Pure. Time: passed by the caller. Thread-safety: thread-compatible.
 #ifndef VIGIL_INTERNAL_CACHE_NODE_FORMATION_H_
@@ -70,7 +71,10 @@ class Formation {
   };
   // Detaches the caches, ends the inner node as a crash would, and opens a node with a new name.
   // The new node founds a group, or joins through `seeds`, or else does neither.
+  // If it has a group, the writes of the caches use it at once.
   struct ReplaceNode {
+    bool has_group() const { return founds || !seeds.empty(); }
+
     bool founds = false;
     std::vector<std::string> seeds = {};
   };
@@ -78,7 +82,7 @@ class Formation {
   struct ClearCaches {
     uint64_t request;
   };
-  // Lets the caches use the inner node.
+  // Lets the reads of the caches use the inner node.
   struct AttachCaches {};
   struct Log {
     LogSeverity severity;
@@ -103,6 +107,10 @@ class Formation {
   // Returns true if the group that this node joins may lack invalidations of its former group.
   bool owes_clear() const;
 
+  // Returns true if a write that finds no inner node with a group should wait for one: until the
+  // first survey has ended, and while one such node replaces another.
+  bool ExpectsGroup() const;
+
   // Returns this node's answer to a probe.
   PeerNote note() const;
   // Returns why the caches are local, or an empty string in kMember.
@@ -126,13 +134,15 @@ class Formation {
   const uint64_t id_;
   State state_ = State::kLocal;
   bool is_closing_ = false;
-  Lineage last_lineage_;  // The lineage of the last kMember, or zero.
+  bool has_surveyed_ = false;  // True once a survey has asked all that `peers` stands for.
+  Lineage last_lineage_;       // The lineage of the last kMember, or zero.
   // The state that ends with the inner node.
   struct Inner {
     Lineage lineage;  // In kJoining, this may be the lineage that the node expects.
     Epoch epoch;
     MonoTime confirmed_at;
     absl::Duration outage;
+    bool is_missing = false;     // True if the node could not be opened.
     uint64_t clear_request = 0;  // The clear that is in flight or has succeeded, or 0.
     std::optional<MonoTime> cleared_at;
     // Maps each listed address that has answered for this group in `epoch` to the address that the
@@ -140,6 +150,7 @@ class Formation {
     std::map<std::string, std::string> known_peers;
     std::optional<PeerSurvey> survey;
     uint64_t survey_request = 0;
+    bool is_resolving = false;            // PeerListing::is_resolving of the last survey.
     std::optional<MonoTime> surveyed_at;  // The beginning of the last survey.
     uint64_t vote = 0;
     bool was_elected = false;  // True if the last survey allowed a founding.

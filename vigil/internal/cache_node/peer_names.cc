@@ -55,6 +55,7 @@ PeerListing PeerNames::List(MonoTime now) {
     const auto found = resolver_.LatestAnswer(peer, now);
     if (found.ok()) endpoints.insert(found->begin(), found->end());
     if (!found.ok()) listing.failures.emplace_back(found.status().message());
+    listing.is_resolving |= absl::IsDeadlineExceeded(found.status());
   }
   std::vector<std::string> advertised;
   if (!advertise_.empty())

@@ -42,6 +42,7 @@ struct PeerListing {
   std::set<std::string> others = {};  // The other addresses.
   // The error of each name that has not resolved. Such a name counts as one silent address.
   std::vector<std::string> failures = {};
+  bool is_resolving = false;  // True if one of these names still awaits its first answer.
 };
 
 class PeerSurvey {

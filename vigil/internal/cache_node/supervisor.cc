@@ -48,6 +48,7 @@ absl::Status Supervisor::Start() {
     inner_.Attach();
     return absl::OkStatus();
   }
+  backend_.HoldWrites(true);
   absl::StatusOr<Thread> started = Thread::Start("vigil-peers", [this] { Run(); });
   if (!started.ok()) return started.status();
   thread_ = *std::move(started);
@@ -62,6 +63,7 @@ absl::Status Supervisor::Stop() {
     changed_.NotifyAll();
   }
   thread_.Join();
+  backend_.HoldWrites(false);
   inner_.Leave();
   if (const MutexLock lock(mu_); !formation_.owes_clear()) return absl::OkStatus();
   const std::string warning =
@@ -97,12 +99,15 @@ bool Supervisor::Tick() {
   }
   const MonoTime now = backend_.clock().Mono();
   std::vector<Formation::Action> actions;
+  bool expects_group = false;
   {
     const MutexLock lock(mu_);
     if (leave_by_ && (now >= *leave_by_ || !formation_.DelaysClose(facts))) return false;
     actions = formation_.Tick(
         facts, [&] { return names_->List(now); }, now);
+    expects_group = formation_.ExpectsGroup();
   }
+  backend_.HoldWrites(expects_group);
   for (const Formation::Action& action : actions)
     std::visit([this](const auto& each) { Execute(each); }, action);
   return true;
@@ -124,6 +129,8 @@ void Supervisor::Execute(const Formation::ReplaceNode& action) {
   inner_.Discard();
   if (const absl::Status opened = OpenNode(action); !opened.ok())
     backend_.Warn(absl::StrCat("this node cannot restart, and will try again: ", opened.message()));
+  else if (action.has_group())
+    inner_.Connect();
 }
 
 void Supervisor::Execute(const Formation::ClearCaches& action) {

@@ -300,6 +300,8 @@ void Forwarder::Execute(ForwardCore::CatchUp& wait) {
   };
   if (replica_ == nullptr || record.index == 0) return then(false);
   if (replica_->followed().Has(record)) return then(true);
+  if (!options_.catches_up_unconfirmed && replica_->confirmed_at() == MonoTime{})
+    return then(false);
   replica_->AskRecord(record, wait.deadline, [then](const replication::ReadAnswer& answer) {
     then(answer.outcome == replication::ReadOutcome::kConfirmed);
   });

@@ -58,6 +58,9 @@ struct ForwarderOptions {
   // Called once if an allocation fails. All writes then end with an unknown outcome. Must not
   // throw.
   std::function<void()> on_out_of_memory = {};
+  // If false, a write does not wait for its record to reach a replica that no quorum has confirmed
+  // yet. That suits a node that is not read until then.
+  bool catches_up_unconfirmed = true;
 };
 
 class Forwarder final : public Cancellable, private ForwardTransport::Listener {

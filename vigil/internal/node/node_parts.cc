@@ -457,6 +457,7 @@ void NodeParts::OpenOperations() {
   messages.emplace(*changes, facts, ask_now, executor.exceptions());
   auto command_options = MakeCommandOptions(options, *engine);
   command_options.forwarder.on_out_of_memory = [this] { engine->FailForLackOfMemory(); };
+  command_options.forwarder.catches_up_unconfirmed = owner == nullptr;
   command_options.writer.caches_only = owner != nullptr;
   commands.emplace(
       CommandExecutor::Ports{*engine, *replicator, network ? network->to_master() : no_network,
