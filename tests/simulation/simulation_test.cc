@@ -346,7 +346,8 @@ TEST(Simulation, CacheNodesNeedNoOperator) {
   RunSeeds(24, {"cache_nodes"}, [&](const Outcome& outcome) {
     for (const auto& [kind, count] : outcome.faults) counts[kind] += count;
   });
-  for (const char* kind : {"close", "reused_address", "kept_invalidation", "load_over_replacement"})
+  for (const char* kind : {"close", "reused_address", "kept_invalidation", "load_over_replacement",
+                           "invalidation_before_attach", "interrupted_copy"})
     EXPECT_GT(counts[kind], 0u) << kind;
 }
 

@@ -70,6 +70,9 @@ void Fleet::OnEnded(Pod& pod) {
 
 PeerListing Fleet::List(const Pod& pod) {
   const MonoTime now = world_.scheduler.now();
+  // As in PeerNames, the first call only begins the look-up.
+  if (!std::exchange(records_[&pod].has_resolved, true))
+    return {.failures = {"the name server has not answered yet"}, .is_resolving = true};
   std::set<int> listed = names.stale;
   for (const Pod& each : pods_) {
     const Record& record = records_[&each];

@@ -54,12 +54,14 @@ class Fleet final : private Pod::Observer {
   struct Record {
     MonoTime started_at;
     MonoTime ended_at = MonoTime::InfiniteFuture();
+    bool has_resolved = false;
     MonoTime misled_at = {};  // When the name or a firewall last hid a pod from this pod.
     std::map<const Pod*, MonoTime> cut_at = {};
   };
 
   PeerListing List(const Pod& pod) override;
   void BeforeAction(Pod& pod, const Formation::Action& action) override;
+  void BeforeConnect(Pod& pod) override { clients_.WatchWrites(pod); }
   void OnEnded(Pod& pod) override;
   bool IsFree(int machine) const;
   void CheckFounding(const Pod& founder);

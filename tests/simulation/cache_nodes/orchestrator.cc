@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <map>
+#include <memory>
+#include <optional>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -48,6 +50,7 @@ std::string Orchestrator::Run() {
   has_early_faults ? PlayFaults() : AwaitOneGroup();
   Deploy();
   if (!has_early_faults) PlayFaults();
+  if (ok() && fleet_.living().size() <= 3 && OneIn(3)) InterruptCopy();
   return fleet_.violation();
 }
 
@@ -105,6 +108,36 @@ void Orchestrator::CloseDuringPromotion() {
     });
   });
   Close(pod);
+}
+
+// Starts a pod whose copy is slow, and whose invalidations must succeed from the first moment. Then
+// the pod's group may end, or meet a hidden group, before the copy does. The hidden group has cached
+// the old values, and may learn of the invalidations only from the new pod.
+void Orchestrator::InterruptCopy() {
+  StoreEntries();
+  if (!ok()) return;
+  const std::vector<Pod*> old = fleet_.living();
+  const Pod& hidden = *fleet_.Start();
+  fleet_.names.hidden.insert(hidden.machine());
+  Await(absl::Minutes(1), "a hidden replica founds no group", [&] { return hidden.ready(); });
+  RunFor(absl::Seconds(3));
+
+  world_.streams.SetSyncGap(absl::Milliseconds(200));  // The copy outlasts a write's time-out.
+  const Pod& pod = *fleet_.Start();
+  for (int i = 0; i < 8 && ok(); ++i) {
+    const auto result = std::make_shared<std::optional<absl::Status>>();
+    fleet_.clients().Invalidate(pod, [result](const absl::Status& status) { *result = status; });
+    Await(absl::Seconds(6), "an invalidation exceeds its time-out",
+          [&] { return result->has_value(); });
+    if (ok() && !(*result)->ok())
+      fleet_.Fail("the invalidation of a new replica fails: " + (*result)->ToString());
+    RunFor(world_.random.Between({}, absl::Milliseconds(300)));
+  }
+
+  if (!pod.inner()) world_.Fault("interrupted_copy", pod.node().name());
+  if (!OneIn(3)) std::ranges::for_each(old, &Pod::Kill);
+  EndFaults();
+  AwaitOneGroup();
 }
 
 // The group first gets the time to remove the voters that earlier faults have killed.

@@ -3,8 +3,8 @@
 // processes, but never acts as an operator.
 //
 // After each of these, the replicas must be one group within 20 seconds and a full sync, and must
-// deliver their invalidations. A deploy must also keep the entries. Fleet and PodClients have the
-// other checks.
+// deliver their invalidations. A deploy must also keep the entries. Some runs end with a new replica
+// whose invalidations must succeed while it copies. Fleet and PodClients have the other checks.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_CACHE_NODES_ORCHESTRATOR_H_
@@ -38,6 +38,7 @@ class Orchestrator {
   void StartLateCandidates();
   void Close(Pod& pod);
   void CloseDuringPromotion();
+  void InterruptCopy();
   void EndFaults();
 
   void AwaitOneGroup();

@@ -26,6 +26,7 @@ Pod::Pod(World& world, Calls& calls, Process& node, Observer& observer)
       formation_(world.random.Next(), node.clock().Mono()),
       service_(std::make_shared<CacheService>(*this, world.random.Next())) {
   OpenNode({});
+  HoldWrites(true);
   PlanTick({});
 }
 
@@ -34,6 +35,7 @@ Pod::Pod(World& world, Calls& calls, Process& node, Observer& observer)
 void Pod::Kill() {
   if (!alive()) return;
   service_->Stop();
+  HoldWrites(false);
   EndNode();
   Resume();
   observer_.OnEnded(*this);
@@ -82,7 +84,9 @@ void Pod::Tick() {
   const MonoTime now = clock().Mono();
   if (leave_by_ && (now >= *leave_by_ || !formation_.DelaysClose(facts))) return LeaveGroup();
   const auto list = [this] { return observer_.List(*this); };
-  for (const Formation::Action& action : formation_.Tick(facts, list, now)) {
+  const std::vector<Formation::Action> actions = formation_.Tick(facts, list, now);
+  HoldWrites(formation_.ExpectsGroup());
+  for (const Formation::Action& action : actions) {
     observer_.BeforeAction(*this, action);
     std::visit([this](const auto& each) { Perform(each); }, action);
   }
@@ -116,6 +120,9 @@ void Pod::OpenNode(const Formation::ReplaceNode& plan) {
   const MemberAddress self{absl::StrCat(address, node_.starts()), address};
   node_.StartInner(InnerOptionsOf(OptionsOfPod(), self, plan));
   node_.monitor().note = [this] { return formation_.note().Encode(); };
+  if (!plan.has_group()) return;
+  observer_.BeforeConnect(*this);
+  Connect(node_.caches(), *service_);
 }
 
 void Pod::EndNode() {
@@ -146,6 +153,7 @@ void Pod::Close() {
 
 void Pod::LeaveGroup() {
   Warn("leaves");
+  HoldWrites(false);
   Detach(*service_);
   const MonoTime deadline = clock().Mono() + CloseStepTimeout();
   Member& member = node_.member();

@@ -26,6 +26,7 @@ class Pod final : public ReplaceableBackend {
     virtual ~Observer() = default;
     virtual PeerListing List(const Pod& pod) = 0;
     virtual void BeforeAction(Pod& pod, const Formation::Action& action) = 0;
+    virtual void BeforeConnect(Pod& pod) = 0;
     virtual void OnEnded(Pod& pod) = 0;
   };
 

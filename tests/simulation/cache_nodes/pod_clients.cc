@@ -108,7 +108,8 @@ bool PodClients::Covers(std::string_view name, size_t key) {
 }
 
 // As CacheHandle::BeginWrite.
-void PodClients::ChangeSource(Application& application) {
+void PodClients::ChangeSource(Application& application,
+                              std::function<void(const absl::Status&)> done) {
   using engine::CacheScope;
   Pod& pod = application.pod;
   const size_t chosen = world_.random.Uniform(kKeys);
@@ -122,8 +123,10 @@ void PodClients::ChangeSource(Application& application) {
     pod.Warn(absl::StrCat("invalidates key ", key, " for version ", source_[key]));
   }
   const auto write = std::make_shared<InvalidatingWrite>(*application.cache, name, nullptr);
-  const auto end = [this, write](const absl::StatusOr<internal::Outcome>& outcome) {
+  const auto end = [this, &pod, write, done](const absl::StatusOr<internal::Outcome>& outcome) {
     world_.faults["kept_invalidation"] += !write->End(outcome).ok();
+    world_.faults["invalidation_before_attach"] += outcome.ok() && !pod.inner();
+    if (done) done(outcome.status());
   };
   if (const absl::Status refused = pod.CheckDeliverable(); !refused.ok()) return end(refused);
   std::ignore = pod.Begin({.rule = "cache.invalidate",
@@ -131,6 +134,30 @@ void PodClients::ChangeSource(Application& application) {
                            .ack = pod.invalidation_ack(),
                            .timeout = CacheOptions().timeout},
                           end);
+}
+
+void PodClients::WatchWrites(Pod& pod) {
+  pod.node().caches().on_begin = [this, &pod](const Command& command) {
+    Versions sent = {};
+    ForEachKey(command, [&](const KeyName& name) {
+      for (size_t key = 0; key < kKeys; ++key) {
+        if (Covers(name.name, key)) sent[key] = source_[key];
+      }
+    });
+    return [this, &pod, sent](const Receipt& receipt) {
+      // A node learns its lineage only at the end of its first copy.
+      const Lineage lineage = pod.lineage() ? pod.lineage() : LineageOf(EpochOf(receipt));
+      bindings_.push_back({lineage, ToPosition(receipt), world_.scheduler.now(), sent});
+    };
+  };
+}
+
+// Returns zero if no pod with data is in `epoch` any longer.
+Lineage PodClients::LineageOf(const Epoch& epoch) const {
+  for (const auto& [pod, application] : applications_) {
+    if (pod->lineage() && pod->node().member().view().epoch == epoch) return pod->lineage();
+  }
+  return {};
 }
 
 bool PodClients::HasDelivered(const Pod& pod) const {
@@ -177,17 +204,6 @@ void PodClients::OnAttached(Application& application) {
   }
   BindGroupOf(pod, brought);
 
-  pod.node().caches().on_begin = [this, lineage](const Command& command) {
-    Versions sent = {};
-    ForEachKey(command, [&](const KeyName& name) {
-      for (size_t key = 0; key < kKeys; ++key) {
-        if (Covers(name.name, key)) sent[key] = source_[key];
-      }
-    });
-    return [=, this](const Receipt& receipt) {
-      bindings_.push_back({lineage, ToPosition(receipt), world_.scheduler.now(), sent});
-    };
-  };
   // Values from before the replacement are soon swept away, so all keys are read at once.
   pod.Post({}, [this, &application] {
     for (size_t key = 0; key < kKeys && application.pod.alive(); ++key) Read(application, key);

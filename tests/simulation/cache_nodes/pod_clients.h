@@ -39,6 +39,12 @@ class PodClients {
   // Runs the application in `pod` until the pod closes.
   void Start(Pod& pod);
   void BeforeAction(Pod& pod, const Formation::Action& action);
+  // Notes which invalidations the group of the pod's new inner node acknowledges.
+  void WatchWrites(Pod& pod);
+  // Changes the source in `pod`, and calls `done` with the result of the invalidation.
+  void Invalidate(const Pod& pod, std::function<void(const absl::Status&)> done) {
+    ChangeSource(applications_.at(&pod), std::move(done));
+  }
   // While the applications rest, they begin no calls.
   void Rest(bool rests) { rests_ = rests; }
   // Returns true if `pod` keeps no invalidation.
@@ -76,7 +82,8 @@ class PodClients {
   void Read(Application& application, size_t key);
   void Load(Application& application, size_t key, Done<internal::LoadedEntries> loaded);
   void CheckValue(Application& application, const Call& call, uint64_t version);
-  void ChangeSource(Application& application);
+  void ChangeSource(Application& application, std::function<void(const absl::Status&)> done = {});
+  Lineage LineageOf(const Epoch& epoch) const;
   void OnAttached(Application& application);
   void BindGroupOf(const Pod& pod, const Versions& versions);
   // Returns true if the invalidation of `name`, a key of kCacheDatabase, covers `key`.
@@ -84,7 +91,7 @@ class PodClients {
 
   World& world_;
   const std::function<void(const std::string&)> fail_;
-  std::map<const Pod*, Application> applications_;  // Never iterated.
+  std::map<const Pod*, Application> applications_;  // Its order must not matter.
   Versions source_ = {};
   std::vector<Binding> bindings_;
   bool rests_ = false;

@@ -136,6 +136,10 @@ void ForwardPath::Execute(ForwardCore::CatchUp& wait) {
   };
   const Position record = ToPosition(wait.receipt);
   if (with_.member.followed().Has(record)) return then({});
+  // As ForwarderOptions::catches_up_unconfirmed in a CacheNode.
+  if (with_.world.profile.script == Script::kCacheNodes &&
+      with_.member.confirmed_at() == MonoTime{})
+    return then({});
   with_.member.AskRecord(record, wait.deadline, then);
 }
 
