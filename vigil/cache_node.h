@@ -9,9 +9,11 @@
 // its quorum for ten seconds, the remaining replicas found a new, empty group. A program that also
 // needs keys, locks or queues opens a Node beside it. The two kinds never join the same group.
 //
-// The caches work as soon as Open has returned. Without a group, the node keeps each loaded value
-// for CacheOptions::max_staleness. Its invalidations then return kUnavailable, and are delivered
-// when it has a group. So the readiness of a service must not depend on the group.
+// The caches work as soon as Open has returned. Until the node has copied a group's entries, it
+// keeps each loaded value for CacheOptions::max_staleness. An invalidation or a Set does not need
+// that copy. It only waits, within its timeout, while a new node looks for its group and joins it.
+// If the node has found no group, the call returns kUnavailable at once, and the invalidation is
+// delivered later. So the readiness of a service must not depend on the group.
 // docs/deploying.md describes a deployment, and says where the promises end.
 //
 // Thread-safety: thread-safe. Callbacks, exit() and fork() are handled as for a Node (node.h).

@@ -62,7 +62,8 @@ class Resolver {
   std::vector<std::string> List(const std::string& address, MonoTime now);
 
   // Returns the result of the host's last look-up, even if that has failed, or the endpoints of an
-  // address that needs no look-up.
+  // address that needs no look-up. Returns kDeadlineExceeded while the first look-up runs, and
+  // kUnavailable if a look-up has failed or hangs.
   absl::StatusOr<std::vector<std::string>> LatestAnswer(const std::string& address, MonoTime now);
 
   // Records that the node at `address` has answered at `endpoint`.
