@@ -102,12 +102,28 @@ void Fleet::BeforeAction(Pod& pod, const Formation::Action& action) {
   world_.scheduler.After(Formation::kTick / 2, [this, &pod] { CheckFounding(pod); });
 }
 
+void Fleet::Reject(int a, int b) {
+  for (const auto& link : {std::pair(a, b), std::pair(b, a)}) {
+    if (!world_.network.Rejects(link.first, link.second))
+      rejected_since_[link] = world_.scheduler.now();
+  }
+  world_.network.Reject(a, b);
+}
+
+// An address may have refused before the firewall did, if it was listed without a pod.
+bool Fleet::HasLongRefused(int from, int to) const {
+  const auto since = rejected_since_.find({from, to});
+  if (since == rejected_since_.end() || !world_.network.Rejects(from, to)) return false;
+  return names.stale.contains(to) ||
+         world_.scheduler.now() - since->second + names.lag >= kRefusalsTolerated;
+}
+
 void Fleet::NoteCuts() {
   const Network& network = world_.network;
   for (const Pod* pod : living_) {
     for (const Pod* other : living_) {
       const int a = pod->machine(), b = other->machine();
-      if (network.Rejects(a, b)) records_[pod].misled_at = world_.scheduler.now();
+      if (HasLongRefused(a, b)) records_[pod].misled_at = world_.scheduler.now();
       if (pod->paused() || other->paused() || !network.Reaches(a, b) || !network.Reaches(b, a))
         records_[pod].cut_at[other] = world_.scheduler.now();
     }

@@ -2,8 +2,8 @@
 // stands for an address, which a later pod may reuse.
 //
 // It checks that no pod founds a second group, except while the name hides replicas from each other,
-// while a firewall rejects their connections, or while most replicas are cut off from most voters.
-// A paused pod counts as cut off.
+// once a firewall has long rejected their connections, or while most replicas are cut off from most
+// voters. A paused pod counts as cut off.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_CACHE_NODES_FLEET_H_
@@ -23,6 +23,9 @@ namespace vigil::simulation {
 
 class Fleet final : private Pod::Observer {
  public:
+  // Refusals that are shorter than this must not lead to a second group.
+  static constexpr absl::Duration kRefusalsTolerated = absl::Seconds(30);
+
   // How the name server errs. The numbers are machines.
   struct Names {
     absl::Duration lag = {};     // Its answers are this old.
@@ -40,6 +43,8 @@ class Fleet final : private Pod::Observer {
   const std::vector<Pod*>& living() const { return living_; }
   // Returns those of them that are not closing.
   std::vector<Pod*> Running() const;
+  // Lets a firewall, or the lack of a proxy, refuse the connections between two machines.
+  void Reject(int a, int b);
   // Notes which pods are cut off from each other. Call this before any cut or pause ends.
   void NoteCuts();
 
@@ -64,6 +69,7 @@ class Fleet final : private Pod::Observer {
   void BeforeConnect(Pod& pod) override { clients_.WatchWrites(pod); }
   void OnEnded(Pod& pod) override;
   bool IsFree(int machine) const;
+  bool HasLongRefused(int from, int to) const;
   void CheckFounding(const Pod& founder);
 
   World& world_;
@@ -73,6 +79,7 @@ class Fleet final : private Pod::Observer {
   std::deque<Pod> pods_;
   std::vector<Pod*> living_;
   std::map<const Pod*, Record> records_;  // Never iterated.
+  std::map<std::pair<int, int>, MonoTime> rejected_since_;
   PodClients clients_{world_, [this](const std::string& what) { Fail(what); }};
   std::string violation_;
 };

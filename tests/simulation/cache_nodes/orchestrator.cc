@@ -30,6 +30,7 @@ enum class Orchestrator::Fault {
   kPartition,
   kOneWayCuts,
   kFirewall,
+  kLateProxy,
   kHiddenReplicas,
   kFailingName,
   kStaleName,
@@ -39,19 +40,41 @@ enum class Orchestrator::Fault {
 std::string Orchestrator::Run() {
   if (OneIn(2)) fleet_.names.lag = world_.random.Between({}, absl::Seconds(3));
   if (OneIn(6)) world_.streams.SetSyncGap(world_.random.Between({}, absl::Milliseconds(500)));
-  const absl::Duration pace = AnyPace();
-  for (size_t n = AnySize(); n > 0; --n) {
-    fleet_.Start();
-    RunFor(world_.random.Between({}, pace));
+  if (OneIn(12)) {
+    StartBesideVacantAddresses();
+  } else {
+    const absl::Duration pace = AnyPace();
+    for (size_t n = AnySize(); n > 0; --n) {
+      fleet_.Start();
+      RunFor(world_.random.Between({}, pace));
+    }
   }
   const bool has_early_faults = OneIn(4);
   if (has_early_faults && OneIn(2)) OneIn(2) ? SeparateCandidates() : StartLateCandidates();
-  if (has_early_faults && OneIn(3)) Partition(OneIn(3) ? Fault::kPartition : Fault::kOneWayCuts);
+  if (has_early_faults && OneIn(3)) {
+    const Fault fault = OneIn(3) ? Fault::kPartition : Fault::kOneWayCuts;
+    Partition(fault, SomePods());
+  }
   has_early_faults ? PlayFaults() : AwaitOneGroup();
   Deploy();
   if (!has_early_faults) PlayFaults();
   if (ok() && fleet_.living().size() <= 3 && OneIn(3)) InterruptCopy();
   return fleet_.violation();
+}
+
+// --- Difficult starts
+
+// At least half of the listed addresses have no pod, and refuse connections.
+void Orchestrator::StartBesideVacantAddresses() {
+  world_.Fault("vacant_addresses", "*");
+  for (uint64_t n = 1 + world_.random.Uniform(3); n > 0; --n) {
+    const int vacant = Network::kMachinesMax - 1 - fleet_.Start()->machine();
+    world_.network.PlugIn(vacant);
+    fleet_.names.stale.insert(vacant);
+  }
+  RunFor(Fleet::kRefusalsTolerated);
+  AwaitOneGroup();
+  fleet_.names.stale.clear();
 }
 
 // --- Orderly scaling and deploys
@@ -225,7 +248,11 @@ void Orchestrator::Inject(Fault fault) {
     case Fault::kPartition:
     case Fault::kOneWayCuts:
     case Fault::kFirewall:
-      return Partition(fault);
+      return Partition(fault, SomePods());
+    case Fault::kLateProxy:
+      if (Pod* const pod = fleet_.Running().size() < kPodsMax ? fleet_.Start() : nullptr)
+        Partition(Fault::kFirewall, {pod});
+      return;
     case Fault::kFailingName:
       for (const Pod* pod : SomePods()) {
         world_.Fault("failing_name", pod->node().name());
@@ -243,8 +270,7 @@ void Orchestrator::Inject(Fault fault) {
 }
 
 // Separates some pods from the other machines. One-way cuts may also affect single links only.
-void Orchestrator::Partition(Fault fault) {
-  const std::vector<Pod*> side = SomePods();
+void Orchestrator::Partition(Fault fault, const std::vector<Pod*>& side) {
   const bool is_one_way = fault == Fault::kOneWayCuts;
   const bool is_outbound = OneIn(2);
   const bool is_partial = is_one_way && OneIn(2);
@@ -256,7 +282,7 @@ void Orchestrator::Partition(Fault fault) {
                  pod->node().name());
     for (int other = 0; other < Network::kMachinesMax; ++other) {
       if (std::ranges::count(side, other, &Pod::machine) > 0 || (is_partial && OneIn(2))) continue;
-      if (fault == Fault::kFirewall) world_.network.Reject(pod->machine(), other);
+      if (fault == Fault::kFirewall) fleet_.Reject(pod->machine(), other);
       if (!is_one_way || is_outbound) world_.network.Cut(pod->machine(), other);
       if (!is_one_way || !is_outbound) world_.network.Cut(other, pod->machine());
     }

@@ -30,10 +30,11 @@ class Orchestrator {
  private:
   enum class Fault;
 
+  void StartBesideVacantAddresses();
   void Deploy();
   void PlayFaults();
   void Inject(Fault fault);
-  void Partition(Fault fault);
+  void Partition(Fault fault, const std::vector<Pod*>& side);
   void SeparateCandidates();
   void StartLateCandidates();
   void Close(Pod& pod);

@@ -133,7 +133,9 @@ TEST(Formation, ANodeFoundsAGroupOrWarnsWhyItDoesNot) {
     std::string obstacle;
   } cases[] = {
       {{}, {.own = 1}, ""},
-      {{{"a", Refuses()}, {"b", Refuses()}}, {.own = 1}, ""},
+      {{{"127.0.0.1:1", Refuses()}, {"[::1]:1", Refuses()}}, {.own = 1}, ""},
+      {{{"192.0.2.1:1", Refuses()}}, {.own = 1}, "refused connections for less than 30s"},
+      {{{"a", Says({.id = 51, .vote = kOwnId})}, {"b", Refuses()}}, {.own = 1}, ""},
       {{{"a", Says({.id = 51, .vote = kOwnId})}, {"b", Silent()}}, {.own = 1}, ""},
       {{{"a", Says({.id = 51, .vote = 49})}, {"b", Silent()}}, {.own = 1}, "has 1 of 3"},
       {{{"a", Says({51})}}, {.own = 1}, "more votes"},
@@ -152,6 +154,27 @@ TEST(Formation, ANodeFoundsAGroupOrWarnsWhyItDoesNot) {
     EXPECT_EQ(replica.formation.counters().foundings, obstacle.empty());
     EXPECT_THAT(replica.warnings, ElementsAre(HasSubstr(obstacle)));
   }
+}
+
+TEST(Formation, AnAddressIsSilentUntilItHasRefusedForThirtySecondsInARow) {
+  Replica replica{{{"a", Refuses()}}};
+  EXPECT_EQ(replica.Pass(29), "");
+  replica.peers["a"] = Silent();
+  EXPECT_EQ(replica.Pass(1), "");
+  replica.peers["a"] = Refuses();
+  EXPECT_EQ(replica.Pass(30), "");
+  EXPECT_EQ(replica.Pass(2), "found");
+}
+
+TEST(Formation, RefusalsCountAcrossAStartOverButNotDuringAPause) {
+  Replica replica;
+  replica.BecomeMemberOf(7);
+  replica.peers["a"] = Refuses();
+  replica.is_confirmed = false;
+  EXPECT_EQ(replica.Pass(20), "start-over");
+  replica.now = replica.now + absl::Hours(1);
+  EXPECT_EQ(replica.Pass(9), "");
+  EXPECT_EQ(replica.Pass(6), "found");
 }
 
 TEST(Formation, ANewNodeWaitsForAFoundingThatWasDecidedWithoutIt) {

@@ -50,6 +50,8 @@ std::vector<Formation::Action> Formation::Tick(const InnerNodeFacts& node,
                                                absl::FunctionRef<PeerListing()> list,
                                                MonoTime now) {
   if (state_ != State::kLocal || !node.is_open) Follow(node, now);
+  // A pause does not count, because the address may have accepted connections meanwhile.
+  for (auto& [address, time] : refusals_) time += std::min(now - ticked_at_, kTickGapMax);
   ticked_at_ = now;
   if (is_closing_) return std::exchange(actions_, {});
 
@@ -157,7 +159,7 @@ void Formation::BeginSurvey(const InnerNodeFacts& node, PeerListing listing, Mon
   inner_.is_resolving = listing.is_resolving;
   for (const std::string& address : listing.others)
     actions_.push_back(SendProbe{inner_.survey_request, address});
-  inner_.survey.emplace(id_, std::move(listing), now);
+  inner_.survey.emplace(id_, std::move(listing), refusals_, now);
 }
 
 void Formation::OnProbed(uint64_t request, const std::string& address,
@@ -167,6 +169,7 @@ void Formation::OnProbed(uint64_t request, const std::string& address,
 
 void Formation::Conclude(const PeerSurvey& survey, MonoTime now) {
   const bool was_elected = std::exchange(inner_.was_elected, false);
+  refusals_ = survey.ContinuedRefusals(refusals_);
   // The answers are outdated if this process was paused meanwhile.
   if (now - *inner_.surveyed_at >= kVoteValidity) return Vote(0, now);
 

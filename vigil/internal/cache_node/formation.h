@@ -156,6 +156,7 @@ class Formation {
     bool was_elected = false;  // True if the last survey allowed a founding.
     std::string obstacle;      // Why the last survey allowed no founding.
   } inner_;
+  PeerSurvey::Refusals refusals_;
   uint64_t last_request_ = 0;
   MonoTime ticked_at_;
   MonoTime votes_from_;  // Only a survey that begins at this time or later can lead to a new vote.

@@ -5,6 +5,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "replication/dns/address.h"
 
 namespace vigil {
 namespace {
@@ -33,11 +34,12 @@ sentinel::Question PeerSurvey::Probe(const std::string& group) {
   return {.group = group, .from = "_survey_", .body = sentinel::Ping{}, .caches_only = true};
 }
 
-PeerSurvey::PeerSurvey(uint64_t id, PeerListing listing, MonoTime now)
+PeerSurvey::PeerSurvey(uint64_t id, PeerListing listing, Refusals earlier, MonoTime now)
     : id_(id),
       own_(listing.own),
       deadline_(now + kProbeTimeout),
       has_unresolved_(!listing.failures.empty()),
+      earlier_(std::move(earlier)),
       awaited_(std::move(listing.others)),
       failures_(std::move(listing.failures)) {}
 
@@ -47,12 +49,28 @@ void PeerSurvey::OnProbed(const std::string& address, const sentinel::AskResult&
   if (const auto note = pong ? PeerNote::Decode(pong->note) : std::nullopt) {
     // A load balancer may lead a probe back to this node. That does not make the node listed.
     if (note->id != id_) answers_[address] = {*note, pong->view.address};
-  } else if (!result.no_listener) {
+  } else if (result.no_listener) {
+    refusing_.insert(address);
+    const bool is_vacant = earlier_[address] >= kVacantAfter || replication::IsLocalOnly(address);
+    if (!is_vacant) {
+      failures_.push_back(absl::StrCat(address, ": it has refused connections for less than ",
+                                       absl::FormatDuration(kVacantAfter)));
+    }
+  } else {
     failures_.push_back(absl::StrCat(
         address, ": ", result.answer.ok() ? "not a CacheNode" : result.answer.status().message()));
   }
   awaited_.erase(address);
 }
+
+PeerSurvey::Refusals PeerSurvey::ContinuedRefusals(const Refusals& so_far) const {
+  Refusals continued;
+  for (const std::string& address : refusing_)
+    continued[address] = so_far.contains(address) ? so_far.at(address) : absl::ZeroDuration();
+  return continued;
+}
+
+size_t PeerSurvey::CountSilent() const { return awaited_.size() + failures_.size(); }
 
 Lineage PeerSurvey::LowestLineage() const {
   Lineage lowest;
@@ -104,7 +122,7 @@ std::string PeerSurvey::ObstacleToFounding() const {
   std::set<uint64_t> others;
   for (const auto& [address, answer] : answers_)
     (answer.note.vote == id_ ? voters : others).insert(answer.note.id);
-  const size_t silent = awaited_.size() + failures_.size();
+  const size_t silent = CountSilent();
   if (voters.size() + others.size() <= silent) {
     return absl::StrCat("too few peers answer to found one: ", silent, " of ",
                         own_ + answers_.size() + silent, " addresses are silent", example);

@@ -2,7 +2,8 @@
 // follows from the answers.
 //
 // A probe is a sentinel's ping, so only an authenticated CacheNode of the same group can answer.
-// An address *refuses* if its host says that nothing listens there. Any other address is *silent*.
+// An address is *vacant* if it has refused connections for kVacantAfter, or if it is a loopback
+// address that refuses. Any other address that gives no answer is *silent*: a node may live there.
 //
 // Pure. Time: passed by the caller. Thread-safety: thread-compatible.
 #ifndef VIGIL_INTERNAL_CACHE_NODE_PEER_SURVEY_H_
@@ -47,16 +48,24 @@ struct PeerListing {
 
 class PeerSurvey {
  public:
+  // Maps each address that refuses connections to the time for which it has done so.
+  using Refusals = std::map<std::string, absl::Duration>;
+
   static constexpr absl::Duration kProbeTimeout = absl::Seconds(1);
+  // Behind a service mesh, all connections of a living node are refused while its proxy does not
+  // run. This is Kubernetes' default for the time that a pod may take to end.
+  static constexpr absl::Duration kVacantAfter = absl::Seconds(30);
 
   static sentinel::Question Probe(const std::string& group);
 
-  // `id` is this node's PeerNote::id.
-  PeerSurvey(uint64_t id, PeerListing listing, MonoTime now);
+  // `id` is this node's PeerNote::id. `earlier` is what the previous surveys have found.
+  PeerSurvey(uint64_t id, PeerListing listing, Refusals earlier, MonoTime now);
 
   void OnProbed(const std::string& address, const sentinel::AskResult& result);
   bool HasEnded(MonoTime now) const { return awaited_.empty() || now >= deadline_; }
 
+  // Returns the addresses that have refused this survey's probe, with their times in `so_far`.
+  Refusals ContinuedRefusals(const Refusals& so_far) const;
   // Returns the lowest lineage that has a quorum, or zero.
   Lineage LowestLineage() const;
   // Returns the id that this node should vote for: the lowest one among the listed nodes that
@@ -76,11 +85,15 @@ class PeerSurvey {
     std::string advertised;
   };
 
+  size_t CountSilent() const;
+
   uint64_t id_;
   size_t own_;
   MonoTime deadline_;
   bool has_unresolved_;
+  Refusals earlier_;
   std::set<std::string> awaited_;
+  std::set<std::string> refusing_;
   std::vector<std::string> failures_;      // One for each silent address that is not awaited.
   std::map<std::string, Answer> answers_;  // Keyed by the listed address.
 };
