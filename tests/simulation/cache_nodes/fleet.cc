@@ -80,7 +80,8 @@ PeerListing Fleet::List(const Pod& pod) {
       listed.insert(each.machine());
   }
   std::erase_if(listed, [&](int machine) {
-    return names.hidden.contains(machine) != names.hidden.contains(pod.machine());
+    return names.hidden.contains(machine) != names.hidden.contains(pod.machine()) ||
+           names.omitted.contains({pod.machine(), machine});
   });
   if (listed.empty() || names.failing.contains(pod.machine()))
     return {.failures = {"the name does not resolve"}};

@@ -32,6 +32,7 @@ class Fleet final : private Pod::Observer {
     std::set<int> hidden = {};   // These and the other machines are not listed for each other.
     std::set<int> failing = {};  // These get an error.
     std::set<int> stale = {};    // These are listed even without a pod.
+    std::set<std::pair<int, int>> omitted = {};  // The answers to the first lack the second.
   };
 
   Fleet(World& world, Calls& calls, ForwardCalls& forward_calls);

@@ -1,6 +1,7 @@
 #include "tests/simulation/cache_nodes/orchestrator.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -37,11 +38,23 @@ enum class Orchestrator::Fault {
   kRepair,
 };
 
+// A replica with any of these answers probes, but cannot found a group.
+enum class Orchestrator::Sickness {
+  kNoNameServer,
+  kNotListedForItself,
+  kNotListedForHalf,
+  kCannotDial,
+  kSlow,
+  kFailingNode,
+};
+
 std::string Orchestrator::Run() {
   if (OneIn(2)) fleet_.names.lag = world_.random.Between({}, absl::Seconds(3));
   if (OneIn(6)) world_.streams.SetSyncGap(world_.random.Between({}, absl::Milliseconds(500)));
   if (OneIn(12)) {
     StartBesideVacantAddresses();
+  } else if (OneIn(5)) {
+    StartBesideASickReplica();
   } else {
     const absl::Duration pace = AnyPace();
     for (size_t n = AnySize(); n > 0; --n) {
@@ -75,6 +88,55 @@ void Orchestrator::StartBesideVacantAddresses() {
   RunFor(Fleet::kRefusalsTolerated);
   AwaitOneGroup();
   fleet_.names.stale.clear();
+}
+
+void Orchestrator::StartBesideASickReplica() {
+  for (uint64_t n = 3 + world_.random.Uniform(3); n > 0; --n) fleet_.Start();
+  std::vector<Pod*> healthy = fleet_.living();
+  std::ranges::sort(healthy, {}, [](const Pod* pod) { return pod->formation().id(); });
+  Pod& sick = *healthy[OneIn(4) ? world_.random.Uniform(healthy.size()) : 0];
+  std::erase(healthy, &sick);
+  const uint64_t sickness = world_.random.Uniform(static_cast<int>(Sickness::kFailingNode) + 1);
+  world_.Fault("sick_replica", sick.node().name());
+  Sicken(sick, static_cast<Sickness>(sickness));
+  RunFor(fleet_.names.lag);
+  Await(kOneGroupWithin, "one sick replica keeps the others from forming a group", [&] {
+    return std::ranges::all_of(healthy, [&](const Pod* pod) {
+      return pod->ready() && pod->lineage() == healthy.front()->lineage();
+    });
+  });
+  sick.is_slow = sick.node_fails = false;
+  EndFaults();
+}
+
+void Orchestrator::Sicken(Pod& pod, Sickness sickness) {
+  const int machine = pod.machine();
+  std::vector<Pod*> others = fleet_.living();
+  std::erase(others, &pod);
+  switch (sickness) {
+    case Sickness::kNoNameServer:
+      fleet_.names.failing.insert(machine);
+      return;
+    case Sickness::kNotListedForItself:
+      fleet_.names.omitted.insert({machine, machine});
+      return;
+    case Sickness::kNotListedForHalf:
+      // The next candidate still sees the pod, and so gives its own vote away.
+      std::ranges::sort(others, std::greater(),
+                        [](const Pod* each) { return each->formation().id(); });
+      others.resize(std::min(others.size() / 2 + 1, others.size() - 1));
+      for (const Pod* other : others) fleet_.names.omitted.insert({other->machine(), machine});
+      return;
+    case Sickness::kCannotDial:
+      for (const Pod* other : others) world_.network.RejectQuestions(machine, other->machine());
+      return;
+    case Sickness::kSlow:
+      pod.is_slow = true;
+      return;
+    case Sickness::kFailingNode:
+      pod.node_fails = true;
+      return;
+  }
 }
 
 // --- Orderly scaling and deploys
@@ -293,7 +355,7 @@ void Orchestrator::Partition(Fault fault, const std::vector<Pod*>& side) {
 void Orchestrator::SeparateCandidates() {
   std::vector<Pod*> pods = fleet_.living();
   if (pods.size() < 2) return;
-  std::ranges::sort(pods, {}, [](const Pod* pod) { return pod->formation().note().id; });
+  std::ranges::sort(pods, {}, [](const Pod* pod) { return pod->formation().id(); });
   world_.Fault("cut_links", pods[0]->node().name());
   world_.network.Cut(pods[0]->machine(), pods[1]->machine());
 }
@@ -302,7 +364,7 @@ void Orchestrator::SeparateCandidates() {
 // and the pod with the lowest id. A silent address makes each survey take its full time.
 void Orchestrator::StartLateCandidates() {
   const Pod& lowest = **std::ranges::min_element(
-      fleet_.living(), {}, [](const Pod* pod) { return pod->formation().note().id; });
+      fleet_.living(), {}, [](const Pod* pod) { return pod->formation().id(); });
   fleet_.names.stale.insert(Network::kMachinesMax - 1);
   RunFor(world_.random.Between({}, 3 * Formation::kVoteValidity));
   for (uint64_t n = 1 + world_.random.Uniform(2); n > 0 && fleet_.living().size() < kPodsMax; --n) {
@@ -320,6 +382,7 @@ void Orchestrator::EndFaults() {
   for (Pod* pod : fleet_.living()) pod->Resume();
   fleet_.names.hidden.clear();
   fleet_.names.failing.clear();
+  fleet_.names.omitted.clear();
 }
 
 // --- One group

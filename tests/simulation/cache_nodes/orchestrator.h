@@ -4,7 +4,8 @@
 //
 // After each of these, the replicas must be one group within 20 seconds and a full sync, and must
 // deliver their invalidations. A deploy must also keep the entries. Some runs end with a new replica
-// whose invalidations must succeed while it copies. Fleet and PodClients have the other checks.
+// whose invalidations must succeed while it copies. One sick replica must not keep the others from
+// founding a group. Fleet and PodClients have the other checks.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_CACHE_NODES_ORCHESTRATOR_H_
@@ -29,8 +30,11 @@ class Orchestrator {
 
  private:
   enum class Fault;
+  enum class Sickness;
 
   void StartBesideVacantAddresses();
+  void StartBesideASickReplica();
+  void Sicken(Pod& pod, Sickness sickness);
   void Deploy();
   void PlayFaults();
   void Inject(Fault fault);

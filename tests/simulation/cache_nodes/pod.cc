@@ -72,6 +72,7 @@ void Pod::WaitWhile(std::function<bool()> waits, MonoTime deadline, std::functio
 // --- As Supervisor and InnerNode
 
 void Pod::PlanTick(absl::Duration delay) {
+  if (is_slow) delay += Formation::kVoteValidity;
   Post(delay, [this, tick = ++last_tick_] {
     if (alive() && tick == last_tick_) Tick();
   });
@@ -79,8 +80,9 @@ void Pod::PlanTick(absl::Duration delay) {
 
 void Pod::Tick() {
   const InnerNodeFacts facts =
-      InnerNodeFacts::Of(node_.member().status(), node_.member().confirmed_at(),
-                         !node_.monitor().status().no_quorum_since);
+      node_fails ? InnerNodeFacts{.is_open = true}
+                 : InnerNodeFacts::Of(node_.member().status(), node_.member().confirmed_at(),
+                                      !node_.monitor().status().no_quorum_since);
   const MonoTime now = clock().Mono();
   if (leave_by_ && (now >= *leave_by_ || !formation_.DelaysClose(facts))) return LeaveGroup();
   const auto list = [this] { return observer_.List(*this); };

@@ -52,6 +52,9 @@ class Pod final : public ReplaceableBackend {
   const Formation& formation() const { return formation_; }
   const std::shared_ptr<CacheService>& service() const { return service_; }
 
+  bool is_slow = false;     // The pod answers probes, but its supervisor runs only now and then.
+  bool node_fails = false;  // Formation sees each inner node fail, as if for lack of memory.
+
   // --- ReplaceableBackend
   const Clock& clock() const override { return node_.clock(); }
   void Warn(const std::string& text) override { world_.trace.Say(node_.name(), text); }

@@ -46,6 +46,8 @@ class Network {
     cuts_.insert({{a, b}, {b, a}});
     rejects_.insert({{a, b}, {b, a}});
   }
+  // Refuses only the questions that `from` asks. It can still answer those of `to`.
+  void RejectQuestions(int from, int to) { rejects_.insert({from, to}); }
   bool Rejects(int from, int to) const { return rejects_.contains({from, to}); }
   // The large packets of that machine vanish, as with a wrong MTU. Pings are small, and pass.
   void DropLargePackets(int from) { black_holes_.insert(from); }

@@ -141,10 +141,14 @@ TEST(Formation, ANodeFoundsAGroupOrWarnsWhyItDoesNot) {
       {{{"a", Says({51})}}, {.own = 1}, "more votes"},
       {{{"a", Silent()}, {"b", Silent()}}, {.own = 3}, "too few peers"},
       {{{"a", Says({49})}}, {.own = 1}, "waits for a"},
+      {{{"a", Says({.id = 49 | PeerNote::kNoCandidate, .vote = kOwnId})}}, {.own = 1}, ""},
       {{{"a", Says({51, true})}}, {.own = 1}, "a group that has no quorum"},
       {{{"a", Silent()}}, {.own = 1}, "1 of 2 addresses are silent (a: another secret)"},
       {{{"a", {.answer = sentinel::Pong{}}}}, {.own = 1}, "not a CacheNode"},
       {{{"a", Says({kOwnId})}}, {.own = 0}, "load balancer"},
+      {{{"a", Says({kOwnId | PeerNote::kNoCandidate, false, {}, kOwnId})}, {"b", Silent()}},
+       {.own = 1},
+       "too few peers"},
       {{}, {.own = 0, .failures = {"no DNS"}}, "no DNS"},
       {{}, {.own = 1, .failures = {"no DNS"}}, "1 of 2 addresses are silent"},
   };
@@ -175,6 +179,63 @@ TEST(Formation, RefusalsCountAcrossAStartOverButNotDuringAPause) {
   replica.now = replica.now + absl::Hours(1);
   EXPECT_EQ(replica.Pass(9), "");
   EXPECT_EQ(replica.Pass(6), "found");
+}
+
+// Release 0.6 votes for the lowest id that it sees, so the id alone must tell.
+bool IsCandidate(const Replica& replica) {
+  const uint64_t id = replica.formation.note().id;
+  EXPECT_TRUE(id == kOwnId || id >> 32 == 0xffff'ffff) << id;
+  return id == kOwnId;
+}
+
+TEST(Formation, OnlyANodeThatCouldFoundIsACandidate) {
+  const auto votes = [](uint64_t id, uint64_t vote) { return Says({.id = id, .vote = vote}); };
+  const struct {
+    const char* name;
+    Peers peers;
+    PeerListing listing;
+    bool is_candidate;
+  } cases[] = {
+      {"undecided peers", {{"a", Says({51})}, {"b", Silent()}}, {.own = 1}, true},
+      {"a lower candidate", {{"a", votes(49, 49)}}, {.own = 1}, true},
+      {"a vote of 0.6", {{"a", votes(51, kOwnId | PeerNote::kNoCandidate)}}, {.own = 1}, true},
+      {"no name server", {}, {.own = 0, .failures = {"no DNS"}}, false},
+      {"not listed", {{"a", Says({51})}}, {.own = 0}, false},
+      {"cannot dial", {{"a", Silent()}, {"b", Refuses()}}, {.own = 1}, false},
+      {"seen by too few", {{"a", votes(51, 51)}, {"b", votes(52, 51)}}, {.own = 1}, false},
+  };
+  for (const auto& [name, peers, listing, is_candidate] : cases) {
+    Replica replica{peers, listing};
+    EXPECT_EQ(replica.Pass(6), "") << name;
+    EXPECT_EQ(IsCandidate(replica), is_candidate) << name;
+  }
+}
+
+TEST(Formation, ANewCandidateGivesItsPeersTheTimeToSeeIt) {
+  Replica replica{{{"a", Says({.id = 51, .vote = 51})}}};
+  for (int tick = 0; tick < 40; ++tick, replica.Pass(0.1)) ASSERT_TRUE(IsCandidate(replica));
+}
+
+TEST(Formation, ANodeThatIsTooSlowOrIsClosingIsNoCandidate) {
+  Replica slow{{{"a", Says({51})}}}, closing = slow;
+  for (Replica* replica : {&slow, &closing}) {
+    replica->Pass(3);
+    ASSERT_TRUE(IsCandidate(*replica));
+  }
+  for (int i = 0; i < 3; ++i) {
+    slow.now = slow.now + Formation::kVoteValidity;
+    slow.Pass(0.1);
+  }
+  EXPECT_FALSE(IsCandidate(slow));
+  closing.formation.Close();
+  EXPECT_FALSE(IsCandidate(closing));
+}
+
+TEST(Formation, ANodeWhoseFoundingHasFailedLetsTheOthersTry) {
+  Replica replica;
+  EXPECT_EQ(replica.Pass(20), "found start-over");
+  EXPECT_FALSE(IsCandidate(replica));
+  EXPECT_EQ(replica.Pass(5), "found");
 }
 
 TEST(Formation, ANewNodeWaitsForAFoundingThatWasDecidedWithoutIt) {

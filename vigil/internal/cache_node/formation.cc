@@ -15,6 +15,9 @@ constexpr absl::Duration kSettledSurveyPeriod = absl::Seconds(2);
 constexpr absl::Duration kQuorumValidity = absl::Seconds(2);
 // A node that joins a group without a quorum loses kOutageMax, so an invitation expires sooner.
 constexpr absl::Duration kInvitationValidity = absl::Milliseconds(1500);
+// A peer needs up to two surveys to see a new candidate, and the candidate two more to see that. If
+// the candidate gave up sooner, it and the next one could keep yielding to each other.
+constexpr absl::Duration kPassedOverMax = absl::Seconds(5);
 // An ordinary start takes less time than the first warning waits.
 constexpr absl::Duration kFirstWarningAfter = absl::Seconds(5);
 constexpr absl::Duration kWarningPeriod = absl::Minutes(1);
@@ -41,7 +44,7 @@ InnerNodeFacts InnerNodeFacts::Of(const replication::ReplicatorStatus& status,
 }
 
 Formation::Formation(uint64_t id, MonoTime now)
-    : id_(id),
+    : id_(id % PeerNote::kNoCandidate),
       ticked_at_(now),
       votes_from_(now + kVoteValidity),
       warn_at_(now + kFirstWarningAfter) {}
@@ -58,6 +61,7 @@ std::vector<Formation::Action> Formation::Tick(const InnerNodeFacts& node,
   const absl::Duration period = HasQuorum() ? kSettledSurveyPeriod : kSearchPeriod;
   if (inner_.outage >= kOutageMax) {  // Rule 3.
     ++counters_.restarts;
+    if (inner_.is_founder && state_ == State::kJoining) candidate_from_ = now + kOutageMax;
     Replace({}, {},
             {LogSeverity::kWarning,
              absl::StrCat("this node starts over with empty caches, because it has followed no "
@@ -169,6 +173,7 @@ void Formation::OnProbed(uint64_t request, const std::string& address,
 
 void Formation::Conclude(const PeerSurvey& survey, MonoTime now) {
   const bool was_elected = std::exchange(inner_.was_elected, false);
+  inner_.could_be_elected = false;
   refusals_ = survey.ContinuedRefusals(refusals_);
   // The answers are outdated if this process was paused meanwhile.
   if (now - *inner_.surveyed_at >= kVoteValidity) return Vote(0, now);
@@ -191,7 +196,8 @@ void Formation::Conclude(const PeerSurvey& survey, MonoTime now) {
     return Replace({.seeds = survey.SeedsOf(lowest)}, lowest,
                    {LogSeverity::kNotice, "this node joins lineage " + ToString(lowest)});
   }
-  Vote(survey.Candidate(), now);  // Rule 2.
+  JudgeOwnChances(survey, now);  // Rule 2.
+  Vote(survey.Candidate(IsCandidate()), now);
   inner_.obstacle = survey.ObstacleToFounding();
   inner_.was_elected = inner_.vote == id_ && inner_.obstacle.empty();
   // One survey may miss a peer, whose port is closed while it replaces its inner node.
@@ -199,6 +205,17 @@ void Formation::Conclude(const PeerSurvey& survey, MonoTime now) {
   ++counters_.foundings;
   Replace({.founds = true}, {},
           {LogSeverity::kNotice, "this node founds a group, because none of its peers has one"});
+  inner_.is_founder = true;
+}
+
+void Formation::JudgeOwnChances(const PeerSurvey& survey, MonoTime now) {
+  std::optional<MonoTime>& since = inner_.passed_over_since;
+  since = survey.IsPassedOver() ? std::optional(since.value_or(now)) : std::nullopt;
+  inner_.could_be_elected = survey.ReachesMajority() && (!since || now - *since < kPassedOverMax);
+}
+
+bool Formation::IsCandidate() const {
+  return inner_.could_be_elected && ticked_at_ >= candidate_from_ && !is_closing_;
 }
 
 void Formation::Vote(uint64_t candidate, MonoTime now) {
@@ -213,7 +230,8 @@ PeerNote Formation::note() const {
   // Unlike the outage, the age of the confirmation includes a pause of this process.
   const bool invites =
       HasQuorum() && !is_closing_ && ticked_at_ - inner_.confirmed_at < kInvitationValidity;
-  return {.id = id_,
+  const bool stands_aside = state_ == State::kLocal && !IsCandidate();
+  return {.id = stands_aside ? id_ | PeerNote::kNoCandidate : id_,
           .has_group = state_ != State::kLocal,
           .lineage = invites ? inner_.lineage : Lineage{},
           .vote = inner_.vote};

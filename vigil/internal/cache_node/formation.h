@@ -117,6 +117,8 @@ class Formation {
   std::string WhyLocal() const;
   // Returns true if the caches use a group that has a quorum.
   bool ready() const { return state_ == State::kMember && HasQuorum(); }
+  // Returns the id that this node has as a candidate.
+  uint64_t id() const { return id_; }
   const FormationCounters& counters() const { return counters_; }
 
  private:
@@ -126,10 +128,12 @@ class Formation {
   void Arrive(const InnerNodeFacts& node);
   void BeginSurvey(const InnerNodeFacts& node, PeerListing listing, MonoTime now);
   void Conclude(const PeerSurvey& survey, MonoTime now);
+  void JudgeOwnChances(const PeerSurvey& survey, MonoTime now);
   void Vote(uint64_t candidate, MonoTime now);
   void Replace(ReplaceNode next, Lineage lineage, Log log);
   void WarnIfLocal(MonoTime now);
   bool HasQuorum() const;
+  bool IsCandidate() const;
 
   const uint64_t id_;
   State state_ = State::kLocal;
@@ -152,6 +156,9 @@ class Formation {
     uint64_t survey_request = 0;
     bool is_resolving = false;            // PeerListing::is_resolving of the last survey.
     std::optional<MonoTime> surveyed_at;  // The beginning of the last survey.
+    bool is_founder = false;
+    bool could_be_elected = true;  // True unless the last survey has shown otherwise.
+    std::optional<MonoTime> passed_over_since;
     uint64_t vote = 0;
     bool was_elected = false;  // True if the last survey allowed a founding.
     std::string obstacle;      // Why the last survey allowed no founding.
@@ -160,6 +167,7 @@ class Formation {
   uint64_t last_request_ = 0;
   MonoTime ticked_at_;
   MonoTime votes_from_;  // Only a survey that begins at this time or later can lead to a new vote.
+  MonoTime candidate_from_ = {};  // After a failed founding, the other nodes get their turn.
   MonoTime warn_at_;
   FormationCounters counters_;
   std::vector<Action> actions_;

@@ -12,6 +12,10 @@ namespace {
 
 constexpr char kPeerNotePrefix[] = "cache-node";
 
+// Returns a number that identifies a node, whether or not the node is a candidate.
+uint64_t NodeBehind(uint64_t id) { return id | PeerNote::kNoCandidate; }
+bool IsCandidateId(uint64_t id) { return id < PeerNote::kNoCandidate; }
+
 }  // namespace
 
 std::string PeerNote::Encode() const {
@@ -48,7 +52,7 @@ void PeerSurvey::OnProbed(const std::string& address, const sentinel::AskResult&
   const auto* pong = result.answer.ok() ? std::get_if<sentinel::Pong>(&*result.answer) : nullptr;
   if (const auto note = pong ? PeerNote::Decode(pong->note) : std::nullopt) {
     // A load balancer may lead a probe back to this node. That does not make the node listed.
-    if (note->id != id_) answers_[address] = {*note, pong->view.address};
+    if (NodeBehind(note->id) != NodeBehind(id_)) answers_[address] = {*note, pong->view.address};
   } else if (result.no_listener) {
     refusing_.insert(address);
     const bool is_vacant = earlier_[address] >= kVacantAfter || replication::IsLocalOnly(address);
@@ -81,10 +85,28 @@ Lineage PeerSurvey::LowestLineage() const {
   return lowest;
 }
 
-uint64_t PeerSurvey::Candidate() const {
-  uint64_t lowest = own_ > 0 ? id_ : 0;
+PeerSurvey::Tally PeerSurvey::Count(absl::FunctionRef<bool(uint64_t vote)> is_in_favor) const {
+  std::set<uint64_t> in_favor = {NodeBehind(id_)};
+  std::set<uint64_t> against;
+  for (const auto& [address, answer] : answers_)
+    (is_in_favor(answer.note.vote) ? in_favor : against).insert(NodeBehind(answer.note.id));
+  return {in_favor.size(), against.size()};
+}
+
+bool PeerSurvey::ReachesMajority() const {
+  return own_ > 0 && Count([](uint64_t) { return true; }).in_favor > CountSilent();
+}
+
+bool PeerSurvey::IsPassedOver() const {
+  const Tally best = Count([&](uint64_t vote) { return vote <= id_ || !IsCandidateId(vote); });
+  return best.in_favor <= best.against + CountSilent();
+}
+
+uint64_t PeerSurvey::Candidate(bool is_candidate) const {
+  uint64_t lowest = is_candidate ? id_ : 0;
   for (const auto& [address, answer] : answers_) {
     if (answer.note.has_group) return 0;
+    if (!IsCandidateId(answer.note.id)) continue;
     if (lowest == 0 || answer.note.id < lowest) lowest = answer.note.id;
   }
   return lowest;
@@ -117,13 +139,9 @@ std::string PeerSurvey::ObstacleToFounding() const {
                         ", and the option peers does not list this node. The name must list the "
                         "replicas themselves, as a headless service does, and not a load balancer");
   }
-  // A node counts once, so that one with many addresses cannot found a group while it is cut off.
-  std::set<uint64_t> voters = {id_};
-  std::set<uint64_t> others;
-  for (const auto& [address, answer] : answers_)
-    (answer.note.vote == id_ ? voters : others).insert(answer.note.id);
+  const auto [voters, others] = Count([&](uint64_t vote) { return vote == id_; });
   const size_t silent = CountSilent();
-  if (voters.size() + others.size() <= silent) {
+  if (voters + others <= silent) {
     return absl::StrCat("too few peers answer to found one: ", silent, " of ",
                         own_ + answers_.size() + silent, " addresses are silent", example);
   }
@@ -131,9 +149,9 @@ std::string PeerSurvey::ObstacleToFounding() const {
     if (answer.note.has_group) return address + " is still in a group that has no quorum";
     if (answer.note.id < id_) return "it waits for " + address + " to found or join one";
   }
-  if (voters.size() > others.size() + silent) return {};
-  return absl::StrCat("it needs more votes to found one, and has ", voters.size(), " of ",
-                      voters.size() + others.size() + silent, example);
+  if (voters > others + silent) return {};
+  return absl::StrCat("it needs more votes to found one, and has ", voters, " of ",
+                      voters + others + silent, example);
 }
 
 }  // namespace vigil

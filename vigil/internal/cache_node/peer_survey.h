@@ -17,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "engine/concurrency/clock.h"
 #include "replication/protocol/position.h"
 #include "sentinel/protocol/transport.h"
@@ -30,7 +31,11 @@ struct PeerNote {
   static std::optional<PeerNote> Decode(const std::string& text);
   friend bool operator==(const PeerNote&, const PeerNote&) = default;
 
-  uint64_t id = 0;  // Random. It lasts as long as the CacheNode.
+  // A node without a group sets these bits in its id while it is not a candidate. That puts it
+  // behind all candidates, even for release 0.6, which votes for the lowest id of any node.
+  static constexpr uint64_t kNoCandidate = 0xffff'ffff'0000'0000;
+
+  uint64_t id = 0;  // Random. Apart from kNoCandidate, it lasts as long as the CacheNode.
   bool has_group = false;
   Lineage lineage = {};  // Zero unless the group has a quorum and can be joined through this node.
   // The id of the node that may found a group with this node's support, or zero.
@@ -58,7 +63,7 @@ class PeerSurvey {
 
   static sentinel::Question Probe(const std::string& group);
 
-  // `id` is this node's PeerNote::id. `earlier` is what the previous surveys have found.
+  // `id` is this node's id as a candidate. `earlier` is what the previous surveys have found.
   PeerSurvey(uint64_t id, PeerListing listing, Refusals earlier, MonoTime now);
 
   void OnProbed(const std::string& address, const sentinel::AskResult& result);
@@ -68,9 +73,14 @@ class PeerSurvey {
   Refusals ContinuedRefusals(const Refusals& so_far) const;
   // Returns the lowest lineage that has a quorum, or zero.
   Lineage LowestLineage() const;
-  // Returns the id that this node should vote for: the lowest one among the listed nodes that
-  // answer, including this node. Returns zero if any of them has a group.
-  uint64_t Candidate() const;
+  // Returns true if this node is listed, and the nodes that answer are enough to elect it.
+  bool ReachesMajority() const;
+  // Returns true if the nodes that vote for no higher id are too few to elect this node. If that
+  // lasts, the other nodes do not see this one.
+  bool IsPassedOver() const;
+  // Returns the id that this node should vote for: the lowest one among the candidates that answer,
+  // and this node if it `is_candidate`. Returns zero if there is none, or if any node has a group.
+  uint64_t Candidate(bool is_candidate) const;
   // Maps the listed address of each node of `lineage` to the address that the node advertises.
   std::map<std::string, std::string> NodesOf(Lineage lineage) const;
   // Returns a value for Options::join.
@@ -85,6 +95,13 @@ class PeerSurvey {
     std::string advertised;
   };
 
+  // A node counts once, so that one with many addresses cannot found a group while it is cut off.
+  struct Tally {
+    size_t in_favor;  // Including this node.
+    size_t against;
+  };
+
+  Tally Count(absl::FunctionRef<bool(uint64_t vote)> is_in_favor) const;
   size_t CountSilent() const;
 
   uint64_t id_;
