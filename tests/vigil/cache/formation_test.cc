@@ -288,11 +288,12 @@ TEST(Formation, OneGroupIsFoundedWheneverAReplicaStartsBehindACutLink) {
     EXPECT_EQ(FoundersWithALateReplica(ticks * Formation::kTick), 1) << ticks;
 }
 
-TEST(Formation, ALongFullSyncIsNoReasonToStartOver) {
+TEST(Formation, ALongFullSyncIsNoReasonToStartOverOrToWarn) {
   Replica replica{{{"a", InLineage(7)}}};
   ASSERT_EQ(replica.Pass(1), "join(a)");
   replica.node.follows_quorum = true;
   EXPECT_EQ(replica.Pass(600), "");
+  EXPECT_THAT(replica.warnings, IsEmpty());
 }
 
 TEST(Formation, APauseOfTheProcessIsNoReasonToStartOver) {

@@ -256,8 +256,10 @@ void Formation::WarnIfLocal(MonoTime now) {
   if (state_ == State::kMember) warn_at_ = now + kFirstWarningAfter;
   if (now < warn_at_) return;
   warn_at_ = now + kWarningPeriod;
-  actions_.push_back(
-      Log{LogSeverity::kWarning, "the caches are local for now, because " + WhyLocal()});
+  // A long copy is part of an ordinary deploy.
+  const bool is_copying = state_ == State::kJoining && inner_.outage < kQuorumValidity;
+  actions_.push_back(Log{is_copying ? LogSeverity::kNotice : LogSeverity::kWarning,
+                         "the caches are local for now, because " + WhyLocal()});
 }
 
 }  // namespace vigil
