@@ -90,7 +90,8 @@ void Handover::YieldToPreferred(MonoTime now) {
     Request({term_.epoch, preferred->name}, "that has a better priority", now);
 }
 
-// Hands over if this master has priority 0 or an unhealthy application.
+// Hands over if this master has priority 0 or an unhealthy application. A member that is leaving
+// reports the latter, too. A CacheNode has no other reason to: it has no disk and no SetHealth.
 void Handover::ShedRole(MonoTime now) {
   const Reluctance reluctance = ReluctanceOf(own());
   if (own().interim) {
@@ -105,7 +106,9 @@ void Handover::ShedRole(MonoTime now) {
   Request({term_.epoch, ""},
           reluctance == Reluctance::kPriorityZero ? "it has priority 0"
           : own().damaged                         ? "its data differ from the majority's"
-                          : "its application is unhealthy, or its disk full",
+          : options_.caches_only
+              ? "it is closing"
+              : "it is closing, its application is unhealthy, or its disk is full",
           now);
 }
 

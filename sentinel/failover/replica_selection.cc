@@ -90,11 +90,12 @@ bool Better(const MemberView& a, const MemberView& b) {
 
 std::string DescribeCandidate(const MemberView& view) {
   const std::string unfit = Unfit(view);
-  return absl::StrCat(
-      view.name, " accepts the new epoch at position ", ToString(view.position), ", priority ",
-      view.priority, Formed(view) ? "" : ", has not caught up",
-      view.application_healthy ? "" : ", has an unhealthy application or a full disk",
-      unfit.empty() ? "" : ", ", unfit);
+  return absl::StrCat(view.name, " accepts the new epoch at position ", ToString(view.position),
+                      ", priority ", view.priority, Formed(view) ? "" : ", has not caught up",
+                      view.application_healthy
+                          ? ""
+                          : ", is closing, or has an unhealthy application or a full disk",
+                      unfit.empty() ? "" : ", ", unfit);
 }
 
 std::vector<Candidate> CandidatesIn(const Topology& topology) {
@@ -110,7 +111,8 @@ std::vector<Candidate> CandidatesIn(const Topology& topology) {
     if (!topology.Counts(node)) return "has lost its data_dir, and has not rejoined yet";
     if (std::string why = Unfit(*node.view); !why.empty()) return why;
     if (node.view->priority == 0) return "has priority 0";
-    if (!node.view->application_healthy) return "has an unhealthy application or a full disk";
+    if (!node.view->application_healthy)
+      return "is closing, or has an unhealthy application or a full disk";
     // Report possible data loss as an obstacle only while there is a master. Without one, such a
     // member may be promoted if too few members have complete data.
     return Formed(*node.view) || master == nullptr

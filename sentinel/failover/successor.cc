@@ -53,7 +53,7 @@ HandoverObstacle CheckCandidate(const Topology& topology, const MemberView& mast
   // Refuse a candidate whose application is unhealthy, unless the master has priority 0 and takes
   // no writes until it has handed over. An unhealthy master is better than that.
   if (!view.application_healthy && !(master.interim && master.priority == 0))
-    return unfit("has an unhealthy application or a full disk");
+    return unfit("is closing, or has an unhealthy application or a full disk");
   if (!topology.Counts(candidate)) {
     return unavailable("is not a member again yet", IsRejoining(topology, candidate, now));
   }

@@ -105,6 +105,22 @@ TEST_F(CacheNodes, AWriteThatIsAcknowledgedDuringACopyIsSentAgainInAnotherGroup)
   }
 }
 
+TEST_F(CacheNodes, AMasterThatClosesSaysSoAndNobodyWarns) {
+  Mutex mu;
+  std::string log;
+  options_.logger = [&](LogSeverity severity, std::string_view line) {
+    const MutexLock lock(mu);
+    absl::StrAppend(&log, severity == LogSeverity::kWarning ? "WARNING " : "", std::string(line),
+                    "\n");
+  };
+  {
+    const auto master = OpenReady(0), heir = OpenReady(1);
+    EXPECT_EQ(master->Close(), absl::OkStatus());
+  }
+  EXPECT_THAT(log, HasSubstr("it is closing)"));
+  EXPECT_THAT(log, testing::Not(testing::ContainsRegex("WARNING|its application")));
+}
+
 TEST_F(CacheNodes, AGroupRefusesKeysAndOrdinaryNodes) {
   const auto node = OpenReady(0);
   const auto client = Client::Connect({.addresses = {addresses_[0]}, .secret = kSecret}).value();
