@@ -540,8 +540,10 @@ void ReplicationCore::OnHello(const MessageReceived& event, const Hello& hello, 
               .refuses_joining_nodes = master_ && master_->witnessed() && commit() == 0,
               .refusal_when_alone = options_.refusal_when_alone});
   if (const Refused* refused = std::get_if<Refused>(&answer)) {
+    // In any change of master, a replica may dial the old master before it has heard of the new one.
     actions_.push_back(
         Report{.warning = true,
+               .step = IsOfThisGroup(hello, state_) && hello.epoch < state_.promise,
                .line = absl::StrCat("refused replica '", hello.name, "': ", refused->why)});
   } else if (master_) {
     master_->Link(link, hello, std::get<Welcome>(answer), now, actions_);

@@ -60,6 +60,14 @@ TEST_F(Relaying, RefusesAReplicaThatExpectsTheMaster) {
   EXPECT_TRUE(Refuses(Follow(kLinkOfR, 11, /*chained=*/false)));
 }
 
+TEST_F(Relaying, DoesNotWarnOfAReplicaThatHasYetToHearOfTheNewMaster) {
+  Hello hello = HelloOf("r");
+  hello.epoch = E(1);
+  EXPECT_TRUE(Find<Report>(b.Receive(kLinkOfR, hello))->step);
+  hello.group = "another";
+  EXPECT_FALSE(Find<Report>(b.Receive(kLinkOfR + 1, hello))->step);
+}
+
 // Only a master knows how much of the log a node must have to be formed again.
 // (Regression test: a read replica had just become a member when it lost the tail of its log,
 // including the record of that. A replica that was behind then counted it as formed, so an
