@@ -28,7 +28,13 @@ inline bool HasNotADuration(const Command& command) {
   return command.timeout == kNotADuration || command.wait == kNotADuration;
 }
 inline absl::Status NotADurationError(const Command& command) {
-  return NotADurationError(command.wait == kNotADuration ? "wait" : "timeout");
+  return NotADurationError(command.wait == kNotADuration ? "wait" : "a duration of this call");
+}
+
+// Makes HasNotADuration(command) true if `argument` is NaN, so that the command never leaves this
+// process. A master would take the argument for a time in the past, and might delete a key.
+inline void RefuseIfNaN(absl::Duration argument, Command& command) {
+  if (argument == kNotADuration) command.timeout = kNotADuration;
 }
 
 }  // namespace vigil::internal

@@ -78,11 +78,7 @@ std::optional<std::string> AddDecimal(Invocation& op, const KeyState& present,
   return FormatDecimal(*value + *delta);
 }
 
-WallTime ReadExpiry(Invocation& op) {
-  const GivenExpiry given(op.in);
-  if (given.ttl) op.Fail(internal::CheckDuration("ttl", absl::Milliseconds(*given.ttl)));
-  return given.Time(op);
-}
+WallTime ReadExpiry(Invocation& op) { return GivenExpiry(op.in).Time(op); }
 
 WallTime ReadExpiryOfValue(Invocation& op, bool keep) {
   const GivenExpiry given(op.in);

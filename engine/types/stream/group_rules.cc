@@ -5,7 +5,6 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/command/duration_check.h"
 #include "engine/types/stream/consumer_group.h"
 #include "engine/types/stream/stream.h"
 
@@ -33,12 +32,6 @@ void OnGroup(Invocation& op) {
     kRun(op, group);
     group.Save();
   }
-}
-
-int64_t ReadMinIdleMs(Invocation& op) {
-  const int64_t ms = op.in.Integer();
-  op.Fail(internal::CheckDuration("min_idle", absl::Milliseconds(ms)));
-  return ms;
 }
 
 // Returns true if the entry was delivered at least `idle_ms_min` ago. A minimum of 0 always
@@ -216,7 +209,7 @@ struct Claimant {
 
 // Reads three arguments: consumer, minimum idle time, whether to return only ids.
 Claimant ReadClaimant(Invocation& op, ConsumerGroup& group) {
-  return {op, group, {op, group}, ReadMinIdleMs(op), op.in.Bool(), op.now()};
+  return {op, group, {op, group}, op.in.Integer(), op.in.Bool(), op.now()};
 }
 
 // Arguments: those of ReadClaimant, delivery time, optional delivery count, force, a lower bound
@@ -301,7 +294,7 @@ void GroupPending(Invocation& op, ConsumerGroup& group) {
   const EntryId first = EntryId::Read(op.in);
   const EntryId last = EntryId::Read(op.in);
   uint64_t count = op.in.Unsigned();
-  const int64_t idle_ms_min = ReadMinIdleMs(op);
+  const int64_t idle_ms_min = op.in.Integer();
   uint64_t owner = ConsumerGroup::kAnyone;
   if (op.in.More()) {
     const auto consumer = group.FindConsumer(op.in.String());

@@ -28,6 +28,7 @@ void ExpectEveryStoreToRefuse(Store& store) {
       store.Set("k", "new", {.ttl = kNaN}).status(),
       store.Set("k", "new", {.timeout = kNaN}).status(),
       store.Expire("k", kNaN).status(),
+      store.async().Expire("k", kNaN).Then(ignore).status(),
       store.Write(Batch().Expire("k", kNaN)).status(),
       store.Key("k").GetAndExpire(kNaN).status(),
       store.Hash("hash").Expire({"field"}, kNaN).status(),

@@ -73,8 +73,9 @@ Deferred<ChangeResult> Async::Rename(std::string_view key, std::string_view new_
 
 Deferred<ChangeResult> Async::Expire(std::string_view key, Duration ttl,
                                      const ExpireOptions& options) {
-  return Defer<ChangeResult>(
-      *this, internal::ExpireRequest(key, ttl, absl::InfiniteFuture(), options).command());
+  internal::Request request = internal::ExpireRequest(key, ttl, absl::InfiniteFuture(), options);
+  internal::RefuseIfNaN(ttl, request.command());
+  return Defer<ChangeResult>(*this, request.command());
 }
 
 Deferred<ChangeResult> Async::ExpireAt(std::string_view key, absl::Time at,

@@ -54,6 +54,9 @@ Batch& Batch::Rename(std::string_view key, std::string_view new_key,
 }
 
 Batch& Batch::Expire(std::string_view key, Duration ttl, const BatchCondition& condition) {
+  // A batch has no errors before it is written. Every master refuses this Set, and the whole batch.
+  if (ttl == internal::kNotADuration)
+    return Set(key, "", {.ttl = ttl, .database = condition.database});
   return AddTo(*this, internal::ExpireRequest(
                           key, ttl, absl::InfiniteFuture(),
                           {.if_version = condition.if_version, .database = condition.database}));

@@ -11,10 +11,13 @@
 #include <optional>
 #include <string_view>
 #include <tuple>
+#include <type_traits>
 #include <utility>
 
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
+#include "engine/command/duration_check.h"
+#include "engine/command/requests.h"
 #include "vigil/internal/access.h"
 #include "vigil/internal/api/deferred.h"
 #include "vigil/types/handle.h"
@@ -78,6 +81,7 @@ class HandleCall {
                   .wait = options.wait},
                  arguments...) {
     if (!rule.keys.empty()) AddKeys(rule);
+    (RefuseIfNaN(arguments), ...);
   }
 
   template <typename T>
@@ -111,6 +115,14 @@ class HandleCall {
   Found OrNotFound() && { return {*this}; }
 
  private:
+  template <typename Argument>
+  void RefuseIfNaN(const Argument& argument) {
+    if constexpr (std::is_base_of_v<absl::Duration, Argument>) {
+      internal::RefuseIfNaN(argument, request_.command());
+    } else if constexpr (std::is_same_v<Argument, internal::ExpiryArgument>) {
+      if (argument.first) RefuseIfNaN(*argument.first);
+    }
+  }
   void AddKeys(const RuleAndKeys& rule);
   absl::Status Execute(internal::Outcome& outcome);
 

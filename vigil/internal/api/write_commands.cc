@@ -1,5 +1,6 @@
 #include "vigil/write_commands.h"
 
+#include "engine/command/duration_check.h"
 #include "engine/concurrency/clock.h"
 #include "vigil/internal/access.h"
 #include "vigil/internal/api/batch_write.h"
@@ -54,6 +55,7 @@ absl::StatusOr<ChangeResult> WriteCommands::Rename(std::string_view key, std::st
 
 absl::StatusOr<ChangeResult> WriteCommands::Expire(std::string_view key, Duration ttl,
                                                    const ExpireOptions& options) {
+  if (absl::Status s = internal::CheckDuration("ttl", ttl); !s.ok()) return s;
   return Access::Execute<ChangeResult>(
       *this, internal::ExpireRequest(key, ttl, absl::InfiniteFuture(), options));
 }
