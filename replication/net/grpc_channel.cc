@@ -1,6 +1,7 @@
 #include "replication/net/grpc_channel.h"
 
 #include <atomic>
+#include <set>
 #include <utility>
 
 #include "engine/concurrency/clock.h"
@@ -15,6 +16,8 @@ constexpr absl::Duration kUnusedPeerKept = absl::Seconds(30);
 // A failing channel is replaced at this age. gRPC 1.51 measures its back-off by the wall clock, so
 // a failed channel stops redialling if the clock steps back.
 constexpr absl::Duration kFailingPeerKept = absl::Seconds(1);
+// A client polls each second, so each of its polls also sends the keep-alives.
+constexpr absl::Duration kKeepAlivePause = absl::Milliseconds(500);
 
 }  // namespace
 
@@ -65,24 +68,59 @@ UnaryChannel::~UnaryChannel() { Close(); }
 
 uint64_t UnaryChannel::Call(const std::string& address, std::string path, std::string request,
                             absl::Duration timeout, Done done) {
-  uint64_t number = 0;
+  KeepFormerConnectionsAlive();
   Pending* call = nullptr;
   {
     MutexLock lock(mu_);
     if (closed_) return 0;
-    const std::shared_ptr<Peer> peer = PeerAt(address);
-    number = ++last_number_;
-    call =
-        new Pending{.number = number,
-                    .peer = peer,
-                    .path = std::move(path),
-                    .request = std::move(request),
-                    .done = std::move(done),
-                    .caller = UnaryCaller(loop_, peer->connection, SystemClock().Mono() + timeout)};
-    calls_[number].reset(call);
+    call = &AddCall(PeerAt(address), std::move(path), std::move(request), timeout, std::move(done));
   }
+  const uint64_t number = call->number;  // The call may have ended when Begin() returns.
   Begin(*call);
   return number;
+}
+
+UnaryChannel::Pending& UnaryChannel::AddCall(std::shared_ptr<Peer> peer, std::string path,
+                                             std::string request, absl::Duration timeout,
+                                             Done done) {
+  std::unique_ptr<Pending> call(
+      new Pending{.number = ++last_number_,
+                  .peer = peer,
+                  .path = std::move(path),
+                  .request = std::move(request),
+                  .done = std::move(done),
+                  .caller = UnaryCaller(loop_, peer->connection, SystemClock().Mono() + timeout)});
+  return *calls_.emplace(last_number_, std::move(call)).first->second;
+}
+
+void UnaryChannel::KeepFormerConnectionsAlive() {
+  std::set<std::shared_ptr<Peer>> former;
+  {
+    MutexLock lock(mu_);
+    const MonoTime now = SystemClock().Mono();
+    if (now < keep_alives_at_) return;
+    keep_alives_at_ = now + kKeepAlivePause;
+    for (const auto& [number, call] : calls_) {
+      const auto current = peers_.find(call->peer->connection.address());
+      const bool is_former = current == peers_.end() || current->second != call->peer;
+      if (!is_former || call->path == kKeepAlivePath) continue;
+      if (call->peer->connection.IsIn(GRPC_CHANNEL_READY)) {
+        former.insert(call->peer);
+      } else if (now - call->peer->made_at > kFailingPeerKept &&
+                 call->peer->connection.IsIn(GRPC_CHANNEL_CONNECTING)) {
+        call->caller.Cancel();  // No keep-alive can be sent during the handshakes.
+      }
+    }
+  }
+  for (const std::shared_ptr<Peer>& peer : former) {
+    Pending* call = nullptr;
+    {
+      MutexLock lock(mu_);
+      if (closed_) return;
+      call = &AddCall(peer, kKeepAlivePath, {}, kKeepAliveTimeout, [](const auto&...) {});
+    }
+    Send(*call, /*session_token=*/{});
+  }
 }
 
 void UnaryChannel::Cancel(uint64_t call) {

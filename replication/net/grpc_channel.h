@@ -10,6 +10,10 @@
 // is optional, a call that made the wrong choice between TLS and plaintext is also retried once, so
 // that the caller does not consider the peer dead. No other call is retried.
 //
+// Later calls show whether the current connection has died silently. A former connection may still
+// carry a long poll, so new calls also send a keep-alive there, at most twice a second. If that
+// connection is stuck in its handshakes, its calls are cancelled instead.
+//
 // Thread-safety: thread-safe.
 // Lifetime: `loop` and `credentials` must outlive the channel. Everything that `done` uses must
 // live until Close() has returned.
@@ -26,6 +30,7 @@
 #include <string>
 
 #include "absl/time/time.h"
+#include "engine/concurrency/clock.h"
 #include "engine/concurrency/mutex.h"
 #include "replication/auth/credentials.h"
 #include "replication/net/grpc_connection.h"
@@ -65,6 +70,9 @@ class UnaryChannel {
   struct Pending;
 
   std::shared_ptr<Peer> PeerAt(const std::string& address) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  Pending& AddCall(std::shared_ptr<Peer> peer, std::string path, std::string request,
+                   absl::Duration timeout, Done done) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void KeepFormerConnectionsAlive();
   void Begin(Pending& call);
   void Authenticate(Pending& call);
   void Send(Pending& call, const std::string& session_token);
@@ -81,6 +89,7 @@ class UnaryChannel {
   std::map<std::string, std::shared_ptr<Peer>> peers_ ABSL_GUARDED_BY(mu_);
   std::map<uint64_t, std::unique_ptr<Pending>> calls_ ABSL_GUARDED_BY(mu_);
   uint64_t last_number_ ABSL_GUARDED_BY(mu_) = 0;
+  MonoTime keep_alives_at_ ABSL_GUARDED_BY(mu_);
   bool closed_ ABSL_GUARDED_BY(mu_) = false;
 };
 

@@ -3,6 +3,7 @@
 #include <grpcpp/generic/generic_stub.h>
 
 #include "absl/strings/cord.h"
+#include "engine/base/out_of_memory.h"
 #include "engine/base/reason.h"
 
 namespace vigil::replication {
@@ -51,6 +52,13 @@ void UnaryCaller::Cancel() {
 bool UnaryCaller::cancelled() const {
   MutexLock lock(mu_);
   return cancelled_;
+}
+
+// Calls done_ even if memory has run out, because the owner may wait for that call.
+void UnaryCaller::OnFinished() {
+  UnaryResult result{.reply = OutOfMemoryError(), .sent = true};
+  CatchBadAlloc([&] { result = TakeResult(); });
+  std::exchange(done_, nullptr)(std::move(result));
 }
 
 UnaryResult UnaryCaller::TakeResult() {

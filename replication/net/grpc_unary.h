@@ -36,6 +36,14 @@ inline constexpr char kAnsweredTrailer[] = "vigil-answered-bin";
 // A trailer that carries the name of an error's Reason, if the error has one.
 inline constexpr char kReasonTrailer[] = "vigil-reason-bin";
 
+// A keep-alive is a call of this method, which no node has. Its only purpose is to make TCP
+// transmit, so that a dead connection gets a reset or no acknowledgement, and is closed
+// (MakeChannel). A message on a stream would not do, because HTTP/2's flow control can hold it back.
+// gRPC's own pings would not do either, because a node closes a connection that pings every second.
+inline constexpr char kKeepAlivePath[] = "/vigil.v1.Admission/KeepAlive";
+// Keep-alives are sent about once a second, and each should have ended before the next.
+inline constexpr absl::Duration kKeepAliveTimeout = absl::Milliseconds(900);
+
 grpc::ByteBuffer ToBuffer(const std::string& bytes);
 std::string FromBuffer(const grpc::ByteBuffer& buffer);
 
@@ -76,6 +84,7 @@ class UnaryCaller {
   bool switched_kind() const { return switched_kind_; }
 
  private:
+  void OnFinished();
   UnaryResult TakeResult();
 
   GrpcLoop& loop_;
@@ -90,7 +99,7 @@ class UnaryCaller {
   grpc::Status status_;
   bool switched_kind_ = false;
   std::function<void(UnaryResult)> done_;
-  GrpcEvent finished_{[this](bool) { std::exchange(done_, nullptr)(TakeResult()); }};
+  GrpcEvent finished_{[this](bool) { OnFinished(); }};
 };
 
 // Attaches a session token to a call (grpc_authentication.h).

@@ -38,7 +38,8 @@ std::unique_ptr<Client> Connect(const std::string& address) {
   return Client::Connect({.addresses = {address}, .default_timeout = kTimeout}, kTimeout).value();
 }
 
-void LoseAnswersAndConnections() {
+// `resets` must last until the master's next retransmission after `loss`.
+void LoseAnswersAndConnections(absl::Duration loss, absl::Duration resets) {
   const Options first = test::OptionsOf({kMasterPort}, 0, /*folder=*/"");
   const std::string address = first.members[0].address;
   test::LiveNode master(first);
@@ -65,10 +66,10 @@ void LoseAnswersAndConnections() {
   writes.push_back(std::async([&] { return client->Append("client", "1", options).status(); }));
   writes.push_back(
       std::async([&] { return bulk_client->Append("bulk", large, options).status(); }));
-  absl::SleepFor(absl::Milliseconds(300));
+  absl::SleepFor(loss);
   // The master's next retransmissions are answered by resets, which only the master gets.
   FilterAnswers("reject with tcp reset");
-  absl::SleepFor(absl::Milliseconds(600));
+  absl::SleepFor(resets);
   FilterAnswers("accept");
 
   const absl::Time healed = absl::Now();
@@ -82,12 +83,21 @@ void LoseAnswersAndConnections() {
   EXPECT_EQ(master->Inspect("bulk")->size, large.size());
 }
 
-TEST(SilentDeath, WritesPopsAndSubscriptionsResumeAndNoWriteIsAppliedTwice) {
-  test::ExpectExitsCleanly([] {
+void ExpectToResumeAfter(absl::Duration loss, absl::Duration resets) {
+  test::ExpectExitsCleanly([&] {
     test::EnterSandboxOrSkip();
-    LoseAnswersAndConnections();
+    LoseAnswersAndConnections(loss, resets);
     _exit(test::PrintFailures());
   });
+}
+
+TEST(SilentDeath, WritesPopsAndSubscriptionsResumeAndNoWriteIsAppliedTwice) {
+  ExpectToResumeAfter(absl::Milliseconds(300), absl::Milliseconds(600));
+}
+
+// The clients' polls time out, so they move to new connections, whose handshakes get stuck.
+TEST(SilentDeath, WaitsResumeThoughTheirConnectionIsNoLongerPolled) {
+  ExpectToResumeAfter(absl::Seconds(3), absl::Milliseconds(1400));
 }
 
 }  // namespace

@@ -54,10 +54,10 @@ constexpr size_t kCommandPartBytes = 1 << 20;
 // message of 16 MiB.
 constexpr size_t kSharedOutcomeBytesMax = 64 << 10;
 
-// The time limit for the handshakes of a connection, during which no keep-alive can be sent. The
-// master would close the connection then anyway (ConnectionTable). If an outage swallows the
-// master's half of a handshake, TCP's last retransmission within this time comes at about 6 s.
-constexpr int kConnectTimeoutMs = 10'000;
+// No keep-alive can be sent during the handshakes of a connection, so an attempt to connect is given
+// up after this time. The next attempt has only the limits of gRPC and of the authentication,
+// because the network or the master may merely be slow.
+constexpr absl::Duration kDialTimeout = absl::Seconds(3);
 
 absl::Status Broken(const std::string& why) {
   return absl::UnavailableError(absl::StrCat("the connection to the master broke: ", why));
@@ -65,12 +65,7 @@ absl::Status Broken(const std::string& why) {
 
 // --- The node's end
 
-// Sends keep-alives on the connection of a stream. Their only purpose is to make TCP transmit. TCP
-// then closes a dead connection, because it gets a reset or no acknowledgement (MakeChannel).
-//
-// A keep-alive is a call of a method that no node has, and its result is ignored. A message on the
-// stream would not do, because HTTP/2's flow control can hold it back behind a large write. gRPC's
-// own pings would not do either, because a node closes a connection that pings every second.
+// Sends keep-alives (grpc_unary.h) on the connection of a stream, and ignores their results.
 class KeepAlives {
  public:
   explicit KeepAlives(GrpcLoop& loop) : loop_(loop) {}
@@ -82,11 +77,13 @@ class KeepAlives {
     {
       MutexLock lock(mu_);
       if (stopped_ || in_flight_) return;
-      caller = &caller_.emplace(loop_, connection, SystemClock().Mono() + kTimeout);
+      caller = &caller_.emplace(loop_, connection,
+                                SystemClock().Mono() + replication::kKeepAliveTimeout);
       in_flight_ = true;
     }
     absl::Cleanup if_out_of_memory = [this] { OnEnd(); };
-    caller->Call(kPath, /*request=*/{}, /*session_token=*/{}, [this](const auto&) { OnEnd(); });
+    caller->Call(replication::kKeepAlivePath, /*request=*/{}, /*session_token=*/{},
+                 [this](const auto&) { OnEnd(); });
     std::move(if_out_of_memory).Cancel();
   }
 
@@ -105,10 +102,6 @@ class KeepAlives {
   }
 
  private:
-  static constexpr char kPath[] = "/vigil.v1.Forwarding/KeepAlive";
-  // Shorter than ForwardCoreOptions::keep_alive_period, so that no keep-alive is skipped.
-  static constexpr absl::Duration kTimeout = absl::Milliseconds(900);
-
   void OnEnd() {
     MutexLock lock(mu_);
     in_flight_ = false;
@@ -125,11 +118,13 @@ class KeepAlives {
 
 class ClientStream final : private GrpcClientStream<v1::ForwardRequest, v1::ForwardReply>::Handler {
  public:
-  // `failure` says why the previous stream to the same address ended. It is empty if there was
-  // none.
-  ClientStream(GrpcLoop& loop, GrpcConnection connection, Listener& listener, std::string failure)
+  // `previous` is the last stream to the same address, or null.
+  ClientStream(GrpcLoop& loop, GrpcConnection connection, Listener& listener,
+               const ClientStream* previous)
       : listener_(listener),
-        failure_(std::move(failure)),
+        dials_until_(previous && previous->was_overdue_ ? MonoTime::InfiniteFuture()
+                                                        : SystemClock().Mono() + kDialTimeout),
+        failure_(previous ? previous->failure() : ""),
         keep_alives_(loop),
         stream_(loop, std::move(connection), kForwardPath, *this) {}
 
@@ -151,10 +146,12 @@ class ClientStream final : private GrpcClientStream<v1::ForwardRequest, v1::Forw
   }
 
   void Close() { stream_.Cancel(); }
-  // Gives up connecting if the master's IP address has changed. The attempt could take long to
-  // fail.
-  void CloseIfOutdated() {
-    if (!stream_.has_begun() && stream_.connection().IsOutdated()) Close();
+  // Gives up connecting if the attempt is overdue, or the master's IP address has changed. The
+  // attempt could take long to fail. REQUIRES: the caller is inside ForwardTransport::Send().
+  void CloseIfHopeless() {
+    if (stream_.has_begun()) return;
+    was_overdue_ = SystemClock().Mono() >= dials_until_;
+    if (was_overdue_ || stream_.connection().IsOutdated()) Close();
   }
   void AwaitEnd() {
     stream_.AwaitEnd();
@@ -219,6 +216,8 @@ class ClientStream final : private GrpcClientStream<v1::ForwardRequest, v1::Forw
   }
 
   Listener& listener_;
+  const MonoTime dials_until_;
+  bool was_overdue_ = false;
   mutable Mutex mu_;
   uint64_t last_batch_ ABSL_GUARDED_BY(mu_) = 0;  // The highest batch number that was sent.
   bool ending_ ABSL_GUARDED_BY(mu_) = false;
@@ -244,7 +243,7 @@ class GrpcForwardTransport final : public ForwardTransport {
     // is ready. The batch may have been built before the previous stream broke. It would then
     // overtake the writes that were lost with that stream.
     if (!is_new && stream->Send(batch)) return;
-    stream->CloseIfOutdated();
+    stream->CloseIfHopeless();
     listener.OnBroken(batch.number, NotSentError(batch, stream->failure()));
   }
 
@@ -286,13 +285,10 @@ class GrpcForwardTransport final : public ForwardTransport {
     if (closed_) return {};
     std::shared_ptr<ClientStream>& stream = streams_[address];
     if (stream != nullptr && !stream->ended()) return {stream, false};
-    grpc::ChannelArguments arguments;
-    arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, kConnectTimeoutMs);
-    stream =
-        std::make_shared<ClientStream>(loop_,
-                                       GrpcConnection(loop_.resolver(), address, credentials_.now(),
-                                                      message_bytes_max_, arguments),
-                                       listener, stream == nullptr ? "" : stream->failure());
+    stream = std::make_shared<ClientStream>(
+        loop_,
+        GrpcConnection(loop_.resolver(), address, credentials_.now(), message_bytes_max_, {}),
+        listener, stream.get());
     return {stream, true};
   }
 
