@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/command/cache_update.h"
 #include "tests/cluster/guest/process_scenario.h"
 #include "tests/support/process/free_port.h"
 #include "tests/support/threads.h"
@@ -98,6 +99,11 @@ TEST_F(CacheNodes, AWriteThatIsAcknowledgedDuringACopyIsSentAgainInAnotherGroup)
       EXPECT_EQ(cache.Set("k", 2).status(), absl::OkStatus());
       EXPECT_EQ(theirs.GetIfPresent("k").value_or(0), 2);
       EXPECT_EQ(cache.GetIfPresent("k").value_or(0), 2);
+      // This node would go on serving 2, so it must refuse to increment the value.
+      const auto increment = static_cast<int64_t>(engine::CacheUpdateKind::kIncrement);
+      const internal::UntypedCache untyped(*node, "c", {});
+      const auto begun = untyped.DeferUpdate("k", increment, 1, "").Then([](auto) {});
+      EXPECT_TRUE(absl::IsUnavailable(begun.status())) << begun.status();
     } else {
       EXPECT_TRUE(Eventually([&] { return absl::IsNotFound(theirs.GetIfPresent("k").status()); }));
     }

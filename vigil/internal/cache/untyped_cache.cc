@@ -336,6 +336,12 @@ Deferred<UntypedCache::Updated> UntypedCache::DeferUpdate(std::string_view key, 
       deletion = std::make_shared<InvalidatingWrite>(*handle.ref, name.name);
     if (absl::Status s = backend.CheckDeliverable(); !s.ok())
       return OperationOf(deletion ? deletion->End(s).status() : s);
+    // A CacheNode that is still copying its group's entries would not read the update's result.
+    if (!deletion && handle.store == nullptr && !handle.cache_node().inner()) {
+      return OperationOf(engine::WithReason(
+          Reason::kNoQuorum,
+          absl::UnavailableError("this node has yet to copy its group's entries")));
+    }
     // Refuse the update while the master has not received an invalidation of the entry. The master
     // might otherwise base the update on an invalidated value. It refuses an entry with tags anyway.
     const auto is_invalidated = [&](CacheCore& core) {
