@@ -639,6 +639,27 @@ TEST_F(CacheInVirtualTime, TooManyUndeliveredInvalidationsClearOnlyTheCacheWithT
   EXPECT_THAT(node_.warnings, testing::ElementsAre(testing::HasSubstr("The cache 'c'")));
 }
 
+TEST_F(CacheInVirtualTime, TooManyInvalidationsThatOnlyThisNodeLacksClearNothingForTheGroup) {
+  node_.allowed.invalidation_bytes_max = 20'000;
+  Get();
+  node_.AnswerAll();
+  // The master is one record ahead of this node.
+  const CacheKey unrelated = CacheKey::OfEntry("c", "unrelated");
+  Outcome ahead = node_.Execute({.rule = "cache.invalidate", .key = unrelated});
+  ++ahead.receipt.index;
+  ASSERT_TRUE(InvalidatingWrite(Ref(), cache_->entry_prefix + "k").End(ahead).ok());
+  for (int i = 0; i < 1000; ++i)
+    ASSERT_TRUE(InvalidatingWrite(Ref(), absl::StrCat(cache_->entry_prefix, i)).End(ahead).ok());
+  EXPECT_LT(cache_->local_invalidations, 100u);
+  EXPECT_EQ(Get(), "load 2");
+  node_.Execute({.rule = "cache.invalidate", .key = unrelated});
+  node_.Pass(absl::Seconds(1));
+  node_.AnswerAll();
+  EXPECT_EQ(cache_->local_invalidations, 0u);
+  EXPECT_EQ(node_.data()->Mark({engine::CacheScope::kCache, cache_->hash}), 0u);
+  EXPECT_THAT(node_.warnings, testing::IsEmpty());
+}
+
 TEST_F(CacheInVirtualTime, AnInvalidationThatALaterMasterConfirmsDoesNotHideItsKeyForEver) {
   const CacheKey key = CacheKey::OfEntry("c", "k");
   InvalidatingWrite write(Ref(), KeyName(key).name);

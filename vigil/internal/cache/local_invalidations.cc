@@ -174,6 +174,9 @@ LocalInvalidations::Items::iterator LocalInvalidations::Remove(Items::iterator i
 
 std::optional<std::string> LocalInvalidations::Shrink(size_t bytes_max) {
   if (kept_bytes_ <= bytes_max) return std::nullopt;
+  CollapseDelivered();
+  // Demand room to spare, or else each further invalidation could cause a scan.
+  if (kept_bytes_ <= bytes_max / 2) return std::nullopt;
   std::map<const NamedCache*, size_t> bytes;
   NamedCache* largest = nullptr;
   for (const auto& [name, item] : items_) {
@@ -196,6 +199,29 @@ size_t LocalInvalidations::ForgetOldestSets(size_t bytes_max) {
   size_t forgotten = 0;
   while (forgotten < sets.size() && set_bytes_ > bytes_max / 4 * 3) Remove(sets[forgotten++]);
   return forgotten;
+}
+
+// Replaces the acknowledged invalidations of each cache by one of the whole cache, which counts as
+// acknowledged with their latest record. So it only hides this node's entries until its log has
+// that record. A node that copies many entries would otherwise soon clear the group's cache.
+void LocalInvalidations::CollapseDelivered() {
+  for (auto next = items_.begin(); next != items_.end();) {
+    const auto it = next++;
+    const Item& item = it->second;
+    NamedCache& cache = *item.cache;
+    if (item.state != State::kDelivered || it->first.second == cache.clear_key) continue;
+    Position record = item.record;
+    if (const auto found = items_.find({cache.hash, cache.clear_key}); found != items_.end()) {
+      const Item& earlier = found->second;
+      if (earlier.state != State::kDelivered || earlier.record.epoch != record.epoch) continue;
+      record.index = std::max(record.index, earlier.record.index);
+    }
+    const auto clear = Put(cache, {cache.clear_key, item.sequence});
+    clear->second.record = record;
+    clear->second.followed = item.followed;
+    Keep(clear, State::kDelivered);
+    Remove(it);
+  }
 }
 
 // Saves memory by replacing the invalidations that are still pending after the application's call

@@ -57,8 +57,9 @@ class LocalInvalidations {
   // Returns as many undelivered invalidations as fit into a record of `bytes_max`, but at least one
   // if there are any. The caller must later call OnAnswer() for each.
   std::vector<Invalidation> TakeUndelivered(size_t bytes_max);
-  // If the invalidations that have outlived their calls exceed `bytes_max`, clears the cache whose
-  // invalidations take the most memory, and returns the name of that cache.
+  // If the invalidations that have outlived their calls exceed `bytes_max`, first replaces the
+  // acknowledged ones by clears of their caches that are not sent. If that is not enough, clears
+  // the cache whose invalidations take the most memory on all nodes, and returns its name.
   std::optional<std::string> Shrink(size_t bytes_max);
   // If the failed Sets exceed `bytes_max`, forgets the oldest quarter. Returns their number.
   size_t ForgetOldestSets(size_t bytes_max);
@@ -109,6 +110,7 @@ class LocalInvalidations {
   void NeverForget(Items::iterator it);
   size_t& KeptBytesLike(const Item& item) { return item.is_set ? set_bytes_ : kept_bytes_; }
   Items::iterator Remove(Items::iterator it);
+  void CollapseDelivered();
   void Collapse(NamedCache& cache);
   void AssertInvariants(Items::const_iterator it) const;
 

@@ -93,7 +93,7 @@ void ReplaceableBackend::HoldWrites(bool holds) {
   for (const auto& write : refused) write->Expire();
 }
 
-// The held writes begin before any later write can use `inner`, so that they keep their order.
+// The held writes begin in their order, and before any later write can use `inner`.
 void ReplaceableBackend::Connect(CacheBackend& inner, CacheService& service) {
   service.WithCore(std::mem_fn(&CacheCore::OnGroupReplaced));
   for (;;) {
