@@ -175,11 +175,12 @@ void Formation::Conclude(const PeerSurvey& survey, MonoTime now) {
   const bool was_elected = std::exchange(inner_.was_elected, false);
   inner_.could_be_elected = false;
   refusals_ = survey.ContinuedRefusals(refusals_);
+  has_surveyed_ |= !inner_.is_resolving;
   // The answers are outdated if this process was paused meanwhile.
   if (now - *inner_.surveyed_at >= kVoteValidity) return Vote(0, now);
 
   const Lineage lowest = survey.LowestLineage();
-  has_surveyed_ |= lowest || !inner_.is_resolving;
+  if (lowest) has_surveyed_ = true;
   if (state_ != State::kLocal) {
     if (lowest && lowest < inner_.lineage) {  // Rule 4.
       ++counters_.merges;
