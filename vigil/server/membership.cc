@@ -33,7 +33,8 @@ absl::Status CopiedFolderError(const NodeFolder& folder, const std::string& orig
       "$0 is a copy of the folder of the server $1, which was found running. To make this server "
       "an independent master with these data, remove the original's group from its configuration, "
       "and run `mv '$0' '$0.copied' && vigil-cli restore '$0.copied/data' '$0' --to-index last`. "
-      "To make it a replica, run only the mv. If this server is to take the place of that one, "
+      "To make it a replica, run only the mv, and give it replicaof. If this server is to take the "
+      "place of that one, "
       "stop that one for good, and then lift this refusal with `rm -f '$2'`",
       folder.path().string(), original, folder.refusal_file().string()));
 }
