@@ -45,6 +45,7 @@ enum class Orchestrator::Sickness {
   kNotListedForHalf,
   kCannotDial,
   kSlow,
+  kStutters,
   kFailingNode,
 };
 
@@ -105,7 +106,7 @@ void Orchestrator::StartBesideASickReplica() {
       return pod->ready() && pod->lineage() == healthy.front()->lineage();
     });
   });
-  sick.is_slow = sick.node_fails = false;
+  sick.is_slow = sick.stutters = sick.node_fails = false;
   EndFaults();
 }
 
@@ -133,10 +134,27 @@ void Orchestrator::Sicken(Pod& pod, Sickness sickness) {
     case Sickness::kSlow:
       pod.is_slow = true;
       return;
+    case Sickness::kStutters:
+      pod.stutters = true;
+      return Stutter(pod, world_.random.Between(absl::Milliseconds(100), absl::Seconds(1)),
+                     world_.random.Between(absl::Milliseconds(500), absl::Seconds(3)));
     case Sickness::kFailingNode:
       pod.node_fails = true;
       return;
   }
+}
+
+// Alternates between `run` and `pause`, as a process does whose CPU is throttled.
+void Orchestrator::Stutter(Pod& pod, absl::Duration run, absl::Duration pause) {
+  world_.scheduler.After(run, [=, this, &pod] {
+    if (!pod.stutters) return;
+    pod.Pause();
+    world_.scheduler.After(pause, [=, this, &pod] {
+      if (!pod.stutters) return;
+      pod.Resume();
+      Stutter(pod, run, pause);
+    });
+  });
 }
 
 // --- Orderly scaling and deploys

@@ -35,6 +35,7 @@ class Orchestrator {
   void StartBesideVacantAddresses();
   void StartBesideASickReplica();
   void Sicken(Pod& pod, Sickness sickness);
+  void Stutter(Pod& pod, absl::Duration run, absl::Duration pause);
   void Deploy();
   void PlayFaults();
   void Inject(Fault fault);

@@ -53,6 +53,7 @@ class Pod final : public ReplaceableBackend {
   const std::shared_ptr<CacheService>& service() const { return service_; }
 
   bool is_slow = false;     // The pod answers probes, but its supervisor runs only now and then.
+  bool stutters = false;    // The orchestrator pauses the pod again and again.
   bool node_fails = false;  // Formation sees each inner node fail, as if for lack of memory.
 
   // --- ReplaceableBackend

@@ -216,6 +216,18 @@ TEST(Formation, ANewCandidateGivesItsPeersTheTimeToSeeIt) {
   for (int tick = 0; tick < 40; ++tick, replica.Pass(0.1)) ASSERT_TRUE(IsCandidate(replica));
 }
 
+TEST(Formation, ANodeIsNoCandidateForFiveSecondsAfterAPause) {
+  Replica replica{{{"a", Says({.id = 49, .vote = 49})}}};
+  replica.Pass(1);
+  replica.now = replica.now + absl::Milliseconds(1100);
+  for (int tick = 0; tick < 49; ++tick) {
+    replica.Pass(0.1);
+    ASSERT_FALSE(IsCandidate(replica));
+  }
+  replica.Pass(0.3);
+  EXPECT_TRUE(IsCandidate(replica));
+}
+
 TEST(Formation, ANodeThatIsTooSlowOrIsClosingIsNoCandidate) {
   Replica slow{{{"a", Says({51})}}}, closing = slow;
   for (Replica* replica : {&slow, &closing}) {

@@ -55,6 +55,10 @@ std::vector<Formation::Action> Formation::Tick(const InnerNodeFacts& node,
   if (state_ != State::kLocal || !node.is_open) Follow(node, now);
   // A pause does not count, because the address may have accepted connections meanwhile.
   for (auto& [address, time] : refusals_) time += std::min(now - ticked_at_, kTickGapMax);
+  // Peers withdraw their votes while a node is paused. If it stood again after each pause, they would
+  // never keep a vote for long enough to elect anybody.
+  if (inner_.surveyed_at && now - ticked_at_ > kTickGapMax)
+    candidate_from_ = std::max(candidate_from_, now + kPassedOverMax);
   ticked_at_ = now;
   if (is_closing_) return std::exchange(actions_, {});
 
@@ -205,7 +209,7 @@ void Formation::Conclude(const PeerSurvey& survey, MonoTime now) {
   if (!inner_.was_elected || !was_elected) return;
   ++counters_.foundings;
   Replace({.founds = true}, {},
-          {LogSeverity::kNotice, "this node founds a group, because none of its peers has one"});
+          {LogSeverity::kNotice, "this node founds a group, because no peer that answers has one"});
   inner_.is_founder = true;
 }
 

@@ -167,7 +167,7 @@ class Formation {
   uint64_t last_request_ = 0;
   MonoTime ticked_at_;
   MonoTime votes_from_;  // Only a survey that begins at this time or later can lead to a new vote.
-  MonoTime candidate_from_ = {};  // After a failed founding, the other nodes get their turn.
+  MonoTime candidate_from_ = {};  // After a pause or a failed founding, the others get their turn.
   MonoTime warn_at_;
   FormationCounters counters_;
   std::vector<Action> actions_;
