@@ -32,11 +32,12 @@ ino_t InodeOf(int descriptor) {
   return found.st_ino;
 }
 
-uint64_t ReceivedBytes(int descriptor) {
+// Returns zeros for a Unix socket.
+tcp_info TcpInfoOf(int descriptor) {
   tcp_info info{};
   socklen_t bytes = sizeof(info);
   getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &info, &bytes);
-  return info.tcpi_bytes_received;
+  return info;
 }
 
 // Returns the local endpoint of a connection as the peer would write it. An IPv4-mapped IPv6
@@ -81,6 +82,9 @@ std::pair<std::string, std::string> HostAndPortOfPeer(const std::string& peer) {
 
 }  // namespace
 
+ConnectionTable::ConnectionTable(const Credentials& credentials)
+    : credentials_(credentials), limits_(DescriptorLimit()) {}
+
 bool ConnectionTable::needs_sweeps() const {
   return absl::c_any_of(connections_, [](const Connection& each) {
     return each.state == State::kUnauthenticated || each.state == State::kClosing;
@@ -89,7 +93,8 @@ bool ConnectionTable::needs_sweeps() const {
 
 void ConnectionTable::Add(int descriptor, const std::string& peer, MonoTime now) {
   auto [host, port] = HostAndPortOfPeer(peer);
-  const bool stays = peer.empty() && CountOpen() < kConnectionsMax;
+  limits_ = ConnectionLimits(DescriptorLimit());
+  const bool stays = peer.empty() && CountAuthenticated() < limits_.authenticated;
   connections_.push_back({.descriptor = descriptor,
                           .inode = InodeOf(descriptor),
                           .host = peer.empty() ? "this machine" : std::move(host),
@@ -135,8 +140,8 @@ std::vector<ConnectionTable::Closed> ConnectionTable::Sweep(MonoTime now) {
     // Operators beyond kOperatorsMax count as ordinary clients.
     const bool client = each.state == State::kClient ||
                         (each.state == State::kOperator && ++operators > kOperatorsMax);
-    if (client && ++clients > kClientsMax)
-      shut(each, "clients have ", kClientsMax, " connections already");
+    if (client && ++clients > limits_.clients)
+      shut(each, "clients have ", limits_.clients, " connections already");
     if (each.state != State::kUnauthenticated) continue;
     if (asks && each.received_bytes > bytes_max) {
       shut(each, "it sent more than ", bytes_max, " bytes before it authenticated");
@@ -149,6 +154,13 @@ std::vector<ConnectionTable::Closed> ConnectionTable::Sweep(MonoTime now) {
   const uint64_t total_max = now < flooded_until_ ? kFloodedTotalBytesMax : kAnonymousTotalBytesMax;
   while (Connection* const victim = is_anonymous ? ChooseVictimByBytes(total_max) : nullptr) {
     if (!shut(*victim, "the connections that have not authenticated have sent too much")) break;
+  }
+  for (size_t open = CountAuthenticated(); open > limits_.authenticated; --open) {
+    Connection* const victim = ChooseIdlest();
+    if (victim == nullptr || !shut(*victim, "more than ", limits_.authenticated,
+                                   " connections are open, and this one was idle for longest")) {
+      break;
+    }
   }
   const size_t allowed = ConnectionsMax();
   for (size_t open = CountOpen(); open > allowed; --open) {
@@ -174,7 +186,8 @@ void ConnectionTable::Refresh() {
   // Read the byte counts before the list of authenticated peers. Otherwise a member that
   // authenticates in between and then sends a lot would appear to exceed the limit.
   for (Connection& each : connections_) {
-    if (each.state == State::kUnauthenticated) each.received_bytes = ReceivedBytes(each.descriptor);
+    if (each.state == State::kUnauthenticated)
+      each.received_bytes = TcpInfoOf(each.descriptor).tcpi_bytes_received;
   }
   std::map<std::string, Access> peers;
   {
@@ -198,14 +211,31 @@ size_t ConnectionTable::CountOpen() const {
       connections_, [](const Connection& each) { return each.state != State::kClosing; }));
 }
 
+size_t ConnectionTable::CountAuthenticated() const {
+  return static_cast<size_t>(absl::c_count_if(connections_, [](const Connection& each) {
+    return each.state != State::kUnauthenticated && each.state != State::kClosing;
+  }));
+}
+
 // When descriptors are scarce, allow only as many unauthenticated connections as members need in
 // order to connect.
 size_t ConnectionTable::ConnectionsMax() const {
-  if (!scarce_) return kConnectionsMax;
-  const auto known = absl::c_count_if(connections_, [](const Connection& each) {
-    return each.state != State::kUnauthenticated && each.state != State::kClosing;
-  });
-  return std::min(kConnectionsMax, static_cast<size_t>(known) + kUsualOfOneHost);
+  return std::min(limits_.total,
+                  CountAuthenticated() + (scarce_ ? kUsualOfOneHost : kUnauthenticatedMax));
+}
+
+// Replication streams and the pings between voters are never idle for long, so they stay.
+ConnectionTable::Connection* ConnectionTable::ChooseIdlest() {
+  Connection* idlest = nullptr;
+  uint32_t longest_ms = 0;
+  for (Connection& each : connections_) {
+    if (each.state != State::kAuthenticated) continue;
+    const uint32_t idle_ms = TcpInfoOf(each.descriptor).tcpi_last_data_recv;
+    if (idle_ms < longest_ms) continue;
+    idlest = &each;
+    longest_ms = idle_ms;
+  }
+  return idlest;
 }
 
 // Chooses the oldest unauthenticated connection, because a real member authenticates immediately.

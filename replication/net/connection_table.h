@@ -2,7 +2,11 @@
 // limit.
 //
 //   Add ─▶ unauthenticated ── Authenticated() ─▶ stays until its peer closes it
+//               │                                     └── idle for longest in a full table ─▶ closed
 //               └── too old, has sent too much, or the table is full ─▶ closed
+//
+// A table that is full of members' connections closes the least recently used one, and not the new
+// one. The new one may be needed for a write or an election. The idle one is opened again on demand.
 //
 // gRPC 1.51 has no such limits. It checks the size of a message only after receiving all of it, and
 // it limits streams and metadata only if the peer acknowledges the limits. The table closes these
@@ -22,6 +26,7 @@
 
 #include <sys/types.h>
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -37,19 +42,29 @@
 
 namespace vigil::replication {
 
+// How many connections a node accepts, given the process' limit on descriptors.
+struct ConnectionLimits {
+  // The other half of the descriptors is for outgoing connections, files and the application.
+  explicit ConnectionLimits(size_t descriptors) : total(std::min<size_t>(descriptors / 2, 1024)) {}
+
+  size_t total;
+  // The remaining eighth is always free for connections that have yet to authenticate.
+  size_t authenticated = total - total / 8;
+  // Further clients are disconnected, so that they cannot displace members.
+  size_t clients = std::min<size_t>(total / 4, 120);
+  // The size of the largest group that this node can lead. Each replica has three connections to its
+  // master: for the log, for forwarded writes, and for pings.
+  size_t nodes = total / 4;
+};
+
 class ConnectionTable {
  public:
-  // The maximum number of open connections: a quarter of the usual per-process descriptor limit. In
-  // the largest group, 38 other nodes make three connections each.
-  static constexpr size_t kConnectionsMax = 256;
-  // The share of kConnectionsMax for clients. Further clients are disconnected, so that they cannot
-  // lock out members.
-  static constexpr size_t kClientsMax = 120;
-  // The share of kConnectionsMax reserved for Access::kAdmin, so that clients cannot lock out
+  // The maximum number of connections that have not authenticated.
+  static constexpr size_t kUnauthenticatedMax = 256;
+  // Room for Access::kAdmin beyond ConnectionLimits::clients, so that clients cannot lock out
   // operators.
   static constexpr size_t kOperatorsMax = 16;
-  // Extra room beyond kConnectionsMax for connections that are shut down but not yet closed by
-  // gRPC.
+  // Extra room beyond the limits for connections that are shut down but not yet closed by gRPC.
   static constexpr size_t kClosingMax = 32;
   // Limits for a connection that has not authenticated. A member needs only a few KiB, for a TLS
   // handshake and two small calls, and its own timeout equals this time limit.
@@ -66,7 +81,7 @@ class ConnectionTable {
 
   // `credentials` must outlive the table. If they require no authentication, a peer counts as
   // authenticated after its first call, which may have any size.
-  explicit ConnectionTable(const Credentials& credentials) : credentials_(credentials) {}
+  explicit ConnectionTable(const Credentials& credentials);
 
   bool full() const { return connections_.size() >= ConnectionsMax() + kClosingMax; }
   // Whether Sweep() may have work to do, even if nothing is added.
@@ -116,7 +131,10 @@ class ConnectionTable {
 
   void Refresh();
   size_t CountOpen() const;
+  size_t CountAuthenticated() const;
   size_t ConnectionsMax() const;
+  // Returns the member's connection on which nothing has arrived for longest, or null.
+  Connection* ChooseIdlest();
   // Returns the connection to close to make room, or null if all are authenticated.
   Connection* ChooseVictim();
   // Returns a connection to close if the unauthenticated connections have together sent more than
@@ -125,6 +143,7 @@ class ConnectionTable {
 
   const Credentials& credentials_;
   std::vector<Connection> connections_;  // the oldest first
+  ConnectionLimits limits_;              // As of the last Add().
   bool scarce_ = false;  // True if the process was short of descriptors at the last Add().
 
   std::atomic<bool> saw_flood_ = false;

@@ -23,7 +23,7 @@ namespace vigil::replication {
 
 class UnauthenticatedCalls {
  public:
-  // Allows one call for each connection that a node accepts. This many calls take about 3 MB.
+  // Allows one call for each unauthenticated connection. This many calls take about 3 MB.
   static constexpr size_t kOpenMax = 256;
 
   // Sets a function that is called, under a lock, each time that a call is cancelled.

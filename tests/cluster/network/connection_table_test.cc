@@ -10,22 +10,38 @@
 #include <utility>
 #include <vector>
 
+#include "absl/time/clock.h"
 #include "tests/cluster/network/raw_peer.h"
 
 namespace vigil::test {
 namespace {
 
+using replication::ConnectionLimits;
 using replication::ConnectionTable;
 
 class ConnectionTableTest : public testing::Test {
  protected:
-  ConnectionTableTest() { EXPECT_EQ(listen(listener_.fd(), 1), 0); }
+  ConnectionTableTest() {
+    EXPECT_EQ(listen(listener_.fd(), 1), 0);
+    EXPECT_EQ(getrlimit(RLIMIT_NOFILE, &usual_), 0);
+    LimitDescriptors(usual_.rlim_max);
+  }
+  ~ConnectionTableTest() override { LimitDescriptors(usual_.rlim_cur); }
+
+  void LimitDescriptors(rlim_t limit) {
+    const rlimit changed{limit, usual_.rlim_max};
+    EXPECT_EQ(setrlimit(RLIMIT_NOFILE, &changed), 0);
+  }
 
   // Makes a connection, which the table takes for one of `peer`.
   void Add(const std::string& peer) {
     peers_.emplace_back().Connect("127.0.0.1:" + listener_.port());
     accepted_.emplace_back(accept(listener_.fd(), nullptr, nullptr));
     table_.Add(accepted_.back().get(), peer, now_);
+  }
+  void AddMember(const std::string& host) {
+    Add(host + ":1");
+    table_.Authenticated("ipv4:" + host + ":1");
   }
   void Send(size_t peer, size_t bytes) {
     std::string data(bytes, 'x');
@@ -41,6 +57,7 @@ class ConnectionTableTest : public testing::Test {
   }
 
   using Hosts = std::vector<std::string>;
+  rlimit usual_{};
   const RawPeer listener_;
   std::vector<RawPeer> peers_;
   std::vector<process::UniqueFd> accepted_;
@@ -103,7 +120,7 @@ TEST_F(ConnectionTableTest, WithoutAuthenticationAFirstCallMayBeLarge) {
 }
 
 TEST_F(ConnectionTableTest, TheOldestUnauthenticatedConnectionIsEvicted) {
-  for (size_t i = 0; i < ConnectionTable::kConnectionsMax; ++i)
+  for (size_t i = 0; i <= ConnectionTable::kUnauthenticatedMax; ++i)
     Add(absl::StrCat("10.0.1.", i, ":1"));
   table_.Authenticated("ipv4:10.0.1.0:1");
   EXPECT_EQ(Sweep(), Hosts{});
@@ -116,12 +133,9 @@ TEST_F(ConnectionTableTest, UnauthenticatedClientsLeaveTheApplicationItsLastDesc
   for (size_t i = 0; i < 100; ++i) Add(absl::StrCat("10.0.1.", i, ":1"));
   table_.Authenticated("ipv4:10.0.1.0:1");
   EXPECT_EQ(Sweep(), Hosts{});
-  rlimit usual{};
-  ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &usual), 0);
-  const rlimit tight{static_cast<rlim_t>(accepted_.back().get()) + 8, usual.rlim_max};
-  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &tight), 0);
+  LimitDescriptors(static_cast<rlim_t>(accepted_.back().get()) + 8);
   Add("10.0.0.1:1");
-  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &usual), 0);
+  LimitDescriptors(usual_.rlim_max);
   EXPECT_TRUE(table_.full());
   const Hosts closed = Sweep();
   EXPECT_EQ(closed.size(), 100u - 16);
@@ -129,7 +143,7 @@ TEST_F(ConnectionTableTest, UnauthenticatedClientsLeaveTheApplicationItsLastDesc
 }
 
 TEST_F(ConnectionTableTest, ClientsLeaveRoomForMembersAndOperators) {
-  for (size_t i = 0; i <= ConnectionTable::kClientsMax; ++i) {
+  for (size_t i = 0; i <= 120; ++i) {
     Add(absl::StrCat("10.0.1.", i, ":1"));
     table_.Authenticated(absl::StrCat("ipv4:10.0.1.", i, ":1"), replication::Access::kWrite);
   }
@@ -137,12 +151,43 @@ TEST_F(ConnectionTableTest, ClientsLeaveRoomForMembersAndOperators) {
   table_.Authenticated("ipv4:10.0.0.2:1", replication::Access::kAdmin);
   Add("10.0.0.1:1");
   table_.Authenticated("ipv4:10.0.0.1:1");
-  EXPECT_EQ(Sweep(), Hosts{absl::StrCat("10.0.1.", ConnectionTable::kClientsMax)});
+  EXPECT_EQ(Sweep(), Hosts{"10.0.1.120"});
+}
+
+TEST_F(ConnectionTableTest, AHundredReplicasKeepThreeConnectionsEach) {
+  for (int i = 0; i < 300; ++i) {
+    ASSERT_FALSE(table_.full());
+    AddMember(absl::StrCat("10.0.", i % 3, ".", i / 3));
+    ASSERT_EQ(Sweep(), Hosts{}) << i;
+  }
+}
+
+TEST_F(ConnectionTableTest, InAFullTableANewMemberDisplacesTheIdlestButAStrangerNobody) {
+  LimitDescriptors(512);
+  const size_t room = ConnectionLimits(512).authenticated;
+  for (size_t i = 0; i < room; ++i) AddMember(absl::StrCat("10.0.1.", i));
+  absl::SleepFor(absl::Milliseconds(30));  // The kernel measures idleness in ticks of up to 10 ms.
+  for (size_t i = 0; i < room; ++i) {
+    if (i != 1) Send(i, 1);
+  }
+  Add("10.0.0.1:1");
+  EXPECT_EQ(Sweep(), Hosts{});
+  table_.Authenticated("ipv4:10.0.0.1:1");
+  EXPECT_EQ(Sweep(), Hosts{"10.0.1.1"});
+}
+
+TEST(ConnectionLimits, AreHalfOfTheDescriptorsAndAtMost1024) {
+  EXPECT_EQ(ConnectionLimits(1024).total, 512u);
+  EXPECT_EQ(ConnectionLimits(1024).nodes, 128u);
+  EXPECT_EQ(ConnectionLimits(1024).clients, 120u);
+  EXPECT_EQ(ConnectionLimits(1 << 20).total, 1024u);
+  EXPECT_EQ(ConnectionLimits(1 << 20).nodes, 256u);
 }
 
 TEST_F(ConnectionTableTest, AHostWithManyConnectionsDisplacesItsOwn) {
   Add("10.0.0.1:1");
-  for (size_t i = 0; i < ConnectionTable::kConnectionsMax; ++i) Add(absl::StrCat("10.0.0.2:", i));
+  for (size_t i = 0; i < ConnectionTable::kUnauthenticatedMax; ++i)
+    Add(absl::StrCat("10.0.0.2:", i));
   EXPECT_EQ(Sweep(), Hosts{"10.0.0.2"});
 }
 

@@ -226,12 +226,13 @@ TEST_P(Flood, IdleConnectionsDoNotBlockAFailover) {
     for (uint32_t i = 0; i < 400; ++i)
       idle.emplace_back(i % 2 == 0 ? 1 : i).Connect(AddressOf(*replica));
   }
-  EXPECT_TRUE(Eventually([&] { return CountOpen(idle) <= 2 * ConnectionTable::kConnectionsMax; }));
+  EXPECT_TRUE(
+      Eventually([&] { return CountOpen(idle) <= 2 * ConnectionTable::kUnauthenticatedMax; }));
   group.Close(group.master_index());
   const int next = group.AwaitNextMaster();
   ASSERT_GE(next, 0);
   EXPECT_TRUE(group.live(next)->Set("k", "w", {.ack = Ack::kQuorum}).ok());
-  EXPECT_GT(CountOpen(idle), ConnectionTable::kConnectionsMax)
+  EXPECT_GT(CountOpen(idle), ConnectionTable::kUnauthenticatedMax)
       << "the members had to wait until the strangers' time was over";
 }
 
