@@ -49,8 +49,8 @@ std::string RefusalOf(const Hello& hello, const HandshakeFacts& facts) {
   const auto is_sender = [&](const Member& node) {
     return node.id == hello.id || (node.name == hello.name && node.address == hello.address);
   };
-  if (facts.refuses_joining_nodes &&
-      std::ranges::none_of(mine.configurations.newest().everybody(), is_sender)) {
+  const bool is_joining = std::ranges::none_of(mine.configurations.newest().everybody(), is_sender);
+  if (facts.refuses_joining_nodes && is_joining) {
     return absl::StrCat("'", mine.name,
                         "' takes no new nodes until the other member is back. If that is gone for "
                         "good, call Recover");
@@ -60,6 +60,12 @@ std::string RefusalOf(const Hello& hello, const HandshakeFacts& facts) {
                         ToString(hello.lineage), ", here ", ToString(mine.lineage),
                         "), which are never dropped for others: to have it join this group, give "
                         "it an empty data_dir");
+  }
+  if (facts.is_master && is_joining && facts.other_followers + 1 >= facts.nodes_max) {
+    return absl::StrCat("the group is full: it has ", facts.nodes_max, " nodes, which is the limit",
+                        facts.nodes_max < kNodesMax
+                            ? ". To allow more, raise the limit on open files (ulimit -n)"
+                            : "");
   }
   return {};
 }

@@ -59,6 +59,9 @@ struct HandshakeFacts {
   // epoch would then seem to have the newest log, whatever the group commits later.
   bool refuses_joining_nodes = false;
   std::string_view refusal_when_alone = {};  // See Options::refusal_when_alone.
+  size_t other_followers =
+      0;  // How many nodes other than the sender have a stream from this master.
+  size_t nodes_max = kNodesMax;  // See Options::nodes_max.
 };
 
 // True if the sender has this group's name, and holds no data of another lineage (Redis'

@@ -89,6 +89,11 @@ bool MasterRole::MayHaveMoved(const Hello& hello) const {
   return options_.autopilot && hello.opened.autopilot && std::ranges::none_of(links_, is_elsewhere);
 }
 
+size_t MasterRole::CountFollowersExcept(NodeId id) const {
+  return static_cast<size_t>(
+      std::ranges::count_if(links_, [&](const auto& each) { return each.second.id != id; }));
+}
+
 void MasterRole::Link(LinkId link, const Hello& hello, const Welcome& welcome, MonoTime now,
                       Actions& actions) {
   for (const auto& [old, replica] : std::map(links_)) {

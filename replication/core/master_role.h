@@ -46,6 +46,7 @@ class MasterRole {
   // False while a node with the same identity is connected from another address, because one of the
   // two must be a copy.
   bool MayHaveMoved(const Hello& hello) const;
+  size_t CountFollowersExcept(NodeId id) const;
   // Adds the stream of a replica, and closes an older one of the same node.
   void Link(LinkId link, const Hello& hello, const Welcome& welcome, MonoTime now,
             Actions& actions);

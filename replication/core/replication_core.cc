@@ -538,7 +538,9 @@ void ReplicationCore::OnHello(const MessageReceived& event, const Hello& hello, 
               .acknowledged = master_ ? master_->core().HeldBy(hello.id) : 0,
               .may_move = master_ && master_->MayHaveMoved(hello),
               .refuses_joining_nodes = master_ && master_->witnessed() && commit() == 0,
-              .refusal_when_alone = options_.refusal_when_alone});
+              .refusal_when_alone = options_.refusal_when_alone,
+              .other_followers = master_ ? master_->CountFollowersExcept(hello.id) : 0,
+              .nodes_max = options_.nodes_max});
   if (const Refused* refused = std::get_if<Refused>(&answer)) {
     // In any change of master, a replica may dial the old master before it has heard of the new one.
     actions_.push_back(

@@ -17,9 +17,9 @@ namespace vigil::replication {
 class LogRateLimiter {
  public:
   static constexpr absl::Duration kQuiet = absl::Minutes(1);
-  // When this many distinct lines are remembered, all are forgotten. The members of a group alone
-  // cannot cause this many.
-  static constexpr size_t kLinesMax = 100;
+  // When this many distinct lines are remembered, all are forgotten. That leaves room for two lines
+  // about each node of the largest group.
+  static constexpr size_t kLinesMax = 512;
 
   // Returns true if `line` should be logged now, and in that case records it as logged.
   bool ShouldLog(const std::string& line, MonoTime now) {

@@ -25,6 +25,9 @@ struct OpenedWith {
   std::string zone = {};
 };
 
+// The size of the largest group, with all nodes that follow the master without a vote.
+inline constexpr size_t kNodesMax = 256;
+
 struct Options {
   std::string address;  // where the other members reach this one
   int priority = 100;
@@ -48,6 +51,8 @@ struct Options {
   // If not empty, this node refuses replicas while it is the only node of its group, and gives them
   // this reason.
   std::string refusal_when_alone = {};
+  // A master refuses further joining nodes once it has this many nodes, including itself.
+  size_t nodes_max = kNodesMax;
   // True if this node is closing and will not return. The autopilot then takes the node's vote, and
   // gives it no new one. The node also avoids the master's role, as if its application were unhealthy.
   bool leaving = false;

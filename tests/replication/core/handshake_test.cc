@@ -83,6 +83,22 @@ TEST(Handshake, ANodeOutsideTheConfigurationMayFollow) {
   }
 }
 
+TEST(Handshake, AFullGroupRefusesAJoiningNodeButNeverAMember) {
+  const MemberState state = MasterState();
+  Hello joining = HelloOfB();
+  joining.name = "z";
+  joining.id = NodeId{99};
+  HandshakeFacts facts = FactsOf(state);
+  facts.nodes_max = 10;
+  facts.other_followers = 8;
+  EXPECT_TRUE(std::holds_alternative<Welcome>(DecideHandshake(joining, facts)));
+  facts.other_followers = 9;
+  EXPECT_TRUE(std::holds_alternative<Welcome>(DecideHandshake(HelloOfB(), facts)));
+  const auto answer = DecideHandshake(joining, facts);
+  ASSERT_TRUE(std::holds_alternative<Refused>(answer));
+  EXPECT_TRUE(std::get<Refused>(answer).why.starts_with("the group is full: it has 10 nodes"));
+}
+
 TEST(Handshake, AFullSyncResumesFromDataStagedFromThisMaster) {
   struct Case {
     const char* what;

@@ -16,6 +16,13 @@ TEST(LogRateLimiter, RepeatsAreLoggedOnceAMinuteEvenWhenTheyAlternate) {
   EXPECT_TRUE(lines.ShouldLog("refused b", kStart + absl::Seconds(60)));
 }
 
+TEST(LogRateLimiter, RemembersALineForEachNodeOfTheLargestGroup) {
+  LogRateLimiter lines;
+  for (const bool is_first : {true, false}) {
+    for (int i = 0; i < 256; ++i) ASSERT_EQ(lines.ShouldLog(std::to_string(i), kStart), is_first);
+  }
+}
+
 TEST(LogRateLimiter, MemoryIsBounded) {
   LogRateLimiter lines;
   EXPECT_TRUE(lines.ShouldLog("first", kStart));

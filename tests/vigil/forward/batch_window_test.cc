@@ -161,6 +161,13 @@ class BatchWindowTest : public ::testing::Test {
   AttachedAnswers attached_;
 };
 
+TEST(AttachedAnswers, AreKeptForEveryReplicaOfTheLargestGroup) {
+  AttachedAnswers answers;
+  for (int64_t replica = 1; replica < 256; ++replica)
+    answers.Keep(replica, {.batch = 1, .replies = {{.call = 7}}}, MonoTime{replica});
+  EXPECT_EQ(answers.Repeat(/*replica=*/1, /*batch=*/1).replies.size(), 1u);
+}
+
 // The first answer tells the sender how slow the network is. The writes that have waited for that
 // answer return after the second round trip, which ends the warm-up.
 TEST_F(BatchWindowTest, EachOfEightWritersWaitsForOneRoundTrip) {

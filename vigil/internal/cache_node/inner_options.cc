@@ -23,8 +23,8 @@ absl::Status ValidateTcpAddress(const char* option, const std::string& address) 
 
 absl::Status ValidateAddresses(const CacheNodeOptions& options) {
   absl::Status valid;
-  if (options.peers.size() > 64)
-    return OutOfRange("peers", absl::StrCat(options.peers.size(), " addresses"), "up to 64");
+  if (options.peers.size() > replication::kNodesMax)
+    return OutOfRange("peers", absl::StrCat(options.peers.size(), " addresses"), "up to 256");
   for (const std::string& peer : options.peers) {
     valid.Update(ValidateTcpAddress("peers[]", peer));
     if (options.listen.empty() && PortOf(peer) != PortOf(options.peers.front()))

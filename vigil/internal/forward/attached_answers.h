@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "engine/concurrency/clock.h"
+#include "replication/protocol/options.h"
 #include "vigil/internal/forward/forward_transport.h"
 
 namespace vigil {
@@ -40,9 +41,9 @@ class AttachedAnswers {
   }
 
  private:
-  // The maximum number of replica IDs for which answers are kept, several times the size of the
-  // largest group. A limit is needed because a replica gets a new ID at each start.
-  static constexpr size_t kReplicasMax = 128;
+  // The maximum number of replica IDs for which answers are kept, twice the size of the largest
+  // group. A limit is needed because a replica gets a new ID at each start.
+  static constexpr size_t kReplicasMax = 2 * replication::kNodesMax;
 
   struct Replica {
     MonoTime heard;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/descriptor.h"
 #include "engine/base/input_file.h"
 #include "engine/base/random.h"
 #include "engine/base/reason.h"
@@ -14,6 +15,7 @@
 #include "engine/storage/shortage.h"
 #include "replication/core/autopilot.h"
 #include "replication/identity.h"
+#include "replication/net/connection_table.h"
 #include "sentinel/protocol/event_names.h"
 #include "vigil/internal/config/headroom.h"
 #include "vigil/internal/config/layer_options.h"
@@ -503,6 +505,7 @@ replication::Options NodeParts::ReplicationOptionsOf(const Options& from) const 
   // all_synced must agree with it.
   to.all_synced = MakeReplicationOptions(options).all_synced;
   to.rollback_until = rollback_until_;
+  to.nodes_max = replication::ConnectionLimits(DescriptorLimit()).nodes;
   to.policy = PolicyOf(from, options);
   to.inherits_spared = InheritsEviction(from, options);
   // Keep every database that has keys, even if the options ask for fewer databases. Otherwise
