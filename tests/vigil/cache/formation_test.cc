@@ -366,6 +366,62 @@ TEST(Formation, ASettledNodeAsksOnlyAddressesOutsideItsGroup) {
   EXPECT_EQ(replica.Pass(3), "join(a)");
 }
 
+Peers NinetyNine(const sentinel::AskResult& answer) {
+  Peers peers;
+  for (int i = 0; i < 99; ++i) peers[std::to_string(i)] = answer;
+  return peers;
+}
+
+TEST(Formation, InAFleetOfAHundredANodeJoinsAfterTwoProbes) {
+  Replica replica{NinetyNine(InLineage(7))};
+  EXPECT_THAT(replica.Pass(0.2), HasSubstr("join"));
+  EXPECT_EQ(replica.probes, 2);
+}
+
+TEST(Formation, InAFleetOfAHundredANodeVotesOnlyAfterItHasAskedAll) {
+  for (int member = 0; member < 99; ++member) {
+    Replica replica{NinetyNine(Says({49}))};
+    replica.peers[std::to_string(member)] = InLineage(7);
+    for (int ticks = 0; replica.Pass(0.1).empty(); ++ticks) {
+      ASSERT_EQ(replica.formation.note().vote, 0u);
+      ASSERT_LT(ticks, 50);
+    }
+  }
+}
+
+TEST(Formation, InAFleetOfAHundredANodeWithoutAGroupAsksEveryTwoSeconds) {
+  Replica replica{NinetyNine(Says({49}))};
+  replica.Pass(5);
+  EXPECT_EQ(replica.formation.note().vote, 49u);
+  replica.probes = 0;
+  replica.Pass(10);
+  EXPECT_EQ(replica.probes, 5 * 99);
+}
+
+TEST(Formation, InAFleetOfAHundredAMemberAsksInTurnAndStillFindsAnotherGroup) {
+  for (int other = 0; other < 99; other += 7) {
+    Replica replica;
+    replica.BecomeMemberOf(7);
+    replica.peers = NinetyNine(InLineage(7));
+    replica.peers[std::to_string(other)] = InLineage(6);
+    std::string done;
+    for (int surveys = 0; surveys <= 50 && done.empty(); ++surveys) {
+      replica.probes = 0;
+      done = replica.Pass(2);
+      ASSERT_LE(replica.probes, done.empty() ? 2 : 4);
+    }
+    EXPECT_EQ(done, "join(" + std::to_string(other) + ")");
+  }
+}
+
+TEST(Formation, ANodeSaysWhyTheMasterRefusesIt) {
+  Replica replica{{{"a", InLineage(7)}}};
+  ASSERT_EQ(replica.Pass(1), "join(a)");
+  replica.node.refusal = "the group is full";
+  EXPECT_EQ(replica.Pass(10), "start-over join(a)");
+  EXPECT_THAT(replica.warnings, ElementsAre(HasSubstr("is full"), HasSubstr("is full")));
+}
+
 TEST(Formation, AClosingNodeFoundsNothingAndInvitesNobody) {
   Replica alone, member;
   alone.formation.Close();
@@ -414,6 +470,20 @@ TEST(PeerNames, ANameIsResolvingUntilItsFirstLookUpEndsOrHangs) {
   EXPECT_FALSE(names.List(MonoTime{1} + absl::Seconds(9)).is_resolving);
 }
 
+TEST(PeerNames, ThePartsOfALongAnswerAddUpForTenSeconds) {
+  int first = 1;
+  replication::Resolver resolver([&](const auto&, auto found) {
+    std::vector<std::string> part;
+    for (int i = first; i < first + 30; ++i) part.push_back("192.0.2." + std::to_string(i) + ":1");
+    found(part);
+  });
+  PeerNames names({.peers = {"shop:1"}, .listen = "127.0.0.1:1"}, resolver);
+  EXPECT_EQ(names.List({}).others.size(), 30u);
+  first = 21;
+  EXPECT_EQ(names.List(MonoTime{} + absl::Seconds(10)).others.size(), 50u);
+  EXPECT_EQ(names.List(MonoTime{} + absl::Seconds(11)).others.size(), 30u);
+}
+
 TEST(PeerNames, AnOldAnswerExpiresWhileTheNameServerHangs) {
   replication::Resolver resolver([is_first = true](const auto&, auto found) mutable {
     if (std::exchange(is_first, false)) found(std::vector<std::string>{"127.0.0.1:7001"});
@@ -431,6 +501,8 @@ TEST(CacheNodeOptions, ErrorsNameTheOption) {
       {{}, "OK"},
       {{.group = "g", .peers = {"localhost:1"}}, "OK"},
       {{.group = "g", .peers = {"[2001:db8::1]:1"}, .secret = secret}, "OK"},
+      {{.group = "g", .peers = std::vector<std::string>(256, "localhost:1")}, "OK"},
+      {{.group = "g", .peers = std::vector<std::string>(257, "localhost:1")}, "up to 256"},
       {{.group = "g", .peers = {"shop:1"}}, "FAILED_PRECONDITION: protected mode"},
       {{.peers = {"shop:1"}, .secret = secret}, "group is"},
       {{.group = "g", .peers = {"shop"}}, "peers[] is"},

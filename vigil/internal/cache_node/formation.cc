@@ -11,6 +11,13 @@ namespace {
 
 constexpr absl::Duration kSearchPeriod = absl::Milliseconds(300);
 constexpr absl::Duration kSettledSurveyPeriod = absl::Seconds(2);
+// Each node asks all others, so the probes of a fleet grow with the square of its size. A node
+// therefore takes this much time for each listed address, within the two periods above.
+constexpr absl::Duration kSearchTimePerAddress = absl::Milliseconds(30);
+// A probe of a new address costs a connection and a login. So a large fleet takes samples, which
+// add up to this many probes. Up to 17 nodes always ask each other.
+constexpr size_t kFleetProbesMax = 256;
+constexpr size_t kSampleMax = 1 << 16;  // Ends the doubling, far beyond any list.
 // A quorum confirms each node once a second.
 constexpr absl::Duration kQuorumValidity = absl::Seconds(2);
 // A node that joins a group without a quorum loses kOutageMax, so an invitation expires sooner.
@@ -37,6 +44,7 @@ InnerNodeFacts InnerNodeFacts::Of(const replication::ReplicatorStatus& status,
   const bool has_stream = view.linked || status.syncing;
   facts.follows_quorum = reaches_quorum && (facts.is_master ? !status.isolated : has_stream);
   facts.confirmed_at = confirmed_at;
+  facts.refusal = status.refusal;
   for (const auto& [replica, progress] : status.replicas) {
     if (progress.linked) facts.replicas.insert(replica.address);
   }
@@ -62,18 +70,19 @@ std::vector<Formation::Action> Formation::Tick(const InnerNodeFacts& node,
   ticked_at_ = now;
   if (is_closing_) return std::exchange(actions_, {});
 
-  const absl::Duration period = HasQuorum() ? kSettledSurveyPeriod : kSearchPeriod;
   if (inner_.outage >= kOutageMax) {  // Rule 3.
     ++counters_.restarts;
     if (inner_.is_founder && state_ == State::kJoining) candidate_from_ = now + kOutageMax;
-    Replace({}, {},
-            {LogSeverity::kWarning,
-             absl::StrCat("this node starts over with empty caches, because it has followed no "
-                          "master with a quorum for ",
-                          absl::FormatDuration(kOutageMax))});
+    Replace(
+        {}, {},
+        {LogSeverity::kWarning,
+         absl::StrCat("this node starts over with empty caches, because it has followed no "
+                      "master with a quorum for ",
+                      absl::FormatDuration(kOutageMax),
+                      inner_.refusal.empty() ? "" : "; the master refuses it: ", inner_.refusal)});
   } else if (inner_.survey) {
     if (inner_.survey->HasEnded(now)) Conclude(*std::exchange(inner_.survey, std::nullopt), now);
-  } else if (!inner_.surveyed_at || now - *inner_.surveyed_at >= period) {
+  } else if (!inner_.surveyed_at || now - *inner_.surveyed_at >= SurveyPeriod()) {
     BeginSurvey(node, list(), now);
   }
   WarnIfLocal(now);
@@ -88,6 +97,7 @@ void Formation::Follow(const InnerNodeFacts& node, MonoTime now) {
   const bool is_confirmed_anew = std::min(node.confirmed_at, now) > inner_.confirmed_at;
   if (is_confirmed_anew) inner_.confirmed_at = std::min(node.confirmed_at, now);
   inner_.is_missing = !node.is_open;
+  inner_.refusal = node.refusal;
   // A pause does not count as an outage, because the node has had no chance to hear its group.
   inner_.outage += std::min(now - ticked_at_, kTickGapMax);
   if (node.follows_quorum || is_confirmed_anew) inner_.outage = absl::ZeroDuration();
@@ -161,13 +171,36 @@ void Formation::BeginSurvey(const InnerNodeFacts& node, PeerListing listing, Mon
     return !listing.others.contains(peer.first) ||
            (node.is_master && !node.replicas.contains(peer.second));
   });
+  inner_.listed = listing.others.size();
   for (const auto& [listed, advertised] : inner_.known_peers) listing.others.erase(listed);
   inner_.surveyed_at = now;
   inner_.survey_request = ++last_request_;
   inner_.is_resolving = listing.is_resolving;
+  inner_.is_complete = KeepSample(listing.others);
   for (const std::string& address : listing.others)
     actions_.push_back(SendProbe{inner_.survey_request, address});
   inner_.survey.emplace(id_, std::move(listing), refusals_, now);
+}
+
+// Only a vote needs a complete survey. So a node in a group asks a few addresses at a time, in turn.
+// A node without a group most likely finds one at its first addresses, and otherwise asks twice as
+// many each time. Returns false if an address was left out.
+bool Formation::KeepSample(std::set<std::string>& addresses) {
+  const size_t least = std::max<size_t>(1, kFleetProbesMax / std::max<size_t>(1, inner_.listed));
+  const bool is_local = state_ == State::kLocal;
+  const size_t size = is_local ? std::max(least, std::min(2 * inner_.sample, kSampleMax)) : least;
+  const std::vector<std::string> all(addresses.begin(), addresses.end());
+  const uint64_t first = id_ + (is_local ? 0 : inner_.survey_request * size);
+  for (size_t i = size; i < all.size(); ++i) addresses.erase(all[(first + i) % all.size()]);
+  inner_.sample = size;
+  return size >= all.size();
+}
+
+absl::Duration Formation::SurveyPeriod() const {
+  if (HasQuorum()) return kSettledSurveyPeriod;
+  const size_t count =
+      state_ == State::kLocal ? std::min(inner_.sample, inner_.listed) : inner_.listed;
+  return std::clamp(kSearchTimePerAddress * count, kSearchPeriod, kSettledSurveyPeriod);
 }
 
 void Formation::OnProbed(uint64_t request, const std::string& address,
@@ -179,7 +212,7 @@ void Formation::Conclude(const PeerSurvey& survey, MonoTime now) {
   const bool was_elected = std::exchange(inner_.was_elected, false);
   inner_.could_be_elected = false;
   refusals_ = survey.ContinuedRefusals(refusals_);
-  has_surveyed_ |= !inner_.is_resolving;
+  has_surveyed_ |= inner_.is_complete && !inner_.is_resolving;
   // The answers are outdated if this process was paused meanwhile.
   if (now - *inner_.surveyed_at >= kVoteValidity) return Vote(0, now);
 
@@ -201,6 +234,10 @@ void Formation::Conclude(const PeerSurvey& survey, MonoTime now) {
     return Replace({.seeds = survey.SeedsOf(lowest)}, lowest,
                    {LogSeverity::kNotice, "this node joins lineage " + ToString(lowest)});
   }
+  if (!inner_.is_complete) {
+    inner_.could_be_elected = true;
+    return Vote(0, now);
+  }
   JudgeOwnChances(survey, now);  // Rule 2.
   Vote(survey.Candidate(IsCandidate()), now);
   inner_.obstacle = survey.ObstacleToFounding();
@@ -216,7 +253,8 @@ void Formation::Conclude(const PeerSurvey& survey, MonoTime now) {
 void Formation::JudgeOwnChances(const PeerSurvey& survey, MonoTime now) {
   std::optional<MonoTime>& since = inner_.passed_over_since;
   since = survey.IsPassedOver() ? std::optional(since.value_or(now)) : std::nullopt;
-  inner_.could_be_elected = survey.ReachesMajority() && (!since || now - *since < kPassedOverMax);
+  const absl::Duration patience = std::max(kPassedOverMax, 5 * SurveyPeriod());
+  inner_.could_be_elected = survey.ReachesMajority() && (!since || now - *since < patience);
 }
 
 bool Formation::IsCandidate() const {
@@ -248,6 +286,7 @@ std::string Formation::WhyLocal() const {
       return "this node has no group: " +
              (inner_.obstacle.empty() ? "it is asking its peers" : inner_.obstacle);
     case State::kJoining:
+      if (!inner_.refusal.empty()) return "the master refuses this node: " + inner_.refusal;
       return "this node has not caught up with the group that it joins";
     case State::kClearing:
       return "this node comes from another group, and has yet to clear the caches of this one";

@@ -53,6 +53,7 @@ struct InnerNodeFacts {
   bool follows_quorum = false;
   MonoTime confirmed_at = {};           // Replicator::confirmed_at(), or {} if the node has failed.
   std::set<std::string> replicas = {};  // The addresses of the nodes that follow this node.
+  std::string refusal = {};             // Why the master refuses this node, or empty.
 };
 
 class Formation {
@@ -127,6 +128,8 @@ class Formation {
   void Follow(const InnerNodeFacts& node, MonoTime now);
   void Arrive(const InnerNodeFacts& node);
   void BeginSurvey(const InnerNodeFacts& node, PeerListing listing, MonoTime now);
+  bool KeepSample(std::set<std::string>& addresses);
+  absl::Duration SurveyPeriod() const;
   void Conclude(const PeerSurvey& survey, MonoTime now);
   void JudgeOwnChances(const PeerSurvey& survey, MonoTime now);
   void Vote(uint64_t candidate, MonoTime now);
@@ -147,6 +150,7 @@ class Formation {
     MonoTime confirmed_at;
     absl::Duration outage;
     bool is_missing = false;     // True if the node could not be opened.
+    std::string refusal;         // InnerNodeFacts::refusal
     uint64_t clear_request = 0;  // The clear that is in flight or has succeeded, or 0.
     std::optional<MonoTime> cleared_at;
     // Maps each listed address that has answered for this group in `epoch` to the address that the
@@ -154,7 +158,10 @@ class Formation {
     std::map<std::string, std::string> known_peers;
     std::optional<PeerSurvey> survey;
     uint64_t survey_request = 0;
-    bool is_resolving = false;            // PeerListing::is_resolving of the last survey.
+    bool is_resolving = false;  // PeerListing::is_resolving of the last survey.
+    size_t listed = 0;          // How many other addresses were listed for the last survey.
+    size_t sample = 0;          // How many addresses that survey was allowed to ask.
+    bool is_complete = false;   // False if that survey has left out an address.
     std::optional<MonoTime> surveyed_at;  // The beginning of the last survey.
     bool is_founder = false;
     bool could_be_elected = true;  // True unless the last survey has shown otherwise.

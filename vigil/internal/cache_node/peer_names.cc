@@ -15,25 +15,31 @@
 namespace vigil {
 namespace {
 
-bool IsOfThisMachine(const std::string& endpoint) {
-  const auto has_its_host = [&](const std::string& other) {
-    return replication::HostIn(other) == replication::HostIn(endpoint);
-  };
-  if (replication::IsLocalOnly(endpoint) ||
-      has_its_host(replication::SourceEndpointTowards(endpoint)))
-    return true;
-  // The route does not show a secondary address of an interface. It is asked first, because a
-  // sandbox may forbid listing the interfaces.
+// Some name servers cut a long answer down to 512 bytes, and return another part each time. No node
+// would then keep its votes, so the addresses of such an answer stay listed for a while.
+constexpr size_t kLongAnswerMin = 16;  // About as many IPv6 addresses fit.
+constexpr absl::Duration kLongAnswerValidity = absl::Seconds(10);
+
+// Returns the IPv4 addresses of this machine's interfaces, or none if a sandbox forbids the list.
+std::set<std::string> InterfaceHosts() {
+  std::set<std::string> hosts;
   ifaddrs* interfaces = nullptr;
-  if (getifaddrs(&interfaces) != 0) return false;
+  if (getifaddrs(&interfaces) != 0) return hosts;
   const absl::Cleanup free_list = [&] { freeifaddrs(interfaces); };
   for (const ifaddrs* each = interfaces; each != nullptr; each = each->ifa_next) {
-    const sockaddr* const address = each->ifa_addr;
-    if (address != nullptr && address->sa_family == AF_INET &&
-        has_its_host(replication::EndpointOf(*address)))
-      return true;
+    if (each->ifa_addr != nullptr && each->ifa_addr->sa_family == AF_INET)
+      hosts.insert(replication::HostIn(replication::EndpointOf(*each->ifa_addr)));
   }
-  return false;
+  return hosts;
+}
+
+// Returns this machine's end of the route to `endpoint`, which is `endpoint` itself if it belongs to
+// this machine. The route alone does not show a secondary address of an interface.
+std::string SourceFor(const std::string& endpoint, const std::set<std::string>& interface_hosts) {
+  if (replication::IsLocalOnly(endpoint) || interface_hosts.contains(replication::HostIn(endpoint)))
+    return endpoint;
+  const std::string source = replication::SourceEndpointTowards(endpoint);
+  return replication::HostIn(source) == replication::HostIn(endpoint) ? endpoint : source;
 }
 
 }  // namespace
@@ -54,9 +60,15 @@ PeerListing PeerNames::List(MonoTime now) {
   for (const std::string& peer : peers_) {
     const auto found = resolver_.LatestAnswer(peer, now);
     if (found.ok()) endpoints.insert(found->begin(), found->end());
+    if (found.ok() && found->size() >= kLongAnswerMin) {
+      for (const std::string& endpoint : *found) listed_at_[endpoint] = now;
+    }
     if (!found.ok()) listing.failures.emplace_back(found.status().message());
     listing.is_resolving |= absl::IsDeadlineExceeded(found.status());
   }
+  std::erase_if(listed_at_,
+                [&](const auto& each) { return now - each.second > kLongAnswerValidity; });
+  for (const auto& [endpoint, time] : listed_at_) endpoints.insert(endpoint);
   std::vector<std::string> advertised;
   if (!advertise_.empty())
     advertised = resolver_.LatestAnswer(advertise_, now).value_or(advertised);
@@ -64,8 +76,9 @@ PeerListing PeerNames::List(MonoTime now) {
   // The best address comes first. A loopback address is the last choice even if it is listed,
   // because /etc/hosts often maps the machine's own name to one.
   std::set<std::tuple<bool, bool, std::string>> candidates;
+  const std::set<std::string> interface_hosts = InterfaceHosts();
   for (const std::string& endpoint : endpoints) {
-    const std::string address = AddressTowards(endpoint);
+    const std::string address = AddressTowards(endpoint, interface_hosts);
     const bool is_own = address == endpoint || std::ranges::count(listen_, endpoint) > 0 ||
                         std::ranges::count(advertised, endpoint) > 0;
     listing.own += is_own;
@@ -83,16 +96,16 @@ bool PeerNames::ListensOnAllInterfaces() const {
   });
 }
 
-std::string PeerNames::AddressTowards(const std::string& endpoint) const {
+std::string PeerNames::AddressTowards(const std::string& endpoint,
+                                      const std::set<std::string>& interface_hosts) const {
   if (!ListensOnAllInterfaces()) return {};
   if (endpoint.starts_with('[') && !listen_.front().starts_with('[')) return {};
-  if (IsOfThisMachine(endpoint)) return WithPort(endpoint, *PortOf(listen_.front()));
-  const std::string source = replication::SourceEndpointTowards(endpoint);
+  const std::string source = SourceFor(endpoint, interface_hosts);
   return source.empty() ? "" : WithPort(source, *PortOf(listen_.front()));
 }
 
 bool PeerNames::HasLost(const std::string& address) const {
-  return address != own_address_ && !IsOfThisMachine(address);
+  return address != own_address_ && SourceFor(address, InterfaceHosts()) != address;
 }
 
 }  // namespace vigil

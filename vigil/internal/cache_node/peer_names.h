@@ -5,6 +5,8 @@
 #ifndef VIGIL_INTERNAL_CACHE_NODE_PEER_NAMES_H_
 #define VIGIL_INTERNAL_CACHE_NODE_PEER_NAMES_H_
 
+#include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -30,13 +32,15 @@ class PeerNames {
  private:
   bool ListensOnAllInterfaces() const;
   // Returns the address of this node's port on the route to `endpoint`, or "" if there is none.
-  std::string AddressTowards(const std::string& endpoint) const;
+  std::string AddressTowards(const std::string& endpoint,
+                             const std::set<std::string>& interface_hosts) const;
 
   const std::vector<std::string> peers_;
   const std::string advertise_;
   const std::vector<std::string> listen_;  // Endpoints. "localhost" has two.
   replication::Resolver& resolver_;
   std::string own_address_;
+  std::map<std::string, MonoTime> listed_at_;  // When each address was last in a long answer.
 };
 
 }  // namespace vigil

@@ -121,7 +121,8 @@ std::map<std::string, std::string> PeerSurvey::NodesOf(Lineage lineage) const {
 }
 
 std::vector<std::string> PeerSurvey::SeedsOf(Lineage lineage) const {
-  constexpr size_t kSeedsMax = 16;  // The limit of Options::join.
+  // One seed that answers is enough. Every node pings all its seeds while there is no master.
+  constexpr size_t kSeedsMax = 4;
   std::vector<std::string> seeds;
   for (const auto& [listed, advertised] : NodesOf(lineage)) {
     if (seeds.size() < kSeedsMax) seeds.push_back(listed);
