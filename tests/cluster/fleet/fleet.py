@@ -85,11 +85,16 @@ class Replica(Host):
         namespace.touch()
         run("unshare", f"--net={namespace}", "true")
         run(*f"ip link add veth{number} master hub up type veth peer name eth0 {self.link} netns".split(), namespace)
-        run(*self.enter, "ip", "-batch", "-", script=self.set_up("eth0"))
+        # The kernel learns only 1,024 neighbours in all namespaces together, which is too few for 33 replicas.
+        neighbours = "".join(f"neighbour add {each.ip} lladdr {each.link.split()[1]} dev eth0\n"
+                             for each in map(Host, range(1, 255)) if fleet.is_large)
+        run(*self.enter, "ip", "-batch", "-", script=self.set_up("eth0") + neighbours)
+        self.enter += ["prlimit", f"--nofile={fleet.descriptors_max}"]
 
     def run(self):
         with open(self.log, "a") as log:
-            self.process = subprocess.Popen([*self.enter, self.program, "shop"], env=self.environment, stderr=log)
+            self.process = subprocess.Popen([*self.enter, self.program, "shop"], env=self.environment, stderr=log,
+                                            start_new_session=True)  # Linux shares the CPU among sessions.
 
     def filter(self, hook, rule):
         """Replaces the replica's rule for nftables."""
@@ -111,7 +116,7 @@ class Fleet:
         self.numbers, self.products = itertools.count(2), itertools.count()
         # Returns the hosts that the name lists for the host with this number. None means no answer.
         self.listed = lambda asker: self.replicas
-        self.lists_ipv6 = False
+        self.lists_ipv6, self.is_large, self.descriptors_max = False, False, 1024
         run("ip", "-batch", "-", script=f"link add hub {self.catalog.link} type bridge mcast_snooping 0\n"
             + self.catalog.set_up("hub"))
         for name, text in {"resolv.conf": f"nameserver {self.catalog.ip}", "nsswitch.conf": "hosts: files dns",
@@ -198,6 +203,10 @@ class Fleet:
 
     def await_voters(self, count):
         until(lambda: all(each.metric("members") == count for each in self.replicas), f"{count} replicas vote")
+
+    def await_in_sync(self, count):
+        master = self.master()
+        until(lambda: master.metric("replica_in_sync") == count, f"{count} replicas are in sync")
 
     def master(self):
         return until(lambda: [each for each in self.replicas if each.metric("master")], "there is a master")[0]

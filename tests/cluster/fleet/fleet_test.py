@@ -1,6 +1,6 @@
 """Identical replicas with a CacheNode each must become one cache again, whatever an orchestrator does.
 
-    fleet_test.py WEB_SERVICE VIGIL-CLI FLEET_CLIENT short|long|upgrade|CASE...
+    fleet_test.py WEB_SERVICE VIGIL-CLI FLEET_CLIENT short|long|large|upgrade|CASE...
 
 For the suite `upgrade`, the variable OLD_WEB_SERVICE names the program of the previous release.
 The cases mostly wait, so several run at a time, each in a sandbox of its own.
@@ -21,7 +21,7 @@ from fleet import SANDBOX, Fleet, Host, environment_in, until
 WEB_SERVICE, CLI, CLIENT = sys.argv[1:4]
 AT_A_TIME = 4
 SKIPPED = 77
-SUITES = {"short": [], "long": [], "upgrade": []}
+SUITES = {"short": [], "long": [], "large": [], "upgrade": []}
 
 
 def case(suite):
@@ -87,6 +87,36 @@ def scaling_keeps_the_entries(fleet, counts=(6, 2, 1, 3)):
 @case("long")
 def scaling_from_twelve_keeps_the_entries(fleet):
     scaling_keeps_the_entries(fleet, (12, 2, 4, 1, 12, 3))
+
+
+@case("short")
+def replicas_beyond_the_limit_say_so_and_harm_nobody(fleet):
+    fleet.descriptors_max = 80  # This allows a group of ten.
+    fleet.scale(10)
+    group, beyond = fleet.replicas, fleet.start(4)
+    for replica in beyond:
+        replica.await_log("the group is full: it has 10 nodes")
+        assert replica.get("local") == replica.get("local"), "a replica beyond the limit must cache"
+    assert all(each.change("any") for each in group), "a replica within the limit cannot invalidate"
+    fleet.await_group(group)
+    assert not any(each.metric("cache_node_restarts_total") for each in group)
+    fleet.stop(beyond[1:] + [fleet.master()], signal.SIGKILL)
+    fleet.await_group()
+
+
+@case("large")
+def a_hundred_replicas_invalidate_and_outlive_their_master(fleet):
+    fleet.is_large = True
+    for count in range(50, 101, 5):  # Fifty start at once. Larger steps would then overload two cores.
+        fleet.scale(count)
+    with keeping_entries(fleet):
+        for kills in True, False:
+            fleet.await_voters(7)
+            fleet.await_in_sync(len(fleet.replicas) - 1)
+            assert all(each.change("any") for each in fleet.replicas), "a replica cannot invalidate"
+            if kills:
+                fleet.stop([fleet.master()], signal.SIGKILL)
+                fleet.await_group()
 
 
 @case("short")

@@ -60,8 +60,10 @@ def main():
         with tempfile.TemporaryDirectory() as directory:
             return subprocess.run([*SANDBOX, sys.executable, "-B", *sys.argv, directory], check=False).returncode
     fleet, rows = Fleet(*sys.argv[1:]), []
-    for count in 3, 12, 30:
-        fleet.scale(count)
+    fleet.is_large = True
+    for count in 3, 12, 30, 100:
+        while len(fleet.replicas) < count:
+            fleet.scale(min(count, len(fleet.replicas) + 5))
         rows.append(measure(fleet))
     print(f"| Replicas | Master's CPU, idle | At {INVALIDATIONS_PER_SECOND} invalidations a second | Invalidation, median "
           "| 99th percentile | Master's memory | A replica's memory |", "|---" * 7 + "|", *rows, sep="\n")
