@@ -50,7 +50,7 @@ struct CacheNodeOptions {
   // The addresses of all replicas, including this one, as "host:port" or "[IPv6]:port". A host name
   // stands for all its addresses, so one name is enough. The name must list the replicas
   // themselves, not a load balancer. If `peers` is empty, the caches are private to this process,
-  // and the node opens no port. Range: up to 64 addresses.
+  // and the node opens no port. Range: up to 256 addresses.
   std::vector<std::string> peers = {};
 
   // The secret that all replicas share. See SecurityOptions::secrets. Range: empty, or 16 to 1024
