@@ -261,6 +261,9 @@ struct BackPressureStatus {
   uint64_t delayed_writes = 0;  // The writes that have had to wait since the node started.
   absl::Duration delayed;       // The total time that writes have waited.
   RefusedWrites refused;
+  // How often this node, as master, has deferred a batch of values that caches have loaded, because
+  // the group had no spare capacity. The sender serves the values itself, and offers them again.
+  uint64_t deferred_fill_batches = 0;
 };
 
 struct MemoryStatus {

@@ -21,6 +21,8 @@ MasterCore::MasterCore(const Configuration& configuration, NodeId self, const Ep
 
 bool MasterCore::SetConfiguration(const Configuration& configuration, MonoTime now) {
   configuration_ = configuration;
+  now_ = now;
+  RestartFillWindow();
   reads_.SetConfiguration(configuration);
   std::erase_if(replicas_,
                 [this](const auto& each) { return !each.second.linked && !Votes(each.first); });
@@ -50,6 +52,7 @@ void MasterCore::OnLocalDurable(uint64_t durable) {
 }
 
 void MasterCore::OnAppended(uint64_t last, uint64_t bytes, MonoTime now) {
+  now_ = now;
   unreplicated_.OnAppended(last, bytes, now);
 }
 
@@ -73,7 +76,7 @@ bool MasterCore::OnAck(NodeId from, const ReplicaAck& ack, MonoTime now) {
   const auto it = replicas_.find(from);
   if (it == replicas_.end() || ack.epoch != epoch()) return false;
   ReplicaProgress& replica = it->second;
-  replica.heard = now;
+  replica.heard = now_ = now;
   if (!replica.formed) replica.caught_up_at = std::max(point_.index, first_index_);
   replica.formed = ack.formed;
   // Decide whether the stream delivers data. Normally it does if the replica makes progress or is
@@ -123,7 +126,13 @@ void MasterCore::OnUnlinked(NodeId id, bool silent) {
   in_sync_.OnUnlinked(id);
   CopyInSyncState(id);
   if (!silent) it->second.formed = false;
-  if (!Votes(id)) replicas_.erase(it);
+  if (Votes(id)) return RestartFillWindow();
+  replicas_.erase(it);
+}
+
+void MasterCore::RestartFillWindow() {
+  fill_window_ = FillWindow(now_);
+  point_.fill_window = fill_window_.bytes();
 }
 
 void MasterCore::RefreshRecentHeartbeats(absl::Duration silence, MonoTime now) {
@@ -205,7 +214,9 @@ bool MasterCore::Recompute() {
   }));
   if (commit <= point_.index) return false;
   point_.index = commit;
-  unreplicated_.OnCommitted(commit);
+  if (const auto segment = unreplicated_.OnCommitted(commit))
+    fill_window_.OnCommitted(segment->backlog, segment->since, now_);
+  point_.fill_window = fill_window_.bytes();
   return true;
 }
 

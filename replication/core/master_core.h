@@ -28,6 +28,7 @@
 #include "replication/core/unreplicated.h"
 #include "replication/protocol/commit_point.h"
 #include "replication/protocol/configuration.h"
+#include "replication/protocol/fill_window.h"
 #include "replication/protocol/message.h"
 
 namespace vigil::replication {
@@ -128,6 +129,7 @@ class MasterCore {
 
  private:
   bool Recompute();
+  void RestartFillWindow();
   void CopyInSyncState(NodeId id);
   int Holders(uint64_t index) const;  // Counts the voting replicas that hold `index`.
   uint64_t OfThisEpoch(uint64_t index) const;
@@ -140,6 +142,8 @@ class MasterCore {
   uint64_t local_durable_ = 0;
   CommitPoint point_;
   Unreplicated unreplicated_;
+  MonoTime now_;  // The time of the last event that can lead to a commit.
+  FillWindow fill_window_{now_};
   ReadIndex reads_;
   InSyncReplicas in_sync_{first_index_};
   std::map<NodeId, ReplicaProgress> replicas_;

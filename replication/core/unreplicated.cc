@@ -24,19 +24,22 @@ void Unreplicated::OnAppended(uint64_t last, uint64_t bytes, MonoTime now) {
     return;
   }
   if (segments_.size() == kUnreplicatedSegmentsMax) Halve();
-  segments_.push_back({.last = last, .bytes = bytes, .since = now});
+  segments_.push_back({.last = last, .bytes = bytes, .since = now, .backlog = bytes - from_.bytes});
   samples_in_last_ = 1;
   from_.since = segments_.front().since;
 }
 
-void Unreplicated::OnCommitted(uint64_t commit) {
+std::optional<Unreplicated::Segment> Unreplicated::OnCommitted(uint64_t commit) {
+  std::optional<Segment> newest;
   from_.index = std::max(from_.index, commit);
   while (!segments_.empty() && segments_.front().last <= commit) {
-    from_.bytes = segments_.front().bytes;
+    newest = segments_.front();
+    from_.bytes = newest->bytes;
     segments_.pop_front();
   }
   if (segments_.empty()) samples_max_ = 1;
   from_.since = segments_.empty() ? MonoTime::InfiniteFuture() : segments_.front().since;
+  return newest;
 }
 
 // Halves the number of segments by merging each pair of adjacent ones. A merged segment keeps the
@@ -46,6 +49,7 @@ void Unreplicated::Halve() {
   for (size_t i = 0; i < segments_.size(); i += 2) {
     Segment segment = segments_[std::min(i + 1, segments_.size() - 1)];
     segment.since = segments_[i].since;
+    segment.backlog = segments_[i].backlog;
     halved.push_back(segment);
   }
   segments_.swap(halved);

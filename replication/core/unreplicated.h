@@ -16,6 +16,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <optional>
 
 #include "engine/concurrency/clock.h"
 
@@ -32,22 +33,25 @@ struct UnreplicatedFrom {
 
 class Unreplicated {
  public:
+  struct Segment {
+    uint64_t last = 0;
+    uint64_t bytes = 0;  // The total bytes appended up to `last`.
+    MonoTime since;
+    uint64_t backlog = 0;  // The unreplicated bytes at the time `since`.
+  };
+
   // Starts tracking after `index`, up to which writers have appended `bytes`.
   Unreplicated(uint64_t index, uint64_t bytes);
 
   // Records a sample: the log ends at `last`, and writers have appended `bytes` in total.
   void OnAppended(uint64_t last, uint64_t bytes, MonoTime now);
-  void OnCommitted(uint64_t commit);
+  // Returns the newest segment that this commit completes.
+  std::optional<Segment> OnCommitted(uint64_t commit);
 
   const UnreplicatedFrom& from() const { return from_; }
   size_t segments() const { return segments_.size(); }
 
  private:
-  struct Segment {
-    uint64_t last = 0;
-    uint64_t bytes = 0;  // The total bytes appended up to `last`.
-    MonoTime since;
-  };
   void Halve();
 
   UnreplicatedFrom from_;

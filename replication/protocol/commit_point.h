@@ -24,6 +24,7 @@ struct CommitPoint {
   // Every in-sync replica has applied the log up to this index. It advances only as far as writes
   // have asked for (Replicator::AskInSync).
   uint64_t in_sync = 0;
+  uint64_t fill_window = 0;  // FillWindow::bytes().
 
   friend bool operator==(const CommitPoint&, const CommitPoint&) = default;
 };

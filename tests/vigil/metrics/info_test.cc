@@ -192,6 +192,7 @@ evicted_keys:5
 waiting_writes:2
 delayed_writes:7
 delayed_writes_usec:30000
+deferred_fill_batches:0
 full_syncs_taken:0
 full_syncs_resumed:0
 rewinds_taken:0

@@ -115,6 +115,9 @@ void VisitFields(MaybeConst<BackPressureStatus> auto& s, auto&& row) {
       Counter("write_delay_seconds_total",
               "Time that writes have waited because of back-pressure."));
   row("refused", s.refused);
+  row("deferred_fill_batches", s.deferred_fill_batches, Info{kStats, "deferred_fill_batches"},
+      Counter("deferred_fill_batches_total",
+              "Batches of loaded values for which the group had no spare capacity."));
 }
 
 void VisitFields(MaybeConst<UnreplicatedStatus> auto& s, auto&& row) {

@@ -156,6 +156,16 @@ bool WriteAdmission::AdmitsFills() const {
       .empty();
 }
 
+bool WriteAdmission::AdmitFillBatch() {
+  // The only voter commits by itself, and does so only now and then.
+  const replication::CommitPoint group = port_.commit_point();
+  if (AdmitsFills() && (group.replicas == 0 || unreplicated().bytes < group.fill_window))
+    return true;
+  const MutexLock lock(mu_);
+  ++deferred_fill_batches_;
+  return false;
+}
+
 void WriteAdmission::Count(const absl::Status& refusal, const Command& command) {
   // Do not count a write that will be forwarded to the master. This condition must match
   // Forwarder::Takes().
@@ -189,6 +199,7 @@ BackPressureStatus WriteAdmission::back_pressure(const BackPressureStatus& of_en
   delays_.waits().AddTo(all);
   const MutexLock lock(mu_);
   all.refused = refused_;
+  all.deferred_fill_batches = deferred_fill_batches_;
   all.refused.memory = of_engine.refused.memory;
   all.refused.log_full = of_engine.refused.log_full;
   return all;

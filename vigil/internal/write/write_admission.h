@@ -62,10 +62,13 @@ class WriteAdmission {
   absl::StatusOr<Epoch> CheckAck(Ack ack, uint64_t applied = 0) const {
     return CheckAck(ack, port_.write_terms(), applied);
   }
-  // Returns true if this master has a quorum and spare capacity to store values that caches have
-  // loaded. Those writes can wait, so they may use only half of each max_unreplicated_ bound. The
-  // other half is left for the application's writes.
+  // Returns true if this master has a quorum, and may store values that caches have loaded. Those
+  // writes can wait, so they may use only half of each max_unreplicated_ bound. The other half is
+  // left for the application's writes.
   bool AdmitsFills() const;
+  // Returns true if AdmitsFills(), and if the uncommitted bytes are below the FillWindow. A batch may
+  // exceed the rest of the window, or steady writes would starve a large value. Counts a refusal.
+  bool AdmitFillBatch();
   // Counts an error with which the engine has refused an admitted write.
   void Count(const absl::Status& refusal, const Command& command);
 
@@ -105,6 +108,7 @@ class WriteAdmission {
   WaitMeter delays_;  // Measures how long writes wait at a max_unreplicated_ bound.
   mutable Mutex mu_;
   RefusedWrites refused_ ABSL_GUARDED_BY(mu_);
+  uint64_t deferred_fill_batches_ ABSL_GUARDED_BY(mu_) = 0;
   std::string suspension_ ABSL_GUARDED_BY(mu_);
   std::atomic<bool> suspended_{false};  // True if suspension_ is not empty.
   std::atomic<bool> closed_{false};

@@ -206,7 +206,7 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack, absl::Duration t
 
 [[gnu::noinline]] absl::StatusOr<Written> Writer::Fill(const Command& command,
                                                        const WriteMode& mode, Outcome& outcome) {
-  if (master_epoch() && !admission_.AdmitsFills()) {
+  if (master_epoch() && !admission_.AdmitFillBatch()) {
     return absl::UnavailableError(
         "the master takes no fills while its group is behind; nothing was applied");
   }

@@ -1,0 +1,58 @@
+#include "replication/protocol/fill_window.h"
+
+#include <algorithm>
+#include <cstdint>
+
+#include "gtest/gtest.h"
+
+namespace vigil::replication {
+namespace {
+
+// A master that always fills its window, and a link to its quorum.
+class SaturatedLink : public testing::Test {
+ protected:
+  // Returns the time that the last commit has taken.
+  absl::Duration Run(int commits, double bytes_per_second, absl::Duration round_trip) {
+    absl::Duration took;
+    for (int i = 0; i < commits; ++i) {
+      const auto bytes = static_cast<double>(window_.bytes());
+      took = std::max(round_trip, absl::Seconds(bytes / bytes_per_second));
+      Commit(window_.bytes(), took);
+    }
+    return took;
+  }
+  void Commit(uint64_t backlog, absl::Duration took) {
+    window_.OnCommitted(backlog, now_, now_ + took);
+    now_ = now_ + took;
+  }
+
+  MonoTime now_ = {};
+  FillWindow window_{now_};
+};
+
+TEST_F(SaturatedLink, AFastLinkWithALongRoundTripIsFilled) {
+  const absl::Duration took = Run(100, 50e6, absl::Milliseconds(100));
+  EXPECT_GE(window_.bytes(), 5'000'000u);
+  EXPECT_LT(took, absl::Milliseconds(130));
+}
+
+TEST_F(SaturatedLink, TheDelayOnANarrowLinkDoesNotCreepUp) {
+  Commit(100, absl::Milliseconds(1));
+  EXPECT_LT(Run(10'000, 3e6, absl::Milliseconds(1)), absl::Milliseconds(75));
+}
+
+TEST_F(SaturatedLink, OneDelayedCommitShrinksTheWindowOfALinkThatBecomesNarrow) {
+  Run(100, 100e6, absl::Milliseconds(1));
+  EXPECT_LT(Run(2, 3e6, absl::Milliseconds(1)), absl::Milliseconds(75));
+}
+
+TEST_F(SaturatedLink, ASlowFirstCommitIsNotTakenForTheRoundTrip) {
+  Commit(16 << 20, absl::Seconds(5));
+  EXPECT_EQ(window_.bytes(), FillWindow::kBytesMin);
+  Commit(400'000, absl::Seconds(1));
+  Commit(100, absl::Milliseconds(1));
+  EXPECT_EQ(window_.bytes(), FillWindow::kBytesMin + 100);
+}
+
+}  // namespace
+}  // namespace vigil::replication
