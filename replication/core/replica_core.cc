@@ -257,6 +257,10 @@ void ReplicaCore::OnWelcome(const Welcome& welcome, const LogProgressed& progres
   if (!welcome.full && !welcome.rewind) return BeginStreaming(welcome, actions);
 
   phase_ = Phase::kResyncing;
+  // A quorum may need a voter, so a voter never backs off for long.
+  if (welcome.full && !welcome.resumed &&
+      welcome.configurations.newest().Find(state_.id) == nullptr)
+    upstream_.OnFullSync(now);
   // The next actions may take long, so send a heartbeat now. AckSender keeps repeating it.
   Acknowledge(progress, now, actions);
   if (!welcome.resumed) return BeginResync(welcome, progress.last, actions);

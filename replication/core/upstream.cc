@@ -7,10 +7,20 @@
 #include "absl/strings/str_cat.h"
 
 namespace vigil::replication {
+namespace {
+
+// The maximum is below the ten seconds without a stream after which a CacheNode starts over.
+constexpr absl::Duration kFullSyncBackOffMin = absl::Seconds(1);
+constexpr absl::Duration kFullSyncBackOffMax = absl::Seconds(8);
+// Full syncs that are this far apart do not back off.
+constexpr absl::Duration kFullSyncsUnrelatedAfter = absl::Minutes(1);
+
+}  // namespace
 
 void Upstream::SetMaster(const ReplicaOfRequest& master) {
   assert(link_ == 0);
   master_ = master;
+  full_sync_at_.reset();
   ResetTimeout();
   ResetBackOff();
 }
@@ -40,7 +50,16 @@ void Upstream::BackOff(MonoTime now) {
   }
   // Add jitter, so that the replicas do not all dial a returning master at the same time.
   redial_at_ = now + random_.Between(back_off_ / 2, back_off_);
+  if (full_sync_at_) redial_at_ = std::max(redial_at_, *full_sync_at_ + full_sync_back_off_);
   back_off_ = std::min(back_off_ * 2, options_.redial_max);
+}
+
+void Upstream::OnFullSync(MonoTime now) {
+  const bool repeats = full_sync_at_ && now - *full_sync_at_ < kFullSyncsUnrelatedAfter;
+  full_sync_at_ = now;
+  full_sync_back_off_ =
+      repeats ? std::clamp(2 * full_sync_back_off_, kFullSyncBackOffMin, kFullSyncBackOffMax)
+              : absl::ZeroDuration();
 }
 
 bool Upstream::IsSilent(bool welcomed, MonoTime now) const {

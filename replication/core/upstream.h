@@ -10,6 +10,7 @@
 #define VIGIL_REPLICATION_CORE_UPSTREAM_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -40,6 +41,10 @@ class Upstream {
 
   // Schedules the next connection attempt after the link has failed.
   void BackOff(MonoTime now);
+
+  // Call this when a node without a vote begins a full sync. If its link is too slow for the log,
+  // each full sync is soon followed by the next. The node then dials less and less often.
+  void OnFullSync(MonoTime now);
 
   bool RedialIsDue(MonoTime now) const { return now >= redial_at_; }
   // Call this when streaming begins or a resync completes.
@@ -86,6 +91,9 @@ class Upstream {
   absl::Duration timeout_ = options_.link_timeout;
   MonoTime redial_at_;
   absl::Duration back_off_ = options_.redial_min;
+  // When the last full sync from this master began.
+  std::optional<MonoTime> full_sync_at_;
+  absl::Duration full_sync_back_off_;  // No redial comes sooner after `full_sync_at_`.
   bool chained_ = false;
   MonoTime chain_at_;  // The earliest time to try the relay again.
   absl::Duration chain_back_off_ = kChainBackOffMin;

@@ -730,6 +730,24 @@ TEST_F(ReplicaTest, TheBackOffDoublesWhileNoFullSyncIsFinished) {
   EXPECT_NE(Find<Dial>(Tick(now + 20)), nullptr);
 }
 
+// Regression test: a replica whose link was too slow for the log took one full sync after another.
+TEST_F(ReplicaTest, TheFullSyncsOfANodeWithoutAVoteBackOff) {
+  state.id = IdOf("z");
+  int64_t now = 1;
+  const auto expect_pause = [&](int64_t pause) {
+    Receive(Full(), now);
+    core.OnLinkClosed("the log is gone", At(now), Cleared());
+    if (pause >= 1000) {
+      EXPECT_EQ(Find<Dial>(Tick(now + pause - 1)), nullptr) << pause;
+    }
+    now += pause;
+    EXPECT_NE(Find<Dial>(Tick(now)), nullptr) << pause;
+  };
+  for (const int64_t pause : {20, 1000, 2000, 4000, 8000, 8000}) expect_pause(pause);
+  now += 60'000;
+  expect_pause(500);
+}
+
 TEST_F(ReplicaTest, AnswersAHeartbeatSoThatNoTickHasTo) {
   Receive(Continue(), 0);
   EXPECT_NE(Find<SendAck>(Receive(Records{.epoch = E(3)}, 99)), nullptr);
