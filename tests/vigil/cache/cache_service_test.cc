@@ -335,6 +335,32 @@ TEST_F(CacheInVirtualTime, ABatchLeavesEarlyIfItIsFullOrEndsAClaim) {
   EXPECT_EQ(node_.messages.size(), 1u);
 }
 
+TEST_F(CacheInVirtualTime, RefusedFillsAreServedAndBackOffInSmallBatches) {
+  const std::string large(40'000, 'v');
+  node_.is_connected = false;
+  for (size_t i = 0; i < 20; ++i) {
+    BeginGet(absl::StrCat(i));
+    EndLoad(i, large);
+  }
+  node_.is_connected = true;
+  service_->FlushFills();
+  const auto end_batch = [&](bool is_stored, int pause_ms) {
+    ASSERT_EQ(node_.messages.size(), 1u) << pause_ms;
+    auto batch = std::move(node_.messages.front());
+    node_.messages.pop_front();
+    batch.done(is_stored ? absl::StatusOr<Outcome>(node_.Execute(*batch.command))
+                         : absl::UnavailableError("the group is behind"));
+    node_.Pass(absl::Milliseconds(pause_ms - 1));
+    EXPECT_TRUE(node_.messages.empty()) << pause_ms;
+    node_.Pass(absl::Milliseconds(1));
+  };
+  for (const int pause_ms : {20, 40, 80, 160, 320, 640, 1280, 2000, 2000})
+    end_batch(false, pause_ms);
+  EXPECT_EQ(Get("19"), large);
+  for (const int pause_ms : {1000, 500, 250}) end_batch(true, pause_ms);
+  EXPECT_EQ(status().pending_fills, 17u);
+}
+
 TEST_F(CacheInVirtualTime, AValueThatIsTooLargeCountsAsDroppedOnce) {
   options_.once_per_group = true;
   node_.allowed.max_value_bytes = 100;

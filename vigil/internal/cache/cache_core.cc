@@ -22,9 +22,12 @@ constexpr size_t kBackoffsMax = 16384;
 // A failover can outdate millions of fills. Removing them in one sweep would stall all misses.
 constexpr int kSweptFillsMax = 16384;
 constexpr size_t kEncodedFillOverheadBytes = 32;
-// The delay before a failed batch of fills is resent. A fill is the write that stores a loaded
-// value.
-constexpr absl::Duration kFillPause = absl::Milliseconds(100);
+// The range of the pause between two batches of fills, while the sender backs off. A fill is the
+// write that stores a loaded value.
+constexpr absl::Duration kFillPauseMin = absl::Milliseconds(20);
+constexpr absl::Duration kFillPauseMax = absl::Seconds(2);
+// The size of a batch meanwhile. Even a batch that the master refuses takes bandwidth.
+constexpr size_t kBackedOffBatchBytesMax = 64 << 10;
 
 uint64_t HashOfCacheKey(std::string_view key) { return engine::MarkId::Of(key).hash; }
 
@@ -291,6 +294,7 @@ std::vector<Fill> CacheCore::TakeFills(size_t bytes_max, absl::Duration period,
   using Visit = PendingFills::Visit;
   std::vector<Fill> batch;
   if (mono < FillsDueAt()) return batch;
+  if (fill_pause_ > absl::ZeroDuration()) bytes_max = std::min(bytes_max, kBackedOffBatchBytesMax);
   size_t bytes = 0;
   bool has_more = false;
   pending_.VisitUnsent([&](const Fill& fill) {
@@ -317,8 +321,16 @@ std::vector<Fill> CacheCore::TakeFills(size_t bytes_max, absl::Duration period,
 
 void CacheCore::OnFillsAnswered(absl::Span<const FillResult> results, uint64_t record,
                                 bool is_in_doubt, MonoTime mono) {
-  if (results.size() < pending_.in_flight()) fills_paused_until_ = mono + kFillPause;
+  PauseFills(/*has_failed=*/results.size() < pending_.in_flight(), mono);
   pending_.EndBatch(results, record, is_in_doubt);
+}
+
+// The pause also follows a success, so that the senders together stay below the group's capacity.
+void CacheCore::PauseFills(bool has_failed, MonoTime mono) {
+  fill_pause_ =
+      has_failed ? std::clamp(2 * fill_pause_, kFillPauseMin, kFillPauseMax) : fill_pause_ / 2;
+  if (fill_pause_ < kFillPauseMin) fill_pause_ = absl::ZeroDuration();
+  fills_paused_until_ = mono + fill_pause_;
 }
 
 // Drops the in-memory fills that the master has answered, once this node's log has reached the

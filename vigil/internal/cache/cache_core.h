@@ -205,6 +205,7 @@ class CacheCore {
   Backoff& BackoffOf(const Load& load);
   void AddFill(const Load& load, SharedEntry entry, const CacheLimits& limits, WallTime now,
                MonoTime mono);
+  void PauseFills(bool has_failed, MonoTime mono);
 
   uint64_t sequence_ = 1;     // A counter that orders loads, invalidations and changes.
   uint64_t replaced_at_ = 0;  // The value of `sequence_` at the last OnDataReplaced().
@@ -222,6 +223,7 @@ class CacheCore {
   // makes the read start again if that change came after Prepare().
   std::array<uint64_t, 1024> changed_at_ = {};
   MonoTime fills_paused_until_;
+  absl::Duration fill_pause_;  // Doubles after each failed batch, and halves after each other.
   struct {
     MonoTime due_at;
     size_t bytes = 0;  // The size of the fills that were added since the last batch.
