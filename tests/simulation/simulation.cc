@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "tests/simulation/cache_nodes/fill_load.h"
 #include "tests/simulation/cache_nodes/orchestrator.h"
 #include "tests/simulation/world/healing.h"
 #include "tests/simulation/world/scripts.h"
@@ -60,8 +61,10 @@ Simulation::~Simulation() {
 }
 
 Outcome Simulation::Run() {
-  if (world_.profile.script == Script::kCacheNodes) {
-    return {.violation = Orchestrator(world_, calls_, forward_calls_).Run(),
+  if (world_.profile.has_cache_nodes()) {
+    return {.violation = world_.profile.script == Script::kCacheNodes
+                             ? Orchestrator(world_, calls_, forward_calls_).Run()
+                             : FillLoad(world_, calls_, forward_calls_).Run(),
             .promotions = world_.checks.promotions,
             .full_syncs = world_.full_syncs,
             .faults = world_.faults,

@@ -351,6 +351,14 @@ TEST(Simulation, CacheNodesNeedNoOperator) {
     EXPECT_GT(counts[kind], 0u) << kind;
 }
 
+TEST(Simulation, FillsOnNarrowLinksMakeNoWriteFail) {
+  RunSeeds(2, {"narrow_links"}, [](const Outcome&) {});
+}
+
+TEST(Simulation, ASlowReplicaHoldsBackNoFillAndReturnsToSync) {
+  RunSeeds(2, {"slow_replica"}, [](const Outcome&) {});
+}
+
 TEST(Simulation, TheSameSeedGivesTheSameTrace) {
   for (const uint64_t seed : {3, 5, 17, 42}) {
     Simulation::Options options;

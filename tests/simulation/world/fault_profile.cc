@@ -177,6 +177,14 @@ std::optional<FaultProfile> Scripted(std::string_view name, const FaultProfile& 
                         .delay_max = drawn.delay_max,
                         .caches = true};
   }
+  if (name == "narrow_links" || name == "slow_replica") {
+    const bool is_narrow = name == "narrow_links";
+    FaultProfile profile = *Scripted("cache_nodes", {});
+    profile.script = is_narrow ? Script::kNarrowLinks : Script::kSlowReplica;
+    profile.log_memory_bytes = is_narrow ? 4 << 20 : 768 << 10;
+    if (is_narrow) profile.message_bytes = 256 << 10;
+    return profile;
+  }
   if (name == "external_replica") return FaultProfile{.script = Script::kExternalReplica};
   if (name == "rolling_upgrade") {
     return FaultProfile{.script = Script::kRollingUpgrade, .readers = 1};

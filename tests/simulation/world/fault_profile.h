@@ -45,7 +45,9 @@ enum class Script {
   kCachesOverFailovers,
   kCachesBesideAFault,
   kDamage,
-  kCacheNodes  // see cache_nodes/orchestrator.h
+  kCacheNodes,   // see cache_nodes/orchestrator.h
+  kNarrowLinks,  // see cache_nodes/fill_load.h
+  kSlowReplica   // likewise
 };
 
 struct FaultProfile {
@@ -149,6 +151,10 @@ struct FaultProfile {
   bool minority_stays_down = false;
   bool majority_is_lost = false;
 
+  bool has_cache_nodes() const {
+    return script == Script::kCacheNodes || script == Script::kNarrowLinks ||
+           script == Script::kSlowReplica;
+  }
   bool takeovers() const { return unclean_elections && autopilot && witnesses > 0; }
   // The members that the group begins with.
   int founders() const { return one_founder ? 1 : members - joiners; }
@@ -160,7 +166,7 @@ struct FaultProfile {
   //   steps of them, and broken streams)
   // or a script, which ends all other faults:
   //   missed_changes, missed_epochs, lonely_change, long_copy, master_lost_in_syncs,
-  //   last_replica, gray_master, failed_promotion, cache_nodes
+  //   last_replica, gray_master, failed_promotion, cache_nodes, narrow_links, slow_replica
   // False: there is no such kind.
   bool Force(std::string_view kind);
   // Draws, and forces each of `kinds`. REQUIRES: all kinds exist.

@@ -36,7 +36,10 @@ void ForwardCalls::Call(int from, int to, const ForwardBatch& batch, Answered an
   if (!batch.repeat) newest_[ends] = connection;
   if (half_open_.contains(ends)) half_open_[ends].connections.push_back(connection);
   if (Reset(ends)) return;
-  absl::Duration delay = world_.network.Delay();
+  size_t bytes = 0;
+  for (const ForwardRequest& request : batch.requests) bytes += BytesOf(*request.command);
+  absl::Duration delay =
+      world_.network.Delay() + world_.network.Transmit(from, to, bytes, world_.scheduler.now());
   if (world_.profile.broken_streams && world_.Bad(kBreaks)) {
     world_.Fault("broken_call", "*");
     Break(connection);

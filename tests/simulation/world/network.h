@@ -13,6 +13,7 @@
 
 #include "absl/time/time.h"
 #include "engine/base/random.h"
+#include "engine/concurrency/clock.h"
 #include "tests/simulation/world/fault_profile.h"
 
 namespace vigil::simulation {
@@ -79,10 +80,31 @@ class Network {
     const absl::Duration most = calm_ ? absl::Milliseconds(1) : profile_.delay_max;
     return random_.Between(absl::Microseconds(50), most);
   }
+  // Limits what `machine` sends, and what it receives. 0 removes the limit.
+  void LimitBandwidth(int machine, uint64_t bytes_per_second) {
+    sending_[machine] = receiving_[machine] = {bytes_per_second};
+  }
+  // Queues a message on the links of both machines. Returns the time until it has passed both.
+  absl::Duration Transmit(int from, int to, size_t bytes, MonoTime now) {
+    return std::max(sending_[from].Queue(bytes, now), receiving_[to].Queue(bytes, now));
+  }
   bool Loses() { return Happens("lost_message", profile_.loss); }
   bool Duplicates() { return Happens("duplicate_message", profile_.duplicates); }
 
  private:
+  // One direction of a machine's link.
+  struct Wire {
+    absl::Duration Queue(size_t bytes, MonoTime now) {
+      if (bytes_per_second == 0) return absl::ZeroDuration();
+      busy_until =
+          std::max(busy_until, now) + absl::Nanoseconds(bytes * 1'000'000'000 / bytes_per_second);
+      return busy_until - now;
+    }
+
+    uint64_t bytes_per_second = 0;
+    MonoTime busy_until = {};
+  };
+
   bool Happens(const char* kind, uint64_t percent) {
     const bool happens = !calm_ && random_.Uniform(100) < percent;
     if (happens) ++faults_[kind];
@@ -99,6 +121,7 @@ class Network {
   std::set<std::pair<int, int>> rejects_;
   std::set<int> black_holes_;
   std::set<int> unplugged_;
+  std::map<int, Wire> sending_, receiving_;
 };
 
 }  // namespace vigil::simulation

@@ -20,6 +20,8 @@ void Scripts::Play() {
   switch (world_.profile.script) {
     case Script::kNone:
     case Script::kCacheNodes:
+    case Script::kNarrowLinks:
+    case Script::kSlowReplica:
       return;
     case Script::kMissedChanges:
       return MissChanges(*master);

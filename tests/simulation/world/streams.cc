@@ -99,6 +99,10 @@ void Streams::Pump(Stream& stream, int to, absl::Duration after) {
   const std::deque<Message>& arriving = stream.sides[to].arriving;
   if (!arriving.empty() && std::holds_alternative<replication::Entries>(arriving.front()))
     after += sync_gap_;
+  if (!arriving.empty()) {
+    after += network_.Transmit(stream.sides[1 - to].machine, stream.sides[to].machine,
+                               RecordBytes(arriving.front()), scheduler_.now());
+  }
   scheduler_.After(after + gap_, [this, id = stream.id, to] { Arrive(id, to); });
 }
 
