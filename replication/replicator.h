@@ -137,6 +137,8 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   // the replicas meanwhile, or the batch takes longer than kPaceMax.
   void BeginBatch() { links_.BeginBatch(); }
   void EndBatch() { links_.EndBatch(); }
+  // See HeldFills::Add(). Call this before EndBatch().
+  void HoldFills(uint64_t after, uint64_t last) { marks_.fills.Add(after, last, clock_.Mono()); }
   // True if this node streams its log to any other node.
   bool has_followers() const { return links_.feeds(); }
   // Sends the current log to the replica with this nonce(), which is waiting for it. Returns true

@@ -21,6 +21,8 @@ constexpr size_t kSurplusEvictionsMax = 1000;
 constexpr size_t kFewKeys = 32;
 constexpr size_t kCandidates = 64;
 
+constinit thread_local uint64_t evictions_of_this_thread = 0;
+
 }  // namespace
 
 ExemptKeys::ExemptKeys(absl::Span<const KeyName> names, const DataSet& data) {
@@ -229,8 +231,11 @@ bool MemoryLimit::EvictOne(size_t shard_id, const ExemptKeys& exempt) {
   if (head) recorded = lazy_free_.DeleteHead(*head, Cause::kEvicted);
   if (!recorded) return freed;
   ++evicted_;
+  ++evictions_of_this_thread;
   log_.Announce();
   return freed;
 }
+
+uint64_t MemoryLimit::EvictionsOfThisThread() { return evictions_of_this_thread; }
 
 }  // namespace vigil::engine

@@ -100,6 +100,8 @@ class MemoryLimit {
   void CountRefusal() { ++refused_; }
   // Frees some memory of one shard. Returns false if there was nothing to evict.
   bool EvictOne(size_t shard_id, const ExemptKeys& exempt);
+  // Returns how many evictions the calling thread has appended to the log of any engine.
+  static uint64_t EvictionsOfThisThread();
 
   // Changes the limit and the policy. Only one thread may call it at a time.
   void Set(size_t max_memory, Eviction policy);

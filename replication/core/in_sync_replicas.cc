@@ -62,6 +62,10 @@ bool InSyncReplicas::IsInSync(NodeId id) const {
   return found != included_.end() && found->second.applied >= found->second.after;
 }
 
+bool InSyncReplicas::MeasuresLag() const {
+  return std::ranges::any_of(lagging_, [](const auto& each) { return each.second.linked; });
+}
+
 void InSyncReplicas::Release() {
   if (waits_.empty()) return;
   uint64_t index = waits_.back().index;

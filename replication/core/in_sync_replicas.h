@@ -46,6 +46,9 @@ class InSyncReplicas {
   // Returns the index up to which writes need not wait any longer.
   uint64_t released() const { return released_; }
   bool IsInSync(NodeId id) const;
+  // Returns true if a connected replica must show that it keeps up with the end of the log. The
+  // master must then hold no record, because that time would count as the replica's lag.
+  bool MeasuresLag() const;
 
  private:
   // An index of the log, and the time since which replicas are expected to apply it.

@@ -5,12 +5,17 @@
 #include <string>
 #include <variant>
 
+#include "replication/protocol/fill_window.h"
+
 namespace vigil::replication {
 namespace {
 
 // The maximum number of log messages between two chunks of the snapshot, so that both make
 // progress. With only one, writers could outpace the stream, and the unsent log would keep growing.
 constexpr int kLogMessagesMax = 16;
+// Held fills are sent once so many bytes have gathered. They count as uncommitted, so they must not
+// exceed the smallest FillWindow.
+constexpr uint64_t kHeldBytesMax = FillWindow::kBytesMin;
 
 }  // namespace
 
@@ -23,7 +28,7 @@ FeedSource::Progress FeedSource::SendNext(const Wanted& wanted, Send send) {
     case Phase::kRewind:
       return !wanted.heartbeat || send(Heartbeat(wanted.read)) ? kCaughtUp : kEnded;
     case Phase::kLog:
-      return SendLog(wanted, send);
+      return HoldsFills(wanted) ? kCaughtUp : SendLog(wanted, send);
     case Phase::kRefused:
       break;
   }
@@ -95,6 +100,7 @@ FeedSource::Progress FeedSource::SendLog(const Wanted& wanted, Send send) {
 }
 
 FeedSource::Progress FeedSource::SendRecent(const Wanted& wanted, Send send) {
+  if (HoldsFills(wanted)) return kCaughtUp;
   const uint64_t last = engine_.last_index();
   auto slice = engine_.ReadRecentLog(next_, message_bytes_);
   return slice ? SendSlice(*std::move(slice), last, wanted, send) : kBehind;
@@ -118,8 +124,17 @@ FeedSource::Progress FeedSource::SendSlice(engine::LogSlice slice, uint64_t last
     records.records = std::move(slice.records);
     next_ = records.last + 1;
   }
+  sent_bytes_ = next_ > last ? std::optional(engine_.appended_bytes()) : std::nullopt;
   if (!send(std::move(records))) return kEnded;
   return next_ > last ? kCaughtUp : kBehind;
+}
+
+// Returns true if the replica lacks only a few held fills, and knows that the rest is committed.
+bool FeedSource::HoldsFills(const Wanted& wanted) const {
+  if (!wanted.may_hold || wanted.heartbeat || !sent_bytes_) return false;
+  const std::optional<uint64_t> due = marks_.fills.DueIn(engine_.last_index());
+  return due && next_ > *due && reported_.commit >= *due &&
+         engine_.appended_bytes() - *sent_bytes_ < kHeldBytesMax;
 }
 
 // Returns a message with the current watermarks and no records.

@@ -18,12 +18,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "absl/functional/function_ref.h"
 #include "engine/engine.h"
 #include "replication/protocol/action.h"
 #include "replication/protocol/message.h"
+#include "replication/stream/held_fills.h"
 
 namespace vigil::replication {
 
@@ -35,6 +37,7 @@ struct FeedMarks {
   std::atomic<uint64_t> round{0};  // The latest ReadIndex round, which replicas must echo.
   // On a relaying replica, the last known end of its master's log. Otherwise 0.
   std::atomic<uint64_t> master_last{0};
+  HeldFills fills{};  // This is not sent. It decides which records are worth a message.
 };
 
 // The read index for one replica: its reads numbered up to `read` must see the log up to `index`.
@@ -48,12 +51,13 @@ class FeedSource {
   // Returns false if the stream has ended.
   using Send = absl::FunctionRef<bool(Message)>;
   // Selects what triggers a message. New records, a new sync request and a new read index always
-  // do.
+  // do, unless `may_hold` is true.
   struct Wanted {
     ReadMark read;
     bool commit = false;     // Send a message if the commit index has advanced.
     bool heartbeat = false;  // Send a message even if nothing is new.
     bool round = true;       // Send a message for a new ReadIndex round. False for non-voters.
+    bool may_hold = false;   // Nobody is waiting, so HeldFills may wait for a later message.
   };
   enum Progress {
     kCaughtUp,  // Everything that was due before the call has been sent.
@@ -84,6 +88,7 @@ class FeedSource {
   Progress SendLog(const Wanted& wanted, Send send);
   // `last` is where the log ended before `slice` was read.
   Progress SendSlice(engine::LogSlice slice, uint64_t last, const Wanted& wanted, Send send);
+  bool HoldsFills(const Wanted& wanted) const;
   Records Heartbeat(const ReadMark& read) const;
   uint64_t held() const;
 
@@ -96,6 +101,8 @@ class FeedSource {
   Epoch epoch_;
   uint64_t next_ = 0;  // The index of the next record to send.
   Records reported_;   // The watermarks that were last sent with the log.
+  // Engine::appended_bytes() at the last message, if that message reached the end of the log.
+  std::optional<uint64_t> sent_bytes_;
 };
 
 }  // namespace vigil::replication

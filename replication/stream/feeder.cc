@@ -169,6 +169,7 @@ MonoTime Feeder::CatchUp() try {
       // Always send a new commit index. Normally only Pace() asks for that, by setting `paced_`.
       // But SendIfDue() may have cleared that flag, and then left the sending to this thread.
       wanted.commit = true;
+      wanted.may_hold = false;  // Likewise, SendIfDue() may have cleared `awaited_`.
       wanted.heartbeat |= window_.step_is_complete();
       progress = source_.SendNext(wanted, send);
     }
@@ -186,13 +187,14 @@ MonoTime Feeder::CatchUp() try {
 FeedSource::Wanted Feeder::TakeWanted() {
   // If a caller is waiting, also write the local log now. Most callers wait for a quorum, which
   // includes this node.
-  if (awaited_.exchange(false) && engine_.persisted_index() < engine_.last_index())
-    engine_.PersistNow();
+  const bool awaited = awaited_.exchange(false);
+  if (awaited && engine_.persisted_index() < engine_.last_index()) engine_.PersistNow();
   const bool asks_for_ack = unasked_since_.load() != MonoTime::InfiniteFuture();
   return {.read = read_mark(),
           .commit = paced_.exchange(false),
           .heartbeat = beats_.exchange(false) || asks_for_ack,
-          .round = votes_};
+          .round = votes_,
+          .may_hold = !awaited};
 }
 
 ReadMark Feeder::read_mark() {

@@ -551,6 +551,61 @@ TEST_F(NonVoters, ANonVoterThatAwaitedAnAnswerGetsTheCommitInTheNextPacedMessage
   EXPECT_EQ(reader_->commit(), marks_.commit);
 }
 
+// The same master, which has just sent the first fill after a quiet time, and its commit.
+class SteadyFills : public NonVoters {
+ protected:
+  SteadyFills() {
+    first_ = marks_.commit = Fill();
+    Pass(kPaceMax);
+  }
+  uint64_t Fill(size_t bytes = 1) {
+    const uint64_t last =
+        *engine::SetKey(*engine_, "k", std::string(bytes, 'v'), {}, MonoTime::InfiniteFuture());
+    marks_.fills.Add(last - 1, last, clock_.Mono());
+    return last;
+  }
+  void ExpectSent(uint64_t last) {
+    Pass(kPaceMax);
+    EXPECT_EQ(member_->last(), last);
+    EXPECT_EQ(reader_->last(), last);
+  }
+
+  uint64_t first_ = 0;
+};
+
+TEST_F(SteadyFills, TheFirstIsSentAtOnceAndLaterOnesWithAHeartbeat) {
+  const uint64_t last = Fill();
+  ExpectSent(first_);
+  Pass(kReaderHeartbeats * kHeartbeat);
+  ExpectSent(last);
+}
+
+TEST_F(SteadyFills, AnOrdinaryWriteAndItsCommitKeepTheirPaceAmongFills) {
+  Fill();
+  const uint64_t write = Set();
+  ExpectSent(Fill());
+  marks_.commit = write;
+  Pass(kPaceMax);
+  EXPECT_EQ(reader_->commit(), write);
+  Fill();
+  ExpectSent(write + 1);
+}
+
+TEST_F(SteadyFills, AreSentIfACallerWaitsOrEnoughBytesHaveGathered) {
+  const uint64_t awaited = Fill();
+  links_.SendLogNow();
+  ExpectSent(awaited);
+  Fill(60'000);
+  ExpectSent(awaited);
+  ExpectSent(Fill(80'000));
+}
+
+TEST_F(SteadyFills, AreNotHeldWhileTheMasterMeasuresLag) {
+  const uint64_t last = Fill();
+  marks_.fills.set_allowed(false);
+  ExpectSent(last);
+}
+
 TEST(LinkTable, AStreamThatBringsNoHelloIsClosed) {
   ManualClock clock;
   const auto engine = *engine::Engine::Open({.background = false}, nullptr, clock, nullptr);

@@ -156,7 +156,7 @@ void Member::Tick() {
 
 void Member::OnLogMoved() {
   Wake();
-  links_.SendLogNow();
+  links_.Pace();
   host_.OnProgress();
 }
 

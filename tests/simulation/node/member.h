@@ -83,6 +83,9 @@ class Member final : public replication::MemberPort,
   replication::EndedEpoch ended_epoch() const { return publisher_.snapshot().ended_epoch(); }
   void AskDurable(uint64_t index);
   void AskInSync(uint64_t index);
+  void HoldFills(uint64_t after, uint64_t last) {
+    links_.marks().fills.Add(after, last, clock_.Mono());
+  }
   bool SendLogTo(uint64_t nonce, std::string attachment, bool acknowledge) {
     return links_.SendLogTo(nonce, std::move(attachment), acknowledge);
   }

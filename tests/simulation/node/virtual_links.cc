@@ -1,5 +1,6 @@
 #include "tests/simulation/node/virtual_links.h"
 
+#include <algorithm>
 #include <deque>
 #include <functional>
 #include <optional>
@@ -28,7 +29,8 @@ class VirtualLinks::Feeder {
     const auto keep = std::bind_front(&Feeder::Keep, this);
     const FeedSource::Wanted wanted{
         .read = read,
-        .heartbeat = std::exchange(asks_for_ack, false) || now >= sent_at_ + heartbeat_};
+        .heartbeat = std::exchange(asks_for_ack, false) || now >= sent_at_ + heartbeat_,
+        .may_hold = !std::exchange(awaited, false)};
     for (auto progress = FeedSource::kBehind;
          unsent_.empty() && !ended && progress == FeedSource::kBehind;) {
       progress = source_.SendNext(wanted, keep);
@@ -58,6 +60,7 @@ class VirtualLinks::Feeder {
   const uint64_t nonce;
   replication::ReadMark read;
   bool asks_for_ack = false;
+  bool awaited = false;
   bool ended = false;  // it will never make another message
   // A call of Pump() is planned, soon or for the next heartbeat.
   bool woken = false;
@@ -107,11 +110,25 @@ void VirtualLinks::Execute(replication::FeedKeys action) {
 }
 
 void VirtualLinks::Execute(replication::SendReadIndex action) {
-  if (Feeder* const feeder = Find(action.link)) feeder->read = {action.read, action.index};
+  if (Feeder* const feeder = Find(action.link)) {
+    feeder->read = {action.read, action.index};
+    feeder->awaited = true;
+  }
   Wake(action.link);
 }
 
 void VirtualLinks::SendLogNow() {
+  for (const auto& [link, feeder] : feeders_) feeder->awaited = true;
+  Pace();
+}
+
+void VirtualLinks::SendToVotersNow() {
+  for (const auto& [link, feeder] : feeders_)
+    feeder->awaited |= std::ranges::count(non_voters_, link) == 0;
+  Pace();
+}
+
+void VirtualLinks::Pace() {
   for (const auto& [link, feeder] : feeders_) Wake(link);
 }
 

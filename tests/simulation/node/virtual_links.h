@@ -42,12 +42,13 @@ class VirtualLinks final : public replication::Links {
   void Execute(replication::FeedKeys action) override;
   void Execute(replication::SendReadIndex action) override;
   void SendLogNow() override;
-  // All send at once.
-  void SendToVotersNow() override { SendLogNow(); }
-  void SetNonVoters(const std::vector<LinkId>&) override {}
+  void SendToVotersNow() override;
+  void SetNonVoters(const std::vector<LinkId>& links) override { non_voters_ = links; }
   void SetQuick(const std::vector<LinkId>&) override {}
   void Close(LinkId link) override;
 
+  // Sends the new records at once, unless they are held.
+  void Pace();
   // As Replicator::SendLogTo.
   bool SendLogTo(uint64_t nonce, std::string attachment, bool acknowledge);
   // Lets the feed of `link` send soon, while its stream has room.
@@ -62,6 +63,7 @@ class VirtualLinks final : public replication::Links {
   const Surroundings in_;
   const replication::Options options_;
   replication::FeedMarks marks_;
+  std::vector<LinkId> non_voters_;
   std::map<LinkId, std::unique_ptr<Feeder>> feeders_;
 };
 

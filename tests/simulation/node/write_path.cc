@@ -51,7 +51,8 @@ WritePath::WritePath(Host& host, engine::Engine& engine, Member& member, DiskWor
       writer_(engine, *this, clock,
               {.sync_all = faults.fsync == Fsync::kAlways,
                .bounds = faults.write_bounds ? kLowBounds : WriteBounds{},
-               .refuses_when_isolated = faults.refuse_writes_when_isolated}),
+               .refuses_when_isolated = faults.refuse_writes_when_isolated,
+               .caches_only = faults.has_cache_nodes()}),
       append_procedure_(*writer_.procedures().Register(kAppendProcedure, AppendInProcedure)),
       book_procedure_(*writer_.procedures().Register(kBookProcedure, BookInProcedure)) {}
 

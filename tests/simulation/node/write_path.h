@@ -82,6 +82,7 @@ class WritePath final : private ReplicationPort {
   void AskHeld(uint64_t) override {}  // Member reports every acknowledgement
   void AskDurable(uint64_t index) override { member_.AskDurable(index); }
   void AskInSync(uint64_t index) override { member_.AskInSync(index); }
+  void HoldFills(uint64_t after, uint64_t last) override { member_.HoldFills(after, last); }
   void AwaitCommits(MonoTime, absl::FunctionRef<bool()> done) override { done(); }
 
   Host& host_;

@@ -37,6 +37,7 @@ class ReplicatorPort final : public ReplicationPort {
   void AskQuorum() override { replicator_.AskQuorum(); }
   void BeginBatch() override { replicator_.BeginBatch(); }
   void EndBatch() override { replicator_.EndBatch(); }
+  void HoldFills(uint64_t after, uint64_t last) override { replicator_.HoldFills(after, last); }
 
   void AwaitCommits(MonoTime deadline, absl::FunctionRef<bool()> done) override {
     for (;;) {

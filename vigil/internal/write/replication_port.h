@@ -41,6 +41,8 @@ class ReplicationPort {
   // Hints that the records between the two calls should be replicated in one message.
   virtual void BeginBatch() {}
   virtual void EndBatch() {}
+  // Hints that nobody waits for the records after the index `after`, up to `last`.
+  virtual void HoldFills(uint64_t /*after*/, uint64_t /*last*/) {}
 
   // Calls `done` now and whenever the commit point has moved, until `done` returns true or the
   // deadline passes. Used only for writes with OnFull::kWait.

@@ -74,6 +74,7 @@ class WriteAdmission {
 
   // Replaces WriterOptions::bounds.
   void SetBounds(const WriteBounds& bounds) { bounds_.Store(bounds); }
+  bool caches_only() const { return options_.caches_only; }
   bool has_bounds() const { return bounds_.any(); }
 
   // Refuses writes for the given reason, or resumes them if `reason` is empty. See

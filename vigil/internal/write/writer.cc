@@ -8,6 +8,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "engine/command/duration_check.h"
+#include "engine/transaction/memory_limit.h"
 #include "engine/transaction/transaction.h"
 #include "vigil/internal/write/log_position.h"
 #include "vigil/internal/write/transaction_impl.h"
@@ -222,14 +223,25 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack, absl::Duration t
     uint64_t last = 0;
     port_.BeginBatch();
     const absl::Cleanup end_batch = [this] { port_.EndBatch(); };
+    const uint64_t before = engine_.last_index();
+    const uint64_t evictions_before = engine::MemoryLimit::EvictionsOfThisThread();
+    uint64_t stored = 0;
+    bool is_awaited = false;  // Other processes may wait for the value of a claimed load.
     for (internal::TupleReader fills(command.value); !fills.done();) {
       const auto fill = fills.Read<EncodedFill>();
       const absl::StatusOr<FillResult> result =
           is_of_this_epoch ? FillOne(fill, admitted, last) : FillResult::kRefused;
       if (!result.ok()) break;
       results.Item(*result);
+      stored += *result == FillResult::kStored;
+      is_awaited |= fill.ends_claim;
     }
     results.End();
+    // Hold the records, unless another write came in between. Only a CacheNode holds them. In other
+    // groups, linearizable reads and the max_unreplicated_ bounds wait for the commit of any record.
+    const uint64_t own = stored + engine::MemoryLimit::EvictionsOfThisThread() - evictions_before;
+    if (admission_.caches_only() && !is_awaited && own > 0 && engine_.last_index() == before + own)
+      port_.HoldFills(before, before + own);
     return absl::StatusOr<uint64_t>(last);
   });
 }
