@@ -309,7 +309,7 @@ TEST_F(CacheInVirtualTime, TheFirstFillLeavesAtOnceAndLaterFillsShareABatch) {
   Get("first");
   EXPECT_EQ(node_.messages.size(), 1u);
   node_.AnswerAll();
-  for (int i = 0; i < 49; ++i) {
+  for (int i = 0; i < 99; ++i) {
     Get(absl::StrCat(i));
     node_.Pass(absl::Milliseconds(1));
   }

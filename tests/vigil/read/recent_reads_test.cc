@@ -33,5 +33,14 @@ TEST(RecentReads, OneBoundedBatchAtATimeWithEachKeyOnce) {
   EXPECT_EQ(KeysOf(reads.Take(true)), RecentReads::kKeysMax);
 }
 
+TEST(RecentReads, ABatchMayWaitUntilItIsFull) {
+  RecentReads reads;
+  EXPECT_EQ(reads.Take(true, /*only_if_full=*/true), nullptr);
+  reads.Note({"k"});
+  EXPECT_EQ(reads.Take(true, /*only_if_full=*/true), nullptr);
+  for (int i = 0; i < 5000; ++i) reads.Note({std::to_string(i)});
+  EXPECT_EQ(KeysOf(reads.Take(true, /*only_if_full=*/true)), RecentReads::kKeysMax);
+}
+
 }  // namespace
 }  // namespace vigil

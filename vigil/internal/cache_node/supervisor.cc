@@ -93,7 +93,8 @@ bool Supervisor::Tick() {
   InnerNodeFacts facts;
   if (NodeParts* const parts = inner_.parts()) {
     backend_.set_free_memory(parts->engine->free_memory());
-    parts->ReportReads();
+    // A report costs several packets, and the eviction policy is content with one a second.
+    parts->ReportReads(/*only_if_full=*/++ticks_ % (absl::Seconds(1) / Formation::kTick) != 0);
     // A node whose address is gone counts as failed. The only voter would never notice otherwise.
     if (!names_->HasLost(parts->options.members.front().address)) facts = inner_.facts();
   }

@@ -48,6 +48,7 @@ class Supervisor {
   CacheNodeBackend& backend_;
   replication::Resolver resolver_;
   std::optional<PeerNames> names_;  // Set if there are peers. Used only by the thread.
+  int64_t ticks_ = 0;               // Used only by the thread.
 
   // The inner node's threads take this lock, so it is never held during a call of that node.
   mutable Mutex mu_;

@@ -635,10 +635,10 @@ void NodeParts::Tick() {
   commands->acks()->Retry();
 }
 
-void NodeParts::ReportReads() {
+void NodeParts::ReportReads(bool only_if_full) {
   const bool wanted =
       engine->evicts() && !replicator->write_terms().epoch && ReachesMaster(*replicator);
-  const auto touch = commands->recent_reads().Take(wanted);
+  const auto touch = commands->recent_reads().Take(wanted, only_if_full);
   if (touch == nullptr) return;
   const auto send = [this, touch] {
     commands->Send(*touch, [this](const auto&) { commands->recent_reads().OnAnswered(); });

@@ -160,7 +160,7 @@ class NodeParts {
   // Implements Detach() of server_node.h: leaves the group and becomes the master of a new group.
   absl::Status Detach(const Limit& limit);
   // Tells the master which keys were read. An `owner` must call this regularly, on one thread.
-  void ReportReads();
+  void ReportReads(bool only_if_full = false);
   // Returns the kFailedPrecondition error that names the current master.
   absl::Status NotMaster() const;
   // Returns how often this node has repaired its data, including a repair during Start().

@@ -17,11 +17,11 @@ void RecentReads::Add(const KeyName& key) {
   if (++count_ >= kKeysMax || keys_.size() >= kKeyBytesMax) open_ = false;
 }
 
-std::shared_ptr<const Command> RecentReads::Take(bool wanted) {
+std::shared_ptr<const Command> RecentReads::Take(bool wanted, bool only_if_full) {
   MutexLock lock(mu_);
   if (in_flight_) return nullptr;
-  open_ = wanted;
-  if (!wanted || keys_.empty()) return nullptr;
+  const bool is_full = !open_.exchange(wanted);
+  if (!wanted || keys_.empty() || (only_if_full && !is_full)) return nullptr;
   in_flight_ = true;
   count_ = 0;
   ++seed_;

@@ -36,7 +36,7 @@ class RecentReads {
 
   // Returns the kTouch command to send, or null if there is none. Call OnAnswered() when the
   // command has finished. `wanted` decides whether Note() records keys from now on.
-  std::shared_ptr<const Command> Take(bool wanted);
+  std::shared_ptr<const Command> Take(bool wanted, bool only_if_full = false);
   void OnAnswered() { in_flight_ = false; }
 
  private:
