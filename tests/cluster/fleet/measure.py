@@ -4,6 +4,8 @@
     measure.py WEB_SERVICE
 """
 
+import concurrent.futures
+import itertools
 import os
 import pathlib
 import re
@@ -17,6 +19,7 @@ from fleet import SANDBOX, Fleet
 
 SECONDS = 10
 INVALIDATIONS_PER_SECOND = 50
+LOADS_PER_SECOND = 200
 
 
 def cpu_seconds(replica):
@@ -55,6 +58,17 @@ def measure(fleet):
             f"{statistics.median(map(resident_mib, others)):.0f} MiB |")
 
 
+def measure_under_load(fleet):
+    """Like measure(), while the replicas load new values."""
+    with concurrent.futures.ThreadPoolExecutor() as beside:
+        row, began = beside.submit(measure, fleet), time.monotonic()
+        for i in itertools.takewhile(lambda _: not row.done(), itertools.count()):
+            time.sleep(max(0, began + i / LOADS_PER_SECOND - time.monotonic()))
+            fleet.replicas[i % len(fleet.replicas)].get(f"new{i}")
+        rate = i / (time.monotonic() - began)
+        return row.result().replace(" |", f", with {rate:.0f} loads a second |", 1)
+
+
 def main():
     if os.getpid() != 1:
         with tempfile.TemporaryDirectory() as directory:
@@ -65,6 +79,8 @@ def main():
         while len(fleet.replicas) < count:
             fleet.scale(min(count, len(fleet.replicas) + 5))
         rows.append(measure(fleet))
+        if count == 12:
+            rows.append(measure_under_load(fleet))
     print(f"| Replicas | Master's CPU, idle | At {INVALIDATIONS_PER_SECOND} invalidations a second | Invalidation, median "
           "| 99th percentile | Master's memory | A replica's memory |", "|---" * 7 + "|", *rows, sep="\n")
     return 0
