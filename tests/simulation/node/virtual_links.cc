@@ -25,11 +25,12 @@ class VirtualLinks::Feeder {
         source_(std::move(feed), options.message_bytes, engine, marks) {}
 
   // The next message, if one is due.
-  std::optional<Message> Take(MonoTime now) {
+  std::optional<Message> Take(MonoTime now, bool votes) {
+    const absl::Duration silence_max = (votes ? 1 : replication::kReaderHeartbeats) * heartbeat_;
     const auto keep = std::bind_front(&Feeder::Keep, this);
     const FeedSource::Wanted wanted{
         .read = read,
-        .heartbeat = std::exchange(asks_for_ack, false) || now >= sent_at_ + heartbeat_,
+        .heartbeat = std::exchange(asks_for_ack, false) || now >= sent_at_ + silence_max,
         .may_hold = !std::exchange(awaited, false)};
     for (auto progress = FeedSource::kBehind;
          unsent_.empty() && !ended && progress == FeedSource::kBehind;) {
@@ -123,8 +124,7 @@ void VirtualLinks::SendLogNow() {
 }
 
 void VirtualLinks::SendToVotersNow() {
-  for (const auto& [link, feeder] : feeders_)
-    feeder->awaited |= std::ranges::count(non_voters_, link) == 0;
+  for (const auto& [link, feeder] : feeders_) feeder->awaited |= Votes(link);
   Pace();
 }
 
@@ -155,6 +155,8 @@ void VirtualLinks::Close(LinkId link) {
   in_.streams.Close(in_.end, link, "closed by the peer");
 }
 
+bool VirtualLinks::Votes(LinkId link) const { return std::ranges::count(non_voters_, link) == 0; }
+
 VirtualLinks::Feeder* VirtualLinks::Find(LinkId link) {
   const auto it = feeders_.find(link);
   return it == feeders_.end() ? nullptr : it->second.get();
@@ -172,7 +174,7 @@ void VirtualLinks::Pump(LinkId link) {
   feeder->woken = false;
   in_.host.Observe();  // a message says what this node holds
   while (in_.streams.HasRoom(in_.end, link)) {
-    std::optional<Message> message = feeder->Take(in_.clock.Mono());
+    std::optional<Message> message = feeder->Take(in_.clock.Mono(), Votes(link));
     if (!message) break;
     in_.streams.Send(in_.end, link, *std::move(message));
   }

@@ -58,6 +58,7 @@ class VirtualLinks final : public replication::Links {
  private:
   class Feeder;
   Feeder* Find(LinkId link);
+  bool Votes(LinkId link) const;
   void Pump(LinkId link);
 
   const Surroundings in_;
