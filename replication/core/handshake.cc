@@ -61,7 +61,11 @@ std::string RefusalOf(const Hello& hello, const HandshakeFacts& facts) {
                         "), which are never dropped for others: to have it join this group, give "
                         "it an empty data_dir");
   }
-  if (facts.is_master && is_joining && facts.other_followers + 1 >= facts.nodes_max) {
+  // A node that has this group's data gets extra room. Otherwise a waiting node could take its place
+  // after a failover or a broken stream.
+  const bool returns = hello.lineage && hello.lineage == mine.lineage;
+  const size_t nodes_max = facts.nodes_max + (returns ? facts.nodes_max / 8 : 0);
+  if (facts.is_master && is_joining && facts.other_followers + 1 >= nodes_max) {
     return absl::StrCat("the group is full: it has ", facts.nodes_max, " nodes, which is the limit",
                         facts.nodes_max < kNodesMax
                             ? ". To allow more, raise the limit on open files (ulimit -n)"

@@ -94,6 +94,8 @@ TEST(Handshake, AFullGroupRefusesAJoiningNodeButNeverAMember) {
   EXPECT_TRUE(std::holds_alternative<Welcome>(DecideHandshake(joining, facts)));
   facts.other_followers = 9;
   EXPECT_TRUE(std::holds_alternative<Welcome>(DecideHandshake(HelloOfB(), facts)));
+  EXPECT_TRUE(std::holds_alternative<Welcome>(DecideHandshake(joining, facts))) << "it returns";
+  joining.lineage = {};
   const auto answer = DecideHandshake(joining, facts);
   ASSERT_TRUE(std::holds_alternative<Refused>(answer));
   EXPECT_TRUE(std::get<Refused>(answer).why.starts_with("the group is full: it has 10 nodes"));
