@@ -157,8 +157,9 @@ std::vector<ConnectionTable::Closed> ConnectionTable::Sweep(MonoTime now) {
   }
   for (size_t open = CountAuthenticated(); open > limits_.authenticated; --open) {
     Connection* const victim = ChooseIdlest();
-    if (victim == nullptr || !shut(*victim, "more than ", limits_.authenticated,
-                                   " connections are open, and this one was idle for longest")) {
+    if (victim == nullptr ||
+        !shut(*victim, "more than ", limits_.authenticated,
+              " connections are open, and this one is the idlest or the newest")) {
       break;
     }
   }
@@ -224,18 +225,21 @@ size_t ConnectionTable::ConnectionsMax() const {
                   CountAuthenticated() + (scarce_ ? kUsualOfOneHost : kUnauthenticatedMax));
 }
 
-// Replication streams and the pings between voters are never idle for long, so they stay.
+// Replication streams and the pings between voters are not idle for a second, so they stay. If busy
+// connections were closed, each would return at once and displace the next.
 ConnectionTable::Connection* ConnectionTable::ChooseIdlest() {
   Connection* idlest = nullptr;
-  uint32_t longest_ms = 0;
+  Connection* newest = nullptr;
+  uint32_t longest_ms = 1000;
   for (Connection& each : connections_) {
     if (each.state != State::kAuthenticated) continue;
+    newest = &each;
     const uint32_t idle_ms = TcpInfoOf(each.descriptor).tcpi_last_data_recv;
     if (idle_ms < longest_ms) continue;
     idlest = &each;
     longest_ms = idle_ms;
   }
-  return idlest;
+  return idlest != nullptr ? idlest : newest;
 }
 
 // Chooses the oldest unauthenticated connection, because a real member authenticates immediately.

@@ -133,7 +133,8 @@ class ConnectionTable {
   size_t CountOpen() const;
   size_t CountAuthenticated() const;
   size_t ConnectionsMax() const;
-  // Returns the member's connection on which nothing has arrived for longest, or null.
+  // Returns the member's connection on which nothing has arrived for longest. Returns the newest if
+  // all are busy, and null if there is none.
   Connection* ChooseIdlest();
   // Returns the connection to close to make room, or null if all are authenticated.
   Connection* ChooseVictim();

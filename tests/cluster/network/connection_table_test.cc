@@ -166,7 +166,12 @@ TEST_F(ConnectionTableTest, InAFullTableANewMemberDisplacesTheIdlestButAStranger
   LimitDescriptors(512);
   const size_t room = ConnectionLimits(512).authenticated;
   for (size_t i = 0; i < room; ++i) AddMember(absl::StrCat("10.0.1.", i));
-  absl::SleepFor(absl::Milliseconds(30));  // The kernel measures idleness in ticks of up to 10 ms.
+  for (size_t i = 0; i < room; ++i) Send(i, 1);
+  Add("10.0.0.2:1");
+  table_.Authenticated("ipv4:10.0.0.2:1");
+  EXPECT_EQ(Sweep(), Hosts{"10.0.0.2"}) << "no other connection is idle";
+  absl::SleepFor(
+      absl::Milliseconds(1030));  // The kernel measures idleness in ticks of up to 10 ms.
   for (size_t i = 0; i < room; ++i) {
     if (i != 1) Send(i, 1);
   }
