@@ -176,7 +176,8 @@ void Formation::BeginSurvey(const InnerNodeFacts& node, PeerListing listing, Mon
   inner_.surveyed_at = now;
   inner_.survey_request = ++last_request_;
   inner_.is_resolving = listing.is_resolving;
-  inner_.is_complete = KeepSample(listing.others);
+  // The master asks all, so that a large group finds another one as soon as a small group does.
+  inner_.is_complete = node.is_master || KeepSample(listing.others);
   for (const std::string& address : listing.others)
     actions_.push_back(SendProbe{inner_.survey_request, address});
   inner_.survey.emplace(id_, std::move(listing), refusals_, now);
