@@ -24,8 +24,13 @@ vigil_layer(vigil_engine
   PUBLIC vigil_base)
 vigil_sources(vigil_engine SOURCES concurrency/*.cc ONLY ${unique})
 
-# The implementation of the storage on RocksDB.
-vigil_layer(vigil_engine_rocksdb
-  SOURCES rocksdb/*.cc rocksdb/*/*.cc TOGETHER rocksdb+files+wal
-  PUBLIC vigil_engine
-  PRIVATE ${VIGIL_ROCKSDB})
+# The implementation of the storage on RocksDB. The option only selects source files, so all other
+# files are compiled in the same way with and without it.
+if(VIGIL_WITH_ROCKSDB)
+  vigil_layer(vigil_engine_rocksdb
+    SOURCES rocksdb/*.cc rocksdb/*/*.cc EXCEPT "/left_out\\.cc$" TOGETHER rocksdb+files+wal
+    PUBLIC vigil_engine
+    PRIVATE ${VIGIL_ROCKSDB})
+else()
+  vigil_layer(vigil_engine_rocksdb SOURCES rocksdb/left_out.cc PUBLIC vigil_engine)
+endif()

@@ -177,6 +177,8 @@ struct Options {
   // Never put back an older copy of a node's directory: the node would pretend to have the writes
   // that it has acknowledged since. Give it an empty one.
   // (If the master notices, the node follows without a vote until it is opened again.)
+  //
+  // A build with VIGIL_WITH_ROCKSDB=OFF refuses a data_dir, and backups, with kUnimplemented.
   std::string data_dir = {};
 
   // Certificates and a shared secret. Without them, anyone who reaches the port can act as a

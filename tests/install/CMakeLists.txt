@@ -38,7 +38,12 @@ if(VIGIL_INSTALL)
   endif()
   install_test(fetched exhaustive package_test.py ${PROJECT_BINARY_DIR} Fetched)
   set_tests_properties(install.fetched PROPERTIES RUN_SERIAL TRUE)
+  install_test(built_without_rocksdb slow package_test.py ${PROJECT_BINARY_DIR} WithoutRocksDb)
+  set_tests_properties(install.built_without_rocksdb PROPERTIES RUN_SERIAL TRUE TIMEOUT 1800)
 endif()
+vigil_test(without_rocksdb_test install
+  SOURCES without_rocksdb_test.cc ${PROJECT_SOURCE_DIR}/engine/rocksdb/left_out.cc
+  LINK vigil_node vigil_front)
 # `tests/run newest` builds this program in two trees. This tree's RocksDB reads what the newest wrote.
 vigil_program(portable_data SOURCES portable_data_main.cc LINK vigil)
 vigil_run(newest_rocksdb newest portable_data

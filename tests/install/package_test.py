@@ -27,6 +27,8 @@ COMPILER = CACHE["CMAKE_CXX_COMPILER"]
 LIBRARIES = CACHE.get("CMAKE_PREFIX_PATH", "/usr")  # where gRPC and the others are
 SHARED = CACHE.get("BUILD_SHARED_LIBS") == "ON"
 HEADERS = abi.HEADERS
+NO_ROCKSDB_TO_FIND = "-DCMAKE_DISABLE_FIND_PACKAGE_RocksDB=ON"
+WITHOUT_ROCKSDB = ["-DVIGIL_WITH_ROCKSDB=OFF", NO_ROCKSDB_TO_FIND]
 
 
 def run(*command, **options):
@@ -308,6 +310,36 @@ class Sources(PackageTest):
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("Vigil needs RocksDB 7.8 to 11.8", done.stderr)
         run(*done.args, "-DVIGIL_TESTED_ROCKSDB=11.9.0")
+
+    def test_without_rocksdb_neither_the_build_nor_the_packages_ask_for_it(self):
+        done = self.configure_the_library(*WITHOUT_ROCKSDB)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        build = self.directory / "build"
+        [targets] = build.rglob("vigilTargets.cmake")
+        for path in [build / "build.ninja", build / "CPackConfig.cmake", targets, *build.rglob("*.pc")]:
+            self.assertNotRegex(path.read_text(), r"librocksdb|RocksDB::|Requires:.*rocksdb", path)
+
+
+class WithoutRocksDb(PackageTest):
+    TIMEOUT_SECONDS = 1750  # compiles all of the library
+
+    def test_the_preset_library_installs_a_package_that_runs_the_readmes_program(self):
+        library, prefix = self.directory / "library", self.directory / "prefix"
+        # Without optimisation, which hardening needs, the build takes less time.
+        run(CMAKE, "-S", ROOT, "--preset", "library", "-B", library, *WITHOUT_ROCKSDB,
+            "-DCMAKE_BUILD_TYPE=None", "-DVIGIL_HARDEN=OFF",
+            f"-DCMAKE_PREFIX_PATH={LIBRARIES}", f"-DCMAKE_CXX_COMPILER={COMPILER}")
+        run(CMAKE, "--build", library)
+        run(CMAKE, "--install", library, "--prefix", prefix)
+        self.expect_programs_need_no_rocksdb(prefix)
+
+    def expect_programs_need_no_rocksdb(self, prefix):
+        build = self.configure(NO_ROCKSDB_TO_FIND, prefix=prefix)
+        run(CMAKE, "--build", build, "--target", "shop")
+        self.expect_three_shops_share_their_pages(build / "shop")
+        self.expect_hello_builds_with_pkg_config(prefix)
+        for program in (build / "shop", self.directory / "hello", *prefix.rglob("libvigil-c.so")):
+            self.assertNotRegex(run("ldd", program), "librocksdb|libgflags")
 
 
 class Fetched(PackageTest):

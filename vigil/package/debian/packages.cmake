@@ -29,7 +29,10 @@ set(CPACK_DEBIAN_PACKAGE_GENERATE_SHLIBS ON)
 if(NOT BUILD_SHARED_LIBS)
   # gRPC's CMake package fails without its plug-in for protoc.
   string(APPEND CPACK_DEBIAN_PACKAGE_DEPENDS
-    ", libgrpc++-dev, protobuf-compiler-grpc, libprotobuf-dev, librocksdb-dev, libssl-dev")
+    ", libgrpc++-dev, protobuf-compiler-grpc, libprotobuf-dev, libssl-dev")
+  if(VIGIL_WITH_ROCKSDB)
+    string(APPEND CPACK_DEBIAN_PACKAGE_DEPENDS ", librocksdb-dev")
+  endif()
 endif()
 set(triggers ${CMAKE_CURRENT_LIST_DIR}/triggers)
 
