@@ -27,6 +27,11 @@ if(HTTPLIB_FOUND)
   endif()
 endif()
 
+# A cross build cannot run the target's plug-in for protoc.
+if(TARGET gRPC::grpc_cpp_plugin AND NOT CMAKE_CROSSCOMPILING)
+  add_subdirectory(grpc_service)
+endif()
+
 # Debian's asio has coroutines with g++, but not with every clang.
 find_path(VIGIL_ASIO_INCLUDE asio.hpp)
 if(VIGIL_ASIO_INCLUDE AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")

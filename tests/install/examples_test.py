@@ -3,9 +3,12 @@
     examples_test.py DIRECTORY_OF_THE_PROGRAMS [VIGIL-CLI]
 """
 
+import itertools
 import pathlib
 import re
+import socket
 import sys
+import time
 import unittest
 
 import pods
@@ -84,6 +87,79 @@ class Examples(programs.ProgramTest):
         for counter in counters.values():
             await_master(counter, counters)
         self.assertCountEqual(tickets, set(tickets))
+
+
+@unittest.skipUnless((EXAMPLES / "grpc_service").exists(), "it needs gRPC's plug-in for protoc")
+class GrpcService(programs.ProgramTest):
+    def launch(self, name, *arguments, environment=()):
+        return self.start("env", "no_grpc_proxy=127.0.0.1", *environment,
+                          EXAMPLES / "grpc_service" / name, *arguments)
+
+    def serve(self, name, *arguments, environment=()):
+        server = self.launch(name, *arguments, environment=environment)
+        self.assertEqual(server.stdout.readline(), "listening\n")
+        return server
+
+    def call(self, address, *words):
+        return self.finish(self.launch("grpc_client", address, *words))
+
+    def error_of(self, address, *words):
+        return self.launch("grpc_client", address, *words).communicate()[0]
+
+    def stop(self, shop):
+        shop.terminate()
+        self.finish(shop)
+
+    def await_a_shared_product(self, addresses, prefix):
+        """Returns the id of a product that was loaded once for all these replicas."""
+        for number in itertools.count():
+            product = f"{prefix}{number}"
+            self.call(addresses[0], "get", product)
+            # A loaded value travels in the background, so each attempt gives it a little longer.
+            time.sleep(0.05 * number)
+            if len({self.call(address, "get", product) for address in addresses}) == 1:
+                return product
+
+    def test_three_replicas_share_loads_and_invalidations_and_stop_at_sigterm(self):
+        catalog, a, b, c, *peers = programs.free_addresses(7)
+        self.serve("grpc_catalog", catalog)
+        shops = [self.serve("grpc_shop", address, catalog,
+                            environment=[f"PEERS={','.join(peers)}", f"LISTEN={listen}", "CATALOG_TIMEOUT=1h"])
+                 for address, listen in zip((a, b, c), peers)]
+        product = self.await_a_shared_product([a, b, c], "tea")
+
+        self.assertRegex(self.call(b, "raise", product), "^101")
+        self.assertRegex(self.call(b, "get", product), "^101")
+        # A replica that a loaded machine has delayed is not in sync, and may learn it later. The
+        # entry's time to live is longer than this test's time-out.
+        programs.until(lambda: all(self.call(each, "get", product).startswith("101") for each in (a, c)))
+        self.assertEqual(self.error_of(c, "get", ""), "error 3: the id is empty\n")
+        self.assertRegex(self.call(b, "metrics"), r'vigil_cache_requests_total{.*result="hit".*} [1-9]')
+
+        self.stop(shops[0])
+        self.await_a_shared_product([b, c], "coffee")
+
+    def start_shop_whose_catalog_hangs(self, timeout):
+        """Returns the shop, its address, and the socket on which the catalog listens."""
+        catalog = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        [address] = programs.free_addresses(1)
+        shop = self.serve("grpc_shop", address, f"127.0.0.1:{catalog.getsockname()[1]}",
+                          environment=[f"CATALOG_TIMEOUT={timeout}"])
+        return shop, address, catalog
+
+    def test_a_call_to_the_catalog_has_a_deadline(self):
+        _, address, _ = self.start_shop_whose_catalog_hangs("50ms")
+        self.assertRegex(self.error_of(address, "get", "tea"), "^error 4")
+        self.assertRegex(self.error_of(address, "raise", "tea"), "^error 4")
+
+    def test_a_cancelled_request_does_not_wait_for_its_load(self):
+        shop, address, catalog = self.start_shop_whose_catalog_hangs("1h")
+        client = self.launch("grpc_client", address, "get", "tea")
+        load = self.enterContext(catalog.accept()[0])
+        # An empty SETTINGS frame completes the handshake of HTTP/2, for which gRPC has a time-out.
+        load.sendall(bytes([0, 0, 0, 4, 0, 0, 0, 0, 0]))
+        client.kill()
+        self.stop(shop)  # gRPC's Shutdown waits until every handler has finished.
 
 
 class Pods(pods.PodTest):
