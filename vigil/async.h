@@ -134,29 +134,26 @@ class Async : public Collections<Async> {
   Async& operator=(const Async&) = delete;
 
   Deferred<Value> Get(std::string_view key, const ReadOptions& options = {});
-  Deferred<SetResult> Set(std::string_view key, std::string_view value,
-                          const SetOptions& options = {});
+  Deferred<SetResult> Set(OneString key, std::string_view value, const SetOptions& options = {});
   Deferred<Receipt> SetMany(Items<std::pair<std::string_view, std::string_view>> entries,
                             const SetManyOptions& options = {});
-  Deferred<DeleteResult> Delete(std::string_view key, const DeleteOptions& options = {});
+  Deferred<DeleteResult> Delete(OneString key, const DeleteOptions& options = {});
   Deferred<DeleteManyResult> DeleteMany(Items<std::string_view> keys,
                                         const WriteOptions& options = {});
-  Deferred<IncrementResult> Increment(std::string_view key, int64_t delta = 1,
+  Deferred<IncrementResult> Increment(OneString key, int64_t delta = 1,
                                       const IncrementOptions& options = {});
-  Deferred<IncrementFloatResult> IncrementFloat(std::string_view key, double delta,
+  Deferred<IncrementFloatResult> IncrementFloat(OneString key, double delta,
                                                 const WriteOptions& options = {});
-  Deferred<SizeResult> Append(std::string_view key, std::string_view value,
+  Deferred<SizeResult> Append(OneString key, std::string_view value,
                               const WriteOptions& options = {});
-  Deferred<SizeResult> SetRange(std::string_view key, uint64_t offset, std::string_view value,
+  Deferred<SizeResult> SetRange(OneString key, uint64_t offset, std::string_view value,
                                 const WriteOptions& options = {});
-  Deferred<ChangeResult> Rename(std::string_view key, std::string_view new_key,
+  Deferred<ChangeResult> Rename(OneString key, OneString new_key,
                                 const RenameOptions& options = {});
-  Deferred<ChangeResult> Expire(std::string_view key, Duration ttl,
-                                const ExpireOptions& options = {});
-  Deferred<ChangeResult> ExpireAt(std::string_view key, absl::Time at,
-                                  const ExpireOptions& options = {});
-  Deferred<ChangeResult> Persist(std::string_view key, const WriteOptions& options = {});
-  Deferred<Receipt> Publish(std::string_view channel, std::string_view message,
+  Deferred<ChangeResult> Expire(OneString key, Duration ttl, const ExpireOptions& options = {});
+  Deferred<ChangeResult> ExpireAt(OneString key, absl::Time at, const ExpireOptions& options = {});
+  Deferred<ChangeResult> Persist(OneString key, const WriteOptions& options = {});
+  Deferred<Receipt> Publish(OneString channel, std::string_view message,
                             const WriteOptions& options = {});
   Deferred<BatchResult> Write(const Batch& batch, const WriteOptions& options = {});
   // Unlike the other asynchronous writes, a Call that is forwarded to the master does not fail

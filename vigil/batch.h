@@ -30,6 +30,7 @@
 #include <string_view>
 
 #include "absl/time/time.h"
+#include "vigil/items.h"
 #include "vigil/operation.h"
 
 #pragma GCC visibility push(default)
@@ -68,28 +69,26 @@ struct BatchRenameOptions {
 // validates the operations and returns their errors.
 class Batch {
  public:
-  Batch& Set(std::string_view key, std::string_view value, const BatchSetOptions& options = {});
-  Batch& Delete(std::string_view key, const BatchCondition& condition = {});
-  Batch& Increment(std::string_view key, int64_t delta = 1,
-                   const BatchIncrementOptions& options = {});
-  Batch& IncrementFloat(std::string_view key, double delta, const KeyOptions& options = {});
-  Batch& Append(std::string_view key, std::string_view value, const KeyOptions& options = {});
-  Batch& SetRange(std::string_view key, uint64_t offset, std::string_view value,
+  Batch& Set(OneString key, std::string_view value, const BatchSetOptions& options = {});
+  Batch& Delete(OneString key, const BatchCondition& condition = {});
+  Batch& Increment(OneString key, int64_t delta = 1, const BatchIncrementOptions& options = {});
+  Batch& IncrementFloat(OneString key, double delta, const KeyOptions& options = {});
+  Batch& Append(OneString key, std::string_view value, const KeyOptions& options = {});
+  Batch& SetRange(OneString key, uint64_t offset, std::string_view value,
                   const KeyOptions& options = {});
   // The batch fails if `key` does not exist.
-  Batch& Rename(std::string_view key, std::string_view new_key,
-                const BatchRenameOptions& options = {});
-  Batch& Expire(std::string_view key, Duration ttl, const BatchCondition& condition = {});
-  Batch& ExpireAt(std::string_view key, absl::Time at, const BatchCondition& condition = {});
-  Batch& Persist(std::string_view key, const KeyOptions& options = {});
-  Batch& Publish(std::string_view channel, std::string_view message);
+  Batch& Rename(OneString key, OneString new_key, const BatchRenameOptions& options = {});
+  Batch& Expire(OneString key, Duration ttl, const BatchCondition& condition = {});
+  Batch& ExpireAt(OneString key, absl::Time at, const BatchCondition& condition = {});
+  Batch& Persist(OneString key, const KeyOptions& options = {});
+  Batch& Publish(OneString channel, std::string_view message);
 
   // These change nothing, but the batch fails unless the key has this version (0: does not exist),
   // exists, or does not exist. A key that the batch itself has changed before has the version
   // UINT64_MAX, as in a transaction.
-  Batch& Check(std::string_view key, uint64_t version, const KeyOptions& options = {});
-  Batch& CheckExists(std::string_view key, const KeyOptions& options = {});
-  Batch& CheckAbsent(std::string_view key, const KeyOptions& options = {});
+  Batch& Check(OneString key, uint64_t version, const KeyOptions& options = {});
+  Batch& CheckExists(OneString key, const KeyOptions& options = {});
+  Batch& CheckAbsent(OneString key, const KeyOptions& options = {});
 
   size_t size() const { return size_; }
 

@@ -77,8 +77,8 @@ class CacheInTransaction {
   CacheInTransaction(Transaction& transaction, std::string_view name, Ack ack = Ack::kDefault)
       : transaction_(transaction), name_(name), ack_(ack) {}
 
-  absl::Status Invalidate(std::string_view key) const;
-  absl::Status InvalidateTag(std::string_view tag) const;
+  absl::Status Invalidate(OneString key) const;
+  absl::Status InvalidateTag(OneString tag) const;
   absl::Status Clear() const;
 
  private:
@@ -183,17 +183,17 @@ class Cache {
   // Replaces the value, and discards the loads of the key that have begun on any node. If another
   // write begins before this Set has returned OK, the two may be applied in either order. So use
   // Invalidate if the source of a key can change twice at about the same time.
-  absl::StatusOr<Receipt> Set(std::string_view key, const T& value,
+  absl::StatusOr<Receipt> Set(OneString key, const T& value,
                               const CacheEntryOptions& entry = {}) const {
     return cache_.Set(key, {Codec::Encode(value), entry});
   }
   // Invalidate, InvalidateTag and Clear discard the matching entries, and the loads of those
   // entries that have begun on any node. They succeed even when Options::max_memory is reached.
   // Their cost does not depend on the number of entries.
-  absl::StatusOr<Receipt> Invalidate(std::string_view key) const {
+  absl::StatusOr<Receipt> Invalidate(OneString key) const {
     return cache_.Invalidate(this->key(key));
   }
-  absl::StatusOr<Receipt> InvalidateTag(std::string_view tag) const {
+  absl::StatusOr<Receipt> InvalidateTag(OneString tag) const {
     return cache_.Invalidate(this->tag(tag));
   }
   absl::StatusOr<Receipt> Clear() const { return cache_.Invalidate(all()); }
@@ -315,14 +315,13 @@ class AsyncCache {
                         [](Values& values) { return std::move(values); });
   }
 
-  Deferred<Receipt> Set(std::string_view key, const T& value,
-                        const CacheEntryOptions& entry = {}) const {
+  Deferred<Receipt> Set(OneString key, const T& value, const CacheEntryOptions& entry = {}) const {
     return cache_.DeferSet(key, {Codec::Encode(value), entry});
   }
-  Deferred<Receipt> Invalidate(std::string_view key) const {
+  Deferred<Receipt> Invalidate(OneString key) const {
     return cache_.DeferInvalidate(CacheKey::OfEntry(cache_.name(), key));
   }
-  Deferred<Receipt> InvalidateTag(std::string_view tag) const {
+  Deferred<Receipt> InvalidateTag(OneString tag) const {
     return cache_.DeferInvalidate(CacheKey::OfTag(cache_.name(), tag));
   }
   Deferred<Receipt> Clear() const {

@@ -15,6 +15,7 @@
 #include <initializer_list>
 #include <iterator>
 #include <memory>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -55,6 +56,29 @@ class Items : public absl::Span<const T> {
   using View = absl::Span<const T>;
 
   std::shared_ptr<const std::vector<T>> converted_;
+};
+
+// A parameter of a write that takes one key, tag, field or element. Pass whatever converts to a
+// std::string_view.
+//
+// A std::string_view would also accept {"41", "42"}, as the bytes between the two addresses. The
+// write would then succeed on some other key. OneString refuses two pointers in braces; for such a
+// range, write std::string_view(first, last).
+class OneString : public std::string_view {
+ public:
+  constexpr OneString() = default;
+  template <std::convertible_to<std::string_view> Text>
+  constexpr OneString(Text&& text)  // Intentionally implicit.
+      : std::string_view(AsView(std::forward<Text>(text))) {}
+  constexpr OneString(const char* bytes, size_t count) : std::string_view(bytes, count) {}
+  template <std::contiguous_iterator Iterator>
+  constexpr OneString(Iterator first, Iterator last) requires(!std::is_pointer_v<Iterator>)
+      : std::string_view(first, last) {}
+  OneString(const char*, const char*) = delete;  // See DeleteMany and its like.
+
+ private:
+  // Converts implicitly. A cast would be ambiguous for a type with several conversions.
+  static constexpr std::string_view AsView(std::string_view text) { return text; }
 };
 
 // Wraps a std::string, std::vector or std::optional that is a member of an options struct. Use it

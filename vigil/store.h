@@ -116,8 +116,7 @@ class Store : public WriteCommands {
   // Deletes the keys with this prefix that existed when the call began. The call is not atomic: it
   // scans the keys and makes one DeleteMany for each page, each with its own time-out. After an
   // error some keys may be left, so call it again. Returns kInvalidArgument if `prefix` is empty.
-  absl::StatusOr<DeleteManyResult> DeletePrefix(std::string_view prefix,
-                                                const WriteOptions& options = {});
+  absl::StatusOr<DeleteManyResult> DeletePrefix(OneString prefix, const WriteOptions& options = {});
 
   // --- Transactions
 

@@ -86,13 +86,13 @@ class WriteCommands : public Collections<WriteCommands> {
   // makes enough room. The keys stay evicted if a concurrent writer then makes the write fail.
 
   // Replaces the value of the key, and its expiry unless `options` keep it.
-  absl::StatusOr<SetResult> Set(std::string_view key, std::string_view value,
+  absl::StatusOr<SetResult> Set(OneString key, std::string_view value,
                                 const SetOptions& options = {});
   // Sets all keys atomically, as Redis' MSET does. The size limits of a batch apply (see Write).
   absl::StatusOr<Receipt> SetMany(Items<std::pair<std::string_view, std::string_view>> entries,
                                   const SetManyOptions& options = {});
   // Deletes the key. It is not an error if the key does not exist: `existed` is then false.
-  absl::StatusOr<DeleteResult> Delete(std::string_view key, const DeleteOptions& options = {});
+  absl::StatusOr<DeleteResult> Delete(OneString key, const DeleteOptions& options = {});
   // Deletes all `keys` at once, as a batch, whose limits apply (Write). A key that is named twice
   // counts once. An empty list is not an error.
   absl::StatusOr<DeleteManyResult> DeleteMany(Items<std::string_view> keys,
@@ -104,11 +104,11 @@ class WriteCommands : public Collections<WriteCommands> {
   //                     it or `delta` is not a number (IncrementFloat)
   //   kOutOfRange       the sum does not fit into 64 bits, or is not finite;
   //                     nothing was applied
-  absl::StatusOr<IncrementResult> Increment(std::string_view key, int64_t delta = 1,
+  absl::StatusOr<IncrementResult> Increment(OneString key, int64_t delta = 1,
                                             const IncrementOptions& options = {});
   // Computes as Redis' INCRBYFLOAT does: in long double, and stores up to 17 decimals and no
   // exponent. So 0.1 + 0.2 is "0.3", and 1e-18 is "0".
-  absl::StatusOr<IncrementFloatResult> IncrementFloat(std::string_view key, double delta,
+  absl::StatusOr<IncrementFloatResult> IncrementFloat(OneString key, double delta,
                                                       const WriteOptions& options = {});
 
   // Append writes at the end of the value, SetRange from byte `offset` on; a gap before `offset` is
@@ -116,16 +116,16 @@ class WriteCommands : public Collections<WriteCommands> {
   // SetRange with an empty value changes nothing and creates no key. For a value of more than 2
   // KiB, only the changed bytes are logged and replicated. (A new expiry does not log such a value
   // either.) A value that grows is still copied in memory.
-  absl::StatusOr<SizeResult> Append(std::string_view key, std::string_view value,
+  absl::StatusOr<SizeResult> Append(OneString key, std::string_view value,
                                     const WriteOptions& options = {});
-  absl::StatusOr<SizeResult> SetRange(std::string_view key, uint64_t offset, std::string_view value,
+  absl::StatusOr<SizeResult> SetRange(OneString key, uint64_t offset, std::string_view value,
                                       const WriteOptions& options = {});
 
   // Renames the key, and replaces the key that has the new name, if any. The value keeps its expiry
   // and gets a new version. Renaming a key to its own name changes nothing, and `applied` is true
   // (false with only_if_absent).
   // kNotFound: `key` does not exist.
-  absl::StatusOr<ChangeResult> Rename(std::string_view key, std::string_view new_key,
+  absl::StatusOr<ChangeResult> Rename(OneString key, OneString new_key,
                                       const RenameOptions& options = {});
 
   // Deletes the key after `ttl`, or at the time `at`: at once if `ttl` is zero or less, or `at` is
@@ -133,17 +133,17 @@ class WriteCommands : public Collections<WriteCommands> {
   // does not hold, or if the key never expires and the new expiry is infinite, too. A new expiry
   // gives the value a new version. Setting the same expiry again changes nothing, and `applied` is
   // true. Unit: milliseconds, rounded up.
-  absl::StatusOr<ChangeResult> Expire(std::string_view key, Duration ttl,
+  absl::StatusOr<ChangeResult> Expire(OneString key, Duration ttl,
                                       const ExpireOptions& options = {});
-  absl::StatusOr<ChangeResult> ExpireAt(std::string_view key, absl::Time at,
+  absl::StatusOr<ChangeResult> ExpireAt(OneString key, absl::Time at,
                                         const ExpireOptions& options = {});
   // Removes the expiry. `applied` is false if the key has none or does not exist.
-  absl::StatusOr<ChangeResult> Persist(std::string_view key, const WriteOptions& options = {});
+  absl::StatusOr<ChangeResult> Persist(OneString key, const WriteOptions& options = {});
 
   // Sends `message` to the subscribers of `channel` on all nodes (Node::Subscribe). It changes no
   // key, but is a record of the log like any write: in order with the others, and as safe as its
   // Ack. A channel may be as long as a key, a message as long as a value.
-  absl::StatusOr<Receipt> Publish(std::string_view channel, std::string_view message,
+  absl::StatusOr<Receipt> Publish(OneString channel, std::string_view message,
                                   const WriteOptions& options = {});
 
   // Applies all of `batch` or nothing. Each operation names its own database, so options.database

@@ -26,7 +26,7 @@ class LeaderElection {
  public:
   using Job = std::function<absl::Status(std::stop_token stop, uint64_t token)>;
 
-  LeaderElection(Store& store, std::string_view name, const LockOptions& options = {})
+  LeaderElection(Store& store, OneString name, const LockOptions& options = {})
       : store_(&store), lock_(store, name, options) {}
 
   // Waits until the caller is the leader, and runs `job` on this thread with the fencing token. If

@@ -107,7 +107,7 @@ class AsyncLock;
 
 class Lock {
  public:
-  Lock(Store& store, std::string_view name, const LockOptions& options = {})
+  Lock(Store& store, OneString name, const LockOptions& options = {})
       : store_(&store), name_(name), options_(options) {}
 
   // Acquires the lock. `wait` is how long to wait for a live holder or for the end of an outage,

@@ -97,7 +97,7 @@ class Queue {
   using Job = vigil::Job;
   using Handler = std::function<absl::Status(const Job& job, std::stop_token stop)>;
 
-  Queue(StoreOrTransaction target, std::string_view name, const QueueOptions& options = {});
+  Queue(StoreOrTransaction target, OneString name, const QueueOptions& options = {});
 
   // --- Transactions and procedures. Declare key(), and call Push, PushMany, Done, Retry or Release
   // on In(transaction). These calls take effect atomically with the transaction's other writes.
@@ -109,7 +109,7 @@ class Queue {
 
   // Adds a job. Returns kAlreadyExists if a job with this id is waiting, and kInvalidArgument if
   // `data` is larger than kMaxJobBytes.
-  absl::Status Push(std::string_view data, const PushOptions& options = {}) const;
+  absl::Status Push(OneString data, const PushOptions& options = {}) const;
   // Pushes all jobs or none, in this order, as one batch (WriteCommands::Write). Each gets a random
   // id, so `options.id` must be empty.
   absl::Status PushMany(Items<std::string_view> jobs, const PushOptions& options = {}) const;
@@ -157,7 +157,7 @@ class Queue {
   // Removes a job, whatever its state. Does not wait for a running handler: Work notices the
   // cancellation at its next renewal, within a fifth of the lease. Returns kNotFound if no job has
   // this id.
-  absl::Status Cancel(std::string_view id) const;
+  absl::Status Cancel(OneString id) const;
   // Removes all jobs, also the running ones and the dead letters.
   absl::Status Clear() const;
 
@@ -167,7 +167,7 @@ class Queue {
   // Requeues the dead letter `id`, or all dead letters if `id` is empty, with a fresh count of
   // attempts. Returns the number of requeued jobs. Each write handles a few dozen jobs, so some may
   // be left after an error.
-  absl::StatusOr<uint64_t> Redrive(std::string_view id = {}) const;
+  absl::StatusOr<uint64_t> Redrive(OneString id = {}) const;
   // Removes all dead letters, and returns their number. Some may be left after an error.
   absl::StatusOr<uint64_t> ClearDeadLetters() const;
 
@@ -187,7 +187,7 @@ class AsyncQueue {
  public:
   explicit AsyncQueue(Queue queue) : queue_(std::move(queue)) {}
 
-  Deferred<Receipt> Push(std::string_view data, const PushOptions& options = {}) const;
+  Deferred<Receipt> Push(OneString data, const PushOptions& options = {}) const;
   Deferred<Receipt> PushMany(Items<std::string_view> jobs, const PushOptions& options = {}) const;
   Deferred<Job> Pop(Duration wait = {}) const;
   Deferred<Receipt> Done(const Job& job) const;

@@ -49,7 +49,7 @@ class RateLimiter {
     absl::Duration retry_after;
   };
 
-  RateLimiter(Store& store, std::string_view name, const RateLimiterOptions& options)
+  RateLimiter(Store& store, OneString name, const RateLimiterOptions& options)
       : store_(&store), name_(name), options_(options) {}
 
   // Deducts `cost` from the key's remaining limit, in one write. If less than `cost` remains,
@@ -57,7 +57,7 @@ class RateLimiter {
   //   kInvalidArgument    an option is out of range, or `cost` is not from 1 to the limit
   //   kResourceExhausted  the key has no counter, and there is no room for a new counter
   //   others              the errors common to all writes
-  absl::StatusOr<Decision> Take(std::string_view key, int64_t cost = 1) const;
+  absl::StatusOr<Decision> Take(OneString key, int64_t cost = 1) const;
   AsyncRateLimiter async() const;
 
  private:
@@ -72,7 +72,7 @@ class RateLimiter {
 class AsyncRateLimiter {
  public:
   explicit AsyncRateLimiter(RateLimiter limiter) : limiter_(std::move(limiter)) {}
-  Deferred<RateLimiter::Decision> Take(std::string_view key, int64_t cost = 1) const;
+  Deferred<RateLimiter::Decision> Take(OneString key, int64_t cost = 1) const;
 
  private:
   RateLimiter limiter_;

@@ -68,7 +68,7 @@ class Table {
     int database;
   };
 
-  Table(StoreOrTransaction target, std::string_view prefix, const TableOptions& options = {})
+  Table(StoreOrTransaction target, OneString prefix, const TableOptions& options = {})
       : target_(target), prefix_(prefix), options_(options) {}
 
   // Returns a view of this table within a transaction or procedure, which must declare the key() of
@@ -91,7 +91,7 @@ class Table {
     return Decode(name, value->data);
   }
 
-  absl::StatusOr<Receipt> Set(std::string_view key, const T& value) const {
+  absl::StatusOr<Receipt> Set(OneString key, const T& value) const {
     return Write(target_.commands(), NameOf(key), value);
   }
 
@@ -100,7 +100,7 @@ class Table {
   // `change` may return an absl::Status, and nothing is stored after an error. `change` runs in a
   // transaction (transaction.h), so it may run more than once and must not call the store.
   template <typename Function>
-  absl::StatusOr<T> Modify(std::string_view key, Function change,
+  absl::StatusOr<T> Modify(OneString key, Function change,
                            const std::optional<T>& initial = {}) const {
     const std::string name = NameOf(key);
     absl::StatusOr<T> value;
@@ -126,7 +126,7 @@ class Table {
     return value;
   }
 
-  absl::StatusOr<DeleteResult> Delete(std::string_view key) const {
+  absl::StatusOr<DeleteResult> Delete(OneString key) const {
     return target_.commands().Delete(
         NameOf(key),
         {.ack = options_.ack, .timeout = options_.timeout, .database = options_.database});

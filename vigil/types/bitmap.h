@@ -81,7 +81,7 @@ class BitmapHandle : public Handle {
   WriteOf<Target, uint64_t> StoreAnd(Keys sources, const AckOptions& options = {}) const;
   WriteOf<Target, uint64_t> StoreOr(Keys sources, const AckOptions& options = {}) const;
   WriteOf<Target, uint64_t> StoreXor(Keys sources, const AckOptions& options = {}) const;
-  WriteOf<Target, uint64_t> StoreNot(std::string_view source, const AckOptions& options = {}) const;
+  WriteOf<Target, uint64_t> StoreNot(OneString source, const AckOptions& options = {}) const;
 };
 
 }  // namespace vigil

@@ -5,6 +5,7 @@
 
 #include <string_view>
 
+#include "vigil/items.h"
 #include "vigil/operation.h"
 
 #pragma GCC visibility push(default)
@@ -26,44 +27,36 @@ template <typename Target>
 class Collections {
  public:
   HashHandle<Target> Hash(const KeyName& key) { return {self(), key}; }
-  HashHandle<Target> Hash(std::string_view key, const KeyOptions& options) {
-    return Hash({key, options});
-  }
+  HashHandle<Target> Hash(OneString key, const KeyOptions& options) { return Hash({key, options}); }
   ListHandle<Target> List(const KeyName& key) { return {self(), key}; }
-  ListHandle<Target> List(std::string_view key, const KeyOptions& options) {
-    return List({key, options});
-  }
+  ListHandle<Target> List(OneString key, const KeyOptions& options) { return List({key, options}); }
   SetHandle<Target> UnorderedSet(const KeyName& key) { return {self(), key}; }
-  SetHandle<Target> UnorderedSet(std::string_view key, const KeyOptions& options) {
+  SetHandle<Target> UnorderedSet(OneString key, const KeyOptions& options) {
     return UnorderedSet({key, options});
   }
   SortedSetHandle<Target> SortedSet(const KeyName& key) { return {self(), key}; }
-  SortedSetHandle<Target> SortedSet(std::string_view key, const KeyOptions& options) {
+  SortedSetHandle<Target> SortedSet(OneString key, const KeyOptions& options) {
     return SortedSet({key, options});
   }
   StreamHandle<Target> Stream(const KeyName& key) { return {self(), key}; }
-  StreamHandle<Target> Stream(std::string_view key, const KeyOptions& options) {
+  StreamHandle<Target> Stream(OneString key, const KeyOptions& options) {
     return Stream({key, options});
   }
   // A geospatial index is stored as a sorted set.
   GeoHandle<Target> Geo(const KeyName& key) { return {self(), key}; }
-  GeoHandle<Target> Geo(std::string_view key, const KeyOptions& options) {
-    return Geo({key, options});
-  }
+  GeoHandle<Target> Geo(OneString key, const KeyOptions& options) { return Geo({key, options}); }
   // Bitmaps and HyperLogLogs are stored as strings.
   BitmapHandle<Target> Bitmap(const KeyName& key) { return {self(), key}; }
-  BitmapHandle<Target> Bitmap(std::string_view key, const KeyOptions& options) {
+  BitmapHandle<Target> Bitmap(OneString key, const KeyOptions& options) {
     return Bitmap({key, options});
   }
   HyperLogLogHandle<Target> HyperLogLog(const KeyName& key) { return {self(), key}; }
-  HyperLogLogHandle<Target> HyperLogLog(std::string_view key, const KeyOptions& options) {
+  HyperLogLogHandle<Target> HyperLogLog(OneString key, const KeyOptions& options) {
     return HyperLogLog({key, options});
   }
   // Returns a handle that copies, moves or sorts a key, and offers the less common string commands.
   KeyHandle<Target> Key(const KeyName& key) { return {self(), key}; }
-  KeyHandle<Target> Key(std::string_view key, const KeyOptions& options) {
-    return Key({key, options});
-  }
+  KeyHandle<Target> Key(OneString key, const KeyOptions& options) { return Key({key, options}); }
 
  protected:
   ~Collections() = default;

@@ -98,24 +98,22 @@ class ConsumerGroupHandle : public Handle {
   WriteOf<Target, bool> Destroy(const AckOptions& options = {}) const;
   // Creates a consumer (XGROUP CREATECONSUMER). Returns false if it already exists. A consumer is
   // also created implicitly by the first entry delivered to it.
-  WriteOf<Target, bool> AddConsumer(std::string_view consumer,
-                                    const AckOptions& options = {}) const;
+  WriteOf<Target, bool> AddConsumer(OneString consumer, const AckOptions& options = {}) const;
   // Deletes a consumer, and returns how many pending entries it had (XGROUP DELCONSUMER). Those
   // entries are never delivered again. Returns kNotFound if there is no such consumer.
-  WriteOf<Target, uint64_t> RemoveConsumer(std::string_view consumer,
+  WriteOf<Target, uint64_t> RemoveConsumer(OneString consumer,
                                            const AckOptions& options = {}) const;
 
   // Delivers entries that are new to the group (XREADGROUP with >). Returns an empty list if no
   // entry arrives within the wait.
-  WriteOf<Target, Entries> Read(std::string_view consumer,
-                                const GroupReadOptions& options = {}) const;
+  WriteOf<Target, Entries> Read(OneString consumer, const GroupReadOptions& options = {}) const;
   // Like Read, but also reads from the groups of the same name in the streams `others`.
   WriteOf<Target, std::vector<KeyedStreamEntry>> ReadWith(
-      std::string_view consumer, Items<std::string_view> others,
+      OneString consumer, Items<std::string_view> others,
       const GroupReadOptions& options = {}) const;
   // Delivers the consumer's pending entries again, for example after it has restarted (XREADGROUP
   // with an id). Entries that were removed from the stream have no fields.
-  WriteOf<Target, Entries> ReadPending(std::string_view consumer,
+  WriteOf<Target, Entries> ReadPending(OneString consumer,
                                        const ReadPendingOptions& options = {}) const;
   // Acknowledges the entries, and returns how many were pending (XACK). Returns 0 if there is no
   // such group.
@@ -123,10 +121,10 @@ class ConsumerGroupHandle : public Handle {
 
   // Transfers to `consumer` the pending entries among `ids` that were last delivered at least
   // `min_idle` ago (XCLAIM). Entries that were removed from the stream stop being pending.
-  WriteOf<Target, Entries> Claim(std::string_view consumer, Duration min_idle, Items<StreamId> ids,
+  WriteOf<Target, Entries> Claim(OneString consumer, Duration min_idle, Items<StreamId> ids,
                                  const ClaimOptions& options = {}) const;
   // Like Claim, but scans all pending entries with a cursor (XAUTOCLAIM).
-  WriteOf<Target, ClaimedEntries> ClaimIdle(std::string_view consumer, Duration min_idle,
+  WriteOf<Target, ClaimedEntries> ClaimIdle(OneString consumer, Duration min_idle,
                                             const ClaimIdleOptions& options = {}) const;
 
   ReadOf<Target, bool> Exists() const;

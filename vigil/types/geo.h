@@ -91,7 +91,7 @@ class GeoHandle : public Handle {
   GeoHandle(Target& target, const KeyName& key) : Handle(target, key) {}
 
   // These add or move places (GEOADD).
-  WriteOf<Target, GeoAddResult> Add(std::string_view member, GeoPoint point,
+  WriteOf<Target, GeoAddResult> Add(OneString member, GeoPoint point,
                                     const GeoAddOptions& options = {}) const;
   WriteOf<Target, GeoAddResult> AddMany(Items<std::pair<std::string_view, GeoPoint>> places,
                                         const GeoAddOptions& options = {}) const;
@@ -111,7 +111,7 @@ class GeoHandle : public Handle {
   ReadOf<Target, std::vector<GeoMatch>> Search(const GeoQuery& query) const;
   // Replaces this key, of any type, by the places that are found in `source`. Returns their number
   // (GEOSEARCHSTORE).
-  WriteOf<Target, uint64_t> StoreSearch(std::string_view source, const GeoQuery& query,
+  WriteOf<Target, uint64_t> StoreSearch(OneString source, const GeoQuery& query,
                                         const GeoStoreOptions& options = {}) const;
 };
 

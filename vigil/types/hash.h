@@ -56,13 +56,13 @@ class HashHandle : public Handle {
 
   // These set fields (HSET). Set returns whether the field is new, and SetMany the number of new
   // fields.
-  WriteOf<Target, bool> Set(std::string_view field, std::string_view value,
+  WriteOf<Target, bool> Set(OneString field, std::string_view value,
                             const SetFieldOptions& options = {}) const;
   WriteOf<Target, uint64_t> SetMany(Items<std::pair<std::string_view, std::string_view>> fields,
                                     const SetFieldOptions& options = {}) const;
   // These remove fields (HDEL). Remove returns whether the field existed, and RemoveMany how many
   // existed.
-  WriteOf<Target, bool> Remove(std::string_view field, const AckOptions& options = {}) const;
+  WriteOf<Target, bool> Remove(OneString field, const AckOptions& options = {}) const;
   WriteOf<Target, uint64_t> RemoveMany(Names fields, const AckOptions& options = {}) const;
   // Removes the fields and returns their values, with nullopt for a missing field (HGETDEL).
   WriteOf<Target, std::vector<std::optional<std::string>>> PopMany(
@@ -71,9 +71,9 @@ class HashHandle : public Handle {
   // These add `delta` to a field and return the sum (HINCRBY, HINCRBYFLOAT). A missing field counts
   // as 0, and the field keeps its expiry. The errors are the same as for WriteCommands::Increment
   // and IncrementFloat.
-  WriteOf<Target, int64_t> Increment(std::string_view field, int64_t delta = 1,
+  WriteOf<Target, int64_t> Increment(OneString field, int64_t delta = 1,
                                      const AckOptions& options = {}) const;
-  WriteOf<Target, double> IncrementFloat(std::string_view field, double delta,
+  WriteOf<Target, double> IncrementFloat(OneString field, double delta,
                                          const AckOptions& options = {}) const;
 
   // These return the value of a field or its size (HGET, HMGET, HSTRLEN). For a missing field, Get

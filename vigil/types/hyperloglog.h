@@ -26,7 +26,7 @@ class HyperLogLogHandle : public Handle {
   using Strings = Items<std::string_view>;
 
   // These add elements, and return whether the key was created or changed (PFADD).
-  WriteOf<Target, bool> Add(std::string_view element, const AckOptions& options = {}) const;
+  WriteOf<Target, bool> Add(OneString element, const AckOptions& options = {}) const;
   WriteOf<Target, bool> AddMany(Strings elements, const AckOptions& options = {}) const;
   // Returns the estimated size of the union of this key and `other_keys` (PFCOUNT).
   ReadOf<Target, uint64_t> Count(Strings other_keys = {}) const;

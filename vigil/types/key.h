@@ -51,10 +51,10 @@ class KeyHandle : public Handle {
   // Copies the value and its expiry to the key `to` (COPY). Returns false if this key does not
   // exist, or if `to` exists and options.replace is false. Returns kInvalidArgument if `to` is this
   // key, or if the value exceeds the size limit of a batch.
-  WriteOf<Target, bool> CopyTo(std::string_view to, const CopyOptions& options = {}) const;
+  WriteOf<Target, bool> CopyTo(OneString to, const CopyOptions& options = {}) const;
   // Like CopyTo, but also deletes this key (MOVE). Within one database use Rename, which accepts a
   // collection of any size.
-  WriteOf<Target, bool> MoveTo(std::string_view to, const CopyOptions& options = {}) const;
+  WriteOf<Target, bool> MoveTo(OneString to, const CopyOptions& options = {}) const;
   // These are deleted because {"x", 3} would otherwise become a string_view of three bytes. Write
   // `CopyTo("x", {.database = 3})`.
   void CopyTo(std::pair<std::string_view, int>, const CopyOptions& = {}) const = delete;
@@ -67,7 +67,7 @@ class KeyHandle : public Handle {
   ReadOf<Target, std::vector<std::optional<std::string>>> Sort(const SortOptions& how = {}) const;
   // Replaces the key `list` with the result of Sort, using "" for nullopt, and returns the number
   // of values (SORT with STORE). If the result is empty, `list` is deleted.
-  WriteOf<Target, uint64_t> SortInto(std::string_view list, const SortOptions& how = {},
+  WriteOf<Target, uint64_t> SortInto(OneString list, const SortOptions& how = {},
                                      const AckOptions& options = {}) const;
 
   // --- Operations on a string. The GetAnd methods return kNotFound if there is no such key.

@@ -69,22 +69,20 @@ class ListHandle : public Handle {
   // --- Adding. These return the size of the list.
 
   // These add one value at the front or the back (LPUSH, RPUSH).
-  WriteOf<Target, uint64_t> PushFront(std::string_view value,
-                                      const ListPushOptions& options = {}) const;
-  WriteOf<Target, uint64_t> PushBack(std::string_view value,
-                                     const ListPushOptions& options = {}) const;
+  WriteOf<Target, uint64_t> PushFront(OneString value, const ListPushOptions& options = {}) const;
+  WriteOf<Target, uint64_t> PushBack(OneString value, const ListPushOptions& options = {}) const;
   // Pushes the values one after the other, so the last value ends up nearest to `end`.
   WriteOf<Target, uint64_t> PushMany(ListEnd end, Items<std::string_view> values,
                                      const ListPushOptions& options = {}) const;
   // These insert `value` next to the first element that equals `pivot` (LINSERT). They return
   // kNotFound if there is no such element.
-  WriteOf<Target, uint64_t> InsertBefore(std::string_view pivot, std::string_view value,
+  WriteOf<Target, uint64_t> InsertBefore(OneString pivot, OneString value,
                                          const AckOptions& options = {}) const;
-  WriteOf<Target, uint64_t> InsertAfter(std::string_view pivot, std::string_view value,
+  WriteOf<Target, uint64_t> InsertAfter(OneString pivot, OneString value,
                                         const AckOptions& options = {}) const;
   // Replaces an element (LSET). Returns kNotFound if the list does not exist, and kOutOfRange if
   // the index does not.
-  WriteOf<Target, uint64_t> Set(int64_t index, std::string_view value,
+  WriteOf<Target, uint64_t> Set(int64_t index, OneString value,
                                 const AckOptions& options = {}) const;
 
   // --- Popping. If the list is still empty after `options.wait`, a call for one value returns
@@ -103,17 +101,16 @@ class ListHandle : public Handle {
   // Atomically pops a value, pushes it to `destination`, and returns it (LMOVE, BLMOVE).
   // `destination` may be this list. Moving a job to a list of active jobs keeps the job from being
   // lost if its worker dies.
-  WriteOf<Target, std::string> MoveTo(std::string_view destination, ListEnd from, ListEnd to,
+  WriteOf<Target, std::string> MoveTo(OneString destination, ListEnd from, ListEnd to,
                                       const PopOptions& options = {}) const;
   // Moves the first value of this list to the back of `destination`.
-  WriteOf<Target, std::string> MoveFrontTo(std::string_view destination,
+  WriteOf<Target, std::string> MoveFrontTo(OneString destination,
                                            const PopOptions& options = {}) const;
 
   // --- Removing. These return how many elements were removed.
 
   // Removes the elements that equal `value` (LREM).
-  WriteOf<Target, uint64_t> Remove(std::string_view value,
-                                   const ListRemoveOptions& options = {}) const;
+  WriteOf<Target, uint64_t> Remove(OneString value, const ListRemoveOptions& options = {}) const;
   // Removes all elements outside Range(first, last) (LTRIM).
   WriteOf<Target, uint64_t> Trim(int64_t first, int64_t last, const AckOptions& options = {}) const;
 };

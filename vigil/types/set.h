@@ -25,15 +25,15 @@ class SetHandle : public Handle {
 
   // These add members (SADD). Add returns whether the member is new, and AddMany the number of new
   // members.
-  WriteOf<Target, bool> Add(std::string_view member, const AckOptions& options = {}) const;
+  WriteOf<Target, bool> Add(OneString member, const AckOptions& options = {}) const;
   WriteOf<Target, uint64_t> AddMany(Names members, const AckOptions& options = {}) const;
   // These remove members (SREM). Remove returns whether the member existed, and RemoveMany how many
   // existed.
-  WriteOf<Target, bool> Remove(std::string_view member, const AckOptions& options = {}) const;
+  WriteOf<Target, bool> Remove(OneString member, const AckOptions& options = {}) const;
   WriteOf<Target, uint64_t> RemoveMany(Names members, const AckOptions& options = {}) const;
   // Moves `member` to the set `destination` (SMOVE). Returns false and changes nothing if `member`
   // is not in this set.
-  WriteOf<Target, bool> MoveTo(std::string_view destination, std::string_view member,
+  WriteOf<Target, bool> MoveTo(OneString destination, OneString member,
                                const AckOptions& options = {}) const;
   // These remove and return one random member, or up to `count` members (SPOP). Pop returns
   // kNotFound if the set is empty.

@@ -105,17 +105,17 @@ class SortedSetHandle : public Handle {
   // --- Members
 
   // These add members, or change their scores (ZADD).
-  WriteOf<Target, ScoreResult> Add(std::string_view member, double score,
+  WriteOf<Target, ScoreResult> Add(OneString member, double score,
                                    const ScoreOptions& options = {}) const;
   WriteOf<Target, ScoreResult> AddMany(Items<std::pair<std::string_view, double>> members,
                                        const ScoreOptions& options = {}) const;
   // Adds `delta` to the member's score, and returns the new score (ZINCRBY). A new member starts at
   // 0.
-  WriteOf<Target, double> Increment(std::string_view member, double delta = 1,
+  WriteOf<Target, double> Increment(OneString member, double delta = 1,
                                     const AckOptions& options = {}) const;
   // These remove members (ZREM). Remove returns whether the member existed, and RemoveMany how many
   // existed.
-  WriteOf<Target, bool> Remove(std::string_view member, const AckOptions& options = {}) const;
+  WriteOf<Target, bool> Remove(OneString member, const AckOptions& options = {}) const;
   WriteOf<Target, uint64_t> RemoveMany(Names members, const AckOptions& options = {}) const;
 
   // Returns the number of members (ZCARD).
@@ -180,7 +180,7 @@ class SortedSetHandle : public Handle {
                                               const AckOptions& options = {}) const;
   WriteOf<Target, uint64_t> StoreDifference(Names sources, const Weighting& how = {},
                                             const AckOptions& options = {}) const;
-  WriteOf<Target, uint64_t> StoreRange(std::string_view source, const SortedRange& range,
+  WriteOf<Target, uint64_t> StoreRange(OneString source, const SortedRange& range,
                                        const AckOptions& options = {}) const;
 };
 

@@ -102,7 +102,7 @@ class StreamHandle : public Handle {
 
   // Returns a handle to a consumer group, without creating the group. The result may outlive this
   // handle.
-  ConsumerGroupHandle<Target> Group(std::string_view name) const;
+  ConsumerGroupHandle<Target> Group(OneString name) const;
 };
 
 }  // namespace vigil

@@ -43,6 +43,93 @@ static_assert(!std::is_convertible_v<decltype(Freshness::kLocal), int64_t>);
 
 using Api = PrivateStoreTest;
 
+// clang-format off
+#define COMPILES(Target, ...) \
+  ([]<typename T>(T*) { return requires(T& t) { t.__VA_ARGS__; }; }(static_cast<Target*>(nullptr)))
+// clang-format on
+#define EXPECT_TAKES_ONE(Target, method, ...)                               \
+  EXPECT_TRUE(COMPILES(Target, method({"41"} __VA_OPT__(, ) __VA_ARGS__))); \
+  EXPECT_FALSE(COMPILES(Target, method({"41", "42"} __VA_OPT__(, ) __VA_ARGS__)))
+
+template <typename Target>
+void ExpectWritesToTakeOneKey() {
+  EXPECT_TAKES_ONE(Target, Set, "v");
+  EXPECT_TAKES_ONE(Target, Delete);
+  EXPECT_TAKES_ONE(Target, Increment);
+  EXPECT_TAKES_ONE(Target, IncrementFloat, 1);
+  EXPECT_TAKES_ONE(Target, Append, "v");
+  EXPECT_TAKES_ONE(Target, SetRange, 0, "v");
+  EXPECT_TAKES_ONE(Target, Rename, "new");
+  EXPECT_TAKES_ONE(Target, Expire, absl::Hours(1));
+  EXPECT_TAKES_ONE(Target, ExpireAt, absl::UnixEpoch());
+  EXPECT_TAKES_ONE(Target, Persist);
+  EXPECT_TAKES_ONE(Target, Publish, "message");
+}
+
+template <typename Target>
+void ExpectHandlesToTakeOneElement() {
+  EXPECT_TAKES_ONE(Target, Hash, KeyOptions());
+  EXPECT_TAKES_ONE(HashHandle<Target>, Set, "v");
+  EXPECT_TAKES_ONE(HashHandle<Target>, Remove);
+  EXPECT_TAKES_ONE(ListHandle<Target>, PushBack);
+  EXPECT_TAKES_ONE(ListHandle<Target>, Remove);
+  EXPECT_TAKES_ONE(SetHandle<Target>, Add);
+  EXPECT_TAKES_ONE(SetHandle<Target>, Remove);
+  EXPECT_TAKES_ONE(SortedSetHandle<Target>, Remove);
+  EXPECT_TAKES_ONE(GeoHandle<Target>, Add, GeoPoint());
+  EXPECT_TAKES_ONE(HyperLogLogHandle<Target>, Add);
+  EXPECT_TAKES_ONE(BitmapHandle<Target>, StoreNot);
+  EXPECT_TAKES_ONE(ConsumerGroupHandle<Target>, RemoveConsumer);
+  EXPECT_TAKES_ONE(KeyHandle<Target>, SortInto);
+}
+
+template <typename Target>
+void ExpectInvalidationsToTakeOneName() {
+  EXPECT_TAKES_ONE(Target, Invalidate);
+  EXPECT_TAKES_ONE(Target, InvalidateTag);
+}
+
+TEST_F(Api, AWriteOfOneKeyRefusesTwoKeysInBraces) {
+  ExpectWritesToTakeOneKey<Node>();
+  ExpectWritesToTakeOneKey<Client>();
+  ExpectWritesToTakeOneKey<Transaction>();
+  ExpectWritesToTakeOneKey<Async>();
+  ExpectWritesToTakeOneKey<Batch>();
+  ExpectHandlesToTakeOneElement<WriteCommands>();
+  ExpectHandlesToTakeOneElement<Async>();
+  ExpectInvalidationsToTakeOneName<Cache<int>>();
+  ExpectInvalidationsToTakeOneName<AsyncCache<int>>();
+  ExpectInvalidationsToTakeOneName<CacheInTransaction>();
+  EXPECT_TAKES_ONE(Cache<int>, Set, 1);
+  EXPECT_TAKES_ONE(AsyncCache<int>, Set, 1);
+  EXPECT_TAKES_ONE(Store, DeletePrefix);
+  EXPECT_TAKES_ONE(Batch, CheckAbsent);
+  EXPECT_TAKES_ONE(Table<int>, Delete);
+  EXPECT_TAKES_ONE(Queue, Push);
+  EXPECT_TAKES_ONE(Queue, Cancel);
+  EXPECT_TAKES_ONE(AsyncQueue, Push);
+  EXPECT_TAKES_ONE(RateLimiter, Take);
+  EXPECT_TAKES_ONE(AsyncRateLimiter, Take);
+}
+#undef EXPECT_TAKES_ONE
+#undef COMPILES
+
+TEST_F(Api, AWriteTakesItsKeyInEveryFormOfAString) {
+  struct Convertible {
+    operator const char*() { return "other"; }
+    operator std::string_view() { return "key"; }
+  };
+  const std::string text = "key";
+  char buffer[16] = "key";
+  ASSERT_TRUE(node_->Increment(text).ok());
+  ASSERT_TRUE(node_->Increment(std::string_view(text)).ok());
+  ASSERT_TRUE(node_->Increment(buffer).ok());
+  ASSERT_TRUE(node_->Increment(Convertible()).ok());
+  ASSERT_TRUE(node_->Increment({"keys", 3}).ok());
+  ASSERT_TRUE(node_->Increment({text.begin(), text.end()}).ok());
+  EXPECT_EQ(node_->Get("key").value().data, "6");
+}
+
 TEST_F(Api, ErrorProneCallsDoNotCompile) {
   EXPECT_FALSE(HasANumberAsKey<Store>);
   EXPECT_FALSE(HasANumberAsDatabase<Store>);

@@ -31,12 +31,11 @@ Deferred<Value> Async::Get(std::string_view key, const ReadOptions& options) {
                               .key = {key, {options.database}}});
 }
 
-Deferred<SetResult> Async::Set(std::string_view key, std::string_view value,
-                               const SetOptions& options) {
+Deferred<SetResult> Async::Set(OneString key, std::string_view value, const SetOptions& options) {
   return Defer<SetResult>(*this, internal::SetRequest(key, value, options).command());
 }
 
-Deferred<DeleteResult> Async::Delete(std::string_view key, const DeleteOptions& options) {
+Deferred<DeleteResult> Async::Delete(OneString key, const DeleteOptions& options) {
   return Defer<DeleteResult>(*this, internal::DeleteRequest(key, options).command());
 }
 
@@ -45,50 +44,48 @@ Deferred<DeleteManyResult> Async::DeleteMany(Items<std::string_view> keys,
   return Defer<DeleteManyResult>(*this, internal::DeleteManyRequest(keys, options).command());
 }
 
-Deferred<IncrementResult> Async::Increment(std::string_view key, int64_t delta,
+Deferred<IncrementResult> Async::Increment(OneString key, int64_t delta,
                                            const IncrementOptions& options) {
   return Defer<IncrementResult>(*this, internal::IncrementRequest(key, delta, options).command());
 }
 
-Deferred<IncrementFloatResult> Async::IncrementFloat(std::string_view key, double delta,
+Deferred<IncrementFloatResult> Async::IncrementFloat(OneString key, double delta,
                                                      const WriteOptions& options) {
   return Defer<IncrementFloatResult>(
       *this, internal::IncrementFloatRequest(key, delta, options).command());
 }
 
-Deferred<SizeResult> Async::Append(std::string_view key, std::string_view value,
+Deferred<SizeResult> Async::Append(OneString key, std::string_view value,
                                    const WriteOptions& options) {
   return Defer<SizeResult>(*this, internal::AppendRequest(key, value, options).command());
 }
 
-Deferred<SizeResult> Async::SetRange(std::string_view key, uint64_t offset, std::string_view value,
+Deferred<SizeResult> Async::SetRange(OneString key, uint64_t offset, std::string_view value,
                                      const WriteOptions& options) {
   return Defer<SizeResult>(*this, internal::SetRangeRequest(key, offset, value, options).command());
 }
 
-Deferred<ChangeResult> Async::Rename(std::string_view key, std::string_view new_key,
+Deferred<ChangeResult> Async::Rename(OneString key, OneString new_key,
                                      const RenameOptions& options) {
   return Defer<ChangeResult>(*this, internal::RenameRequest(key, new_key, options).command());
 }
 
-Deferred<ChangeResult> Async::Expire(std::string_view key, Duration ttl,
-                                     const ExpireOptions& options) {
+Deferred<ChangeResult> Async::Expire(OneString key, Duration ttl, const ExpireOptions& options) {
   internal::Request request = internal::ExpireRequest(key, ttl, absl::InfiniteFuture(), options);
   internal::RefuseIfNaN(ttl, request.command());
   return Defer<ChangeResult>(*this, request.command());
 }
 
-Deferred<ChangeResult> Async::ExpireAt(std::string_view key, absl::Time at,
-                                       const ExpireOptions& options) {
+Deferred<ChangeResult> Async::ExpireAt(OneString key, absl::Time at, const ExpireOptions& options) {
   return Defer<ChangeResult>(
       *this, internal::ExpireRequest(key, absl::InfiniteDuration(), at, options).command());
 }
 
-Deferred<ChangeResult> Async::Persist(std::string_view key, const WriteOptions& options) {
+Deferred<ChangeResult> Async::Persist(OneString key, const WriteOptions& options) {
   return Defer<ChangeResult>(*this, internal::PersistRequest(key, options).command());
 }
 
-Deferred<Receipt> Async::Publish(std::string_view channel, std::string_view message,
+Deferred<Receipt> Async::Publish(OneString channel, std::string_view message,
                                  const WriteOptions& options) {
   return Defer<Receipt>(*this, internal::PublishRequest(channel, message, options).command());
 }

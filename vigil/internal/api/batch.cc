@@ -11,7 +11,7 @@ Batch& AddTo(Batch& batch, internal::Request&& request) {
 
 }  // namespace
 
-Batch& Batch::Set(std::string_view key, std::string_view value, const BatchSetOptions& options) {
+Batch& Batch::Set(OneString key, std::string_view value, const BatchSetOptions& options) {
   return AddTo(*this, internal::SetRequest(key, value,
                                            {.ttl = options.ttl,
                                             .expires_at = options.expires_at,
@@ -21,39 +21,38 @@ Batch& Batch::Set(std::string_view key, std::string_view value, const BatchSetOp
                                             .database = options.database}));
 }
 
-Batch& Batch::Delete(std::string_view key, const BatchCondition& condition) {
+Batch& Batch::Delete(OneString key, const BatchCondition& condition) {
   return AddTo(*this, internal::DeleteRequest(key, {.if_version = condition.if_version,
                                                     .database = condition.database}));
 }
 
-Batch& Batch::Increment(std::string_view key, int64_t delta, const BatchIncrementOptions& options) {
+Batch& Batch::Increment(OneString key, int64_t delta, const BatchIncrementOptions& options) {
   return AddTo(*this, internal::IncrementRequest(
                           key, delta,
                           {.ttl = options.ttl, .max = options.max, .database = options.database}));
 }
 
-Batch& Batch::IncrementFloat(std::string_view key, double delta, const KeyOptions& options) {
+Batch& Batch::IncrementFloat(OneString key, double delta, const KeyOptions& options) {
   return AddTo(*this, internal::IncrementFloatRequest(key, delta, {.database = options.database}));
 }
 
-Batch& Batch::Append(std::string_view key, std::string_view value, const KeyOptions& options) {
+Batch& Batch::Append(OneString key, std::string_view value, const KeyOptions& options) {
   return AddTo(*this, internal::AppendRequest(key, value, {.database = options.database}));
 }
 
-Batch& Batch::SetRange(std::string_view key, uint64_t offset, std::string_view value,
+Batch& Batch::SetRange(OneString key, uint64_t offset, std::string_view value,
                        const KeyOptions& options) {
   return AddTo(*this,
                internal::SetRangeRequest(key, offset, value, {.database = options.database}));
 }
 
-Batch& Batch::Rename(std::string_view key, std::string_view new_key,
-                     const BatchRenameOptions& options) {
+Batch& Batch::Rename(OneString key, OneString new_key, const BatchRenameOptions& options) {
   return AddTo(*this, internal::RenameRequest(key, new_key,
                                               {.only_if_absent = options.only_if_absent,
                                                .database = options.database}));
 }
 
-Batch& Batch::Expire(std::string_view key, Duration ttl, const BatchCondition& condition) {
+Batch& Batch::Expire(OneString key, Duration ttl, const BatchCondition& condition) {
   // A batch has no errors before it is written. Every master refuses this Set, and the whole batch.
   if (ttl == internal::kNotADuration)
     return Set(key, "", {.ttl = ttl, .database = condition.database});
@@ -62,29 +61,29 @@ Batch& Batch::Expire(std::string_view key, Duration ttl, const BatchCondition& c
                           {.if_version = condition.if_version, .database = condition.database}));
 }
 
-Batch& Batch::ExpireAt(std::string_view key, absl::Time at, const BatchCondition& condition) {
+Batch& Batch::ExpireAt(OneString key, absl::Time at, const BatchCondition& condition) {
   return AddTo(*this, internal::ExpireRequest(
                           key, absl::InfiniteDuration(), at,
                           {.if_version = condition.if_version, .database = condition.database}));
 }
 
-Batch& Batch::Persist(std::string_view key, const KeyOptions& options) {
+Batch& Batch::Persist(OneString key, const KeyOptions& options) {
   return AddTo(*this, internal::PersistRequest(key, {.database = options.database}));
 }
 
-Batch& Batch::Publish(std::string_view channel, std::string_view message) {
+Batch& Batch::Publish(OneString channel, std::string_view message) {
   return AddTo(*this, internal::PublishRequest(channel, message, {}));
 }
 
-Batch& Batch::Check(std::string_view key, uint64_t version, const KeyOptions& options) {
+Batch& Batch::Check(OneString key, uint64_t version, const KeyOptions& options) {
   return AddTo(*this, internal::CheckRequest({key, options}, When::kAlways, version));
 }
 
-Batch& Batch::CheckExists(std::string_view key, const KeyOptions& options) {
+Batch& Batch::CheckExists(OneString key, const KeyOptions& options) {
   return AddTo(*this, internal::CheckRequest({key, options}, When::kIfPresent, {}));
 }
 
-Batch& Batch::CheckAbsent(std::string_view key, const KeyOptions& options) {
+Batch& Batch::CheckAbsent(OneString key, const KeyOptions& options) {
   return AddTo(*this, internal::CheckRequest({key, options}, When::kIfAbsent, {}));
 }
 

@@ -61,7 +61,7 @@ WriteOf<Target, uint64_t> BitmapHandle<Target>::StoreXor(Keys sources,
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> BitmapHandle<Target>::StoreNot(std::string_view source,
+WriteOf<Target, uint64_t> BitmapHandle<Target>::StoreNot(OneString source,
                                                          const AckOptions& options) const {
   return WriteCall(*this, {"bitmap.not", {&source, 1}}, options);
 }

@@ -21,7 +21,7 @@ bool GeoPoint::valid() const {
 }
 
 template <typename Target>
-WriteOf<Target, GeoAddResult> GeoHandle<Target>::Add(std::string_view member, GeoPoint point,
+WriteOf<Target, GeoAddResult> GeoHandle<Target>::Add(OneString member, GeoPoint point,
                                                      const GeoAddOptions& options) const {
   return AddMany({{member, point}}, options);
 }
@@ -56,8 +56,7 @@ ReadOf<Target, std::vector<GeoMatch>> GeoHandle<Target>::Search(const GeoQuery& 
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> GeoHandle<Target>::StoreSearch(std::string_view source,
-                                                         const GeoQuery& query,
+WriteOf<Target, uint64_t> GeoHandle<Target>::StoreSearch(OneString source, const GeoQuery& query,
                                                          const GeoStoreOptions& options) const {
   return WriteCall(*this, {"geo.store_search", {source}}, options, options.distances, query);
 }

@@ -24,7 +24,7 @@ inline std::optional<std::tuple<bool, bool, internal::ExpiryArgument>> TupleMemb
 }
 
 template <typename Target>
-WriteOf<Target, bool> HashHandle<Target>::Set(std::string_view field, std::string_view value,
+WriteOf<Target, bool> HashHandle<Target>::Set(OneString field, std::string_view value,
                                               const SetFieldOptions& options) const {
   return WriteCall(*this, "hash.set", options, options, std::array{std::pair(field, value)});
 }
@@ -37,8 +37,7 @@ WriteOf<Target, uint64_t> HashHandle<Target>::SetMany(
 }
 
 template <typename Target>
-WriteOf<Target, bool> HashHandle<Target>::Remove(std::string_view field,
-                                                 const AckOptions& options) const {
+WriteOf<Target, bool> HashHandle<Target>::Remove(OneString field, const AckOptions& options) const {
   return WriteCall(*this, "hash.remove", options, Names{field});
 }
 
@@ -55,13 +54,13 @@ WriteOf<Target, std::vector<std::optional<std::string>>> HashHandle<Target>::Pop
 }
 
 template <typename Target>
-WriteOf<Target, int64_t> HashHandle<Target>::Increment(std::string_view field, int64_t delta,
+WriteOf<Target, int64_t> HashHandle<Target>::Increment(OneString field, int64_t delta,
                                                        const AckOptions& options) const {
   return WriteCall(*this, "hash.increment", options, field, delta);
 }
 
 template <typename Target>
-WriteOf<Target, double> HashHandle<Target>::IncrementFloat(std::string_view field, double delta,
+WriteOf<Target, double> HashHandle<Target>::IncrementFloat(OneString field, double delta,
                                                            const AckOptions& options) const {
   return WriteCall(*this, "hash.increment_float", options, field, delta);
 }

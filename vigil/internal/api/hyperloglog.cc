@@ -5,7 +5,7 @@
 namespace vigil {
 
 template <typename Target>
-WriteOf<Target, bool> HyperLogLogHandle<Target>::Add(std::string_view element,
+WriteOf<Target, bool> HyperLogLogHandle<Target>::Add(OneString element,
                                                      const AckOptions& options) const {
   return AddMany({&element, 1}, options);
 }

@@ -27,15 +27,13 @@ auto TupleMembers(MaybeConst<CommonSubsequence::Run> auto& s) {
 auto TupleMembers(MaybeConst<CommonSubsequence> auto& s) { return std::tie(s.runs, s.bytes); }
 
 template <typename Target>
-WriteOf<Target, bool> KeyHandle<Target>::CopyTo(std::string_view to,
-                                                const CopyOptions& options) const {
+WriteOf<Target, bool> KeyHandle<Target>::CopyTo(OneString to, const CopyOptions& options) const {
   return WriteCall(*this, {"key.copy", {&to, 1}, options.database}, options, options.replace,
                    false);
 }
 
 template <typename Target>
-WriteOf<Target, bool> KeyHandle<Target>::MoveTo(std::string_view to,
-                                                const CopyOptions& options) const {
+WriteOf<Target, bool> KeyHandle<Target>::MoveTo(OneString to, const CopyOptions& options) const {
   return WriteCall(*this, {"key.copy", {&to, 1}, options.database}, options, options.replace, true);
 }
 
@@ -47,7 +45,7 @@ ReadOf<Target, std::vector<std::optional<std::string>>> KeyHandle<Target>::Sort(
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> KeyHandle<Target>::SortInto(std::string_view list, const SortOptions& how,
+WriteOf<Target, uint64_t> KeyHandle<Target>::SortInto(OneString list, const SortOptions& how,
                                                       const AckOptions& options) const {
   if (Joins(how)) return WriteCall(*this, {"sort.store_joined", {&list, 1}}, options, how);
   return WriteCall(*this, {"sort.store", {&list, 1}}, options, how);

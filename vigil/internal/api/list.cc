@@ -32,13 +32,13 @@ ReadOf<Target, std::vector<int64_t>> ListHandle<Target>::Find(
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> ListHandle<Target>::PushFront(std::string_view value,
+WriteOf<Target, uint64_t> ListHandle<Target>::PushFront(OneString value,
                                                         const ListPushOptions& options) const {
   return PushMany(ListEnd::kFront, {value}, options);
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> ListHandle<Target>::PushBack(std::string_view value,
+WriteOf<Target, uint64_t> ListHandle<Target>::PushBack(OneString value,
                                                        const ListPushOptions& options) const {
   return PushMany(ListEnd::kBack, {value}, options);
 }
@@ -50,21 +50,19 @@ WriteOf<Target, uint64_t> ListHandle<Target>::PushMany(ListEnd end, Items<std::s
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> ListHandle<Target>::InsertBefore(std::string_view pivot,
-                                                           std::string_view value,
+WriteOf<Target, uint64_t> ListHandle<Target>::InsertBefore(OneString pivot, OneString value,
                                                            const AckOptions& options) const {
   return WriteCall(*this, "list.insert", options, false, pivot, value).OrNotFound();
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> ListHandle<Target>::InsertAfter(std::string_view pivot,
-                                                          std::string_view value,
+WriteOf<Target, uint64_t> ListHandle<Target>::InsertAfter(OneString pivot, OneString value,
                                                           const AckOptions& options) const {
   return WriteCall(*this, "list.insert", options, true, pivot, value).OrNotFound();
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> ListHandle<Target>::Set(int64_t index, std::string_view value,
+WriteOf<Target, uint64_t> ListHandle<Target>::Set(int64_t index, OneString value,
                                                   const AckOptions& options) const {
   return WriteCall(*this, "list.set", options, index, value);
 }
@@ -93,20 +91,20 @@ WriteOf<Target, PoppedValues> ListHandle<Target>::PopAny(Items<std::string_view>
 }
 
 template <typename Target>
-WriteOf<Target, std::string> ListHandle<Target>::MoveTo(std::string_view destination, ListEnd from,
+WriteOf<Target, std::string> ListHandle<Target>::MoveTo(OneString destination, ListEnd from,
                                                         ListEnd to,
                                                         const PopOptions& options) const {
   return WriteCall(*this, {"list.move", {destination}}, options, from, to).OrNotFound();
 }
 
 template <typename Target>
-WriteOf<Target, std::string> ListHandle<Target>::MoveFrontTo(std::string_view destination,
+WriteOf<Target, std::string> ListHandle<Target>::MoveFrontTo(OneString destination,
                                                              const PopOptions& options) const {
   return MoveTo(destination, ListEnd::kFront, ListEnd::kBack, options);
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> ListHandle<Target>::Remove(std::string_view value,
+WriteOf<Target, uint64_t> ListHandle<Target>::Remove(OneString value,
                                                      const ListRemoveOptions& options) const {
   return WriteCall(*this, "list.remove", options, value, options.from, options.count);
 }

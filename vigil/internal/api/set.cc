@@ -5,8 +5,7 @@
 namespace vigil {
 
 template <typename Target>
-WriteOf<Target, bool> SetHandle<Target>::Add(std::string_view member,
-                                             const AckOptions& options) const {
+WriteOf<Target, bool> SetHandle<Target>::Add(OneString member, const AckOptions& options) const {
   return WriteCall(*this, "set.add", options, Names{member});
 }
 
@@ -17,8 +16,7 @@ WriteOf<Target, uint64_t> SetHandle<Target>::AddMany(Names members,
 }
 
 template <typename Target>
-WriteOf<Target, bool> SetHandle<Target>::Remove(std::string_view member,
-                                                const AckOptions& options) const {
+WriteOf<Target, bool> SetHandle<Target>::Remove(OneString member, const AckOptions& options) const {
   return WriteCall(*this, "set.remove", options, Names{member});
 }
 
@@ -29,8 +27,7 @@ WriteOf<Target, uint64_t> SetHandle<Target>::RemoveMany(Names members,
 }
 
 template <typename Target>
-WriteOf<Target, bool> SetHandle<Target>::MoveTo(std::string_view destination,
-                                                std::string_view member,
+WriteOf<Target, bool> SetHandle<Target>::MoveTo(OneString destination, OneString member,
                                                 const AckOptions& options) const {
   return WriteCall(*this, {"set.move", {destination}}, options, member);
 }

@@ -24,7 +24,7 @@ auto TupleMembers(MaybeConst<PoppedMembers> auto& s) { return std::tie(s.members
 auto TupleMembers(MaybeConst<Weighting> auto& s) { return std::tie(s.weights, s.aggregate); }
 
 template <typename Target>
-WriteOf<Target, ScoreResult> SortedSetHandle<Target>::Add(std::string_view member, double score,
+WriteOf<Target, ScoreResult> SortedSetHandle<Target>::Add(OneString member, double score,
                                                           const ScoreOptions& options) const {
   return AddMany({{member, score}}, options);
 }
@@ -37,13 +37,13 @@ WriteOf<Target, ScoreResult> SortedSetHandle<Target>::AddMany(
 }
 
 template <typename Target>
-WriteOf<Target, double> SortedSetHandle<Target>::Increment(std::string_view member, double delta,
+WriteOf<Target, double> SortedSetHandle<Target>::Increment(OneString member, double delta,
                                                            const AckOptions& options) const {
   return WriteCall(*this, "zset.increment", options, delta, member);
 }
 
 template <typename Target>
-WriteOf<Target, bool> SortedSetHandle<Target>::Remove(std::string_view member,
+WriteOf<Target, bool> SortedSetHandle<Target>::Remove(OneString member,
                                                       const AckOptions& options) const {
   return WriteCall(*this, "zset.remove", options, std::array{member});
 }
@@ -171,7 +171,7 @@ WriteOf<Target, uint64_t> SortedSetHandle<Target>::StoreDifference(
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> SortedSetHandle<Target>::StoreRange(std::string_view source,
+WriteOf<Target, uint64_t> SortedSetHandle<Target>::StoreRange(OneString source,
                                                               const SortedRange& range,
                                                               const AckOptions& options) const {
   return WriteCall(*this, {"zset.store_range", {source}}, options, range);

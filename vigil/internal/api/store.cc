@@ -29,7 +29,7 @@ absl::StatusOr<std::vector<std::string>> Store::Keys(std::string_view prefix,
   return keys;
 }
 
-absl::StatusOr<DeleteManyResult> Store::DeletePrefix(std::string_view prefix,
+absl::StatusOr<DeleteManyResult> Store::DeletePrefix(OneString prefix,
                                                      const WriteOptions& options) {
   if (prefix.empty()) {
     return absl::InvalidArgumentError("prefix is empty; to delete all keys, call FlushDatabase");

@@ -118,7 +118,7 @@ ReadOf<Target, std::vector<ConsumerGroupInfo>> StreamHandle<Target>::Groups() co
 }
 
 template <typename Target>
-ConsumerGroupHandle<Target> StreamHandle<Target>::Group(std::string_view name) const {
+ConsumerGroupHandle<Target> StreamHandle<Target>::Group(OneString name) const {
   return {*this, name};
 }
 
@@ -141,35 +141,34 @@ WriteOf<Target, bool> ConsumerGroupHandle<Target>::Destroy(const AckOptions& opt
 }
 
 template <typename Target>
-WriteOf<Target, bool> ConsumerGroupHandle<Target>::AddConsumer(std::string_view consumer,
+WriteOf<Target, bool> ConsumerGroupHandle<Target>::AddConsumer(OneString consumer,
                                                                const AckOptions& options) const {
   return WriteCall(*this, "group.add_consumer", options, name_, consumer);
 }
 
 template <typename Target>
 WriteOf<Target, uint64_t> ConsumerGroupHandle<Target>::RemoveConsumer(
-    std::string_view consumer, const AckOptions& options) const {
+    OneString consumer, const AckOptions& options) const {
   return WriteCall(*this, "group.remove_consumer", options, name_, consumer).OrNotFound();
 }
 
 template <typename Target>
 WriteOf<Target, std::vector<StreamEntry>> ConsumerGroupHandle<Target>::Read(
-    std::string_view consumer, const GroupReadOptions& options) const {
+    OneString consumer, const GroupReadOptions& options) const {
   return WriteCall(*this, "group.read", options, name_, consumer,
                    /*with keys*/ false, options.count, options.keep_pending);
 }
 
 template <typename Target>
 WriteOf<Target, std::vector<KeyedStreamEntry>> ConsumerGroupHandle<Target>::ReadWith(
-    std::string_view consumer, Items<std::string_view> others,
-    const GroupReadOptions& options) const {
+    OneString consumer, Items<std::string_view> others, const GroupReadOptions& options) const {
   return WriteCall(*this, {"group.read", others}, options, name_, consumer,
                    /*with keys*/ true, options.count, options.keep_pending);
 }
 
 template <typename Target>
 WriteOf<Target, std::vector<StreamEntry>> ConsumerGroupHandle<Target>::ReadPending(
-    std::string_view consumer, const ReadPendingOptions& options) const {
+    OneString consumer, const ReadPendingOptions& options) const {
   return WriteCall(*this, "group.read_pending", options, name_, consumer, options.after,
                    options.count);
 }
@@ -182,8 +181,7 @@ WriteOf<Target, uint64_t> ConsumerGroupHandle<Target>::Acknowledge(
 
 template <typename Target>
 WriteOf<Target, std::vector<StreamEntry>> ConsumerGroupHandle<Target>::Claim(
-    std::string_view consumer, Duration min_idle, Items<StreamId> ids,
-    const ClaimOptions& options) const {
+    OneString consumer, Duration min_idle, Items<StreamId> ids, const ClaimOptions& options) const {
   return WriteCall(*this, "group.claim", options, name_, consumer, min_idle, options.ids_only,
                    options.delivered_at, options.deliveries, options.force,
                    options.last_delivered_id, ids);
@@ -191,7 +189,7 @@ WriteOf<Target, std::vector<StreamEntry>> ConsumerGroupHandle<Target>::Claim(
 
 template <typename Target>
 WriteOf<Target, ClaimedEntries> ConsumerGroupHandle<Target>::ClaimIdle(
-    std::string_view consumer, Duration min_idle, const ClaimIdleOptions& options) const {
+    OneString consumer, Duration min_idle, const ClaimIdleOptions& options) const {
   return WriteCall(*this, "group.claim_idle", options, name_, consumer, min_idle, options.ids_only,
                    options.cursor, options.count);
 }

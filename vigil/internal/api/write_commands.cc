@@ -9,14 +9,12 @@ namespace vigil {
 
 using internal::Access;
 
-[[gnu::flatten]] absl::StatusOr<SetResult> WriteCommands::Set(std::string_view key,
-                                                              std::string_view value,
+[[gnu::flatten]] absl::StatusOr<SetResult> WriteCommands::Set(OneString key, std::string_view value,
                                                               const SetOptions& options) {
   return Access::Execute<SetResult>(*this, internal::SetRequest(key, value, options));
 }
 
-absl::StatusOr<DeleteResult> WriteCommands::Delete(std::string_view key,
-                                                   const DeleteOptions& options) {
+absl::StatusOr<DeleteResult> WriteCommands::Delete(OneString key, const DeleteOptions& options) {
   return Access::Execute<DeleteResult>(*this, internal::DeleteRequest(key, options));
 }
 
@@ -25,53 +23,51 @@ absl::StatusOr<DeleteManyResult> WriteCommands::DeleteMany(Items<std::string_vie
   return Access::Execute<DeleteManyResult>(*this, internal::DeleteManyRequest(keys, options));
 }
 
-absl::StatusOr<IncrementResult> WriteCommands::Increment(std::string_view key, int64_t delta,
+absl::StatusOr<IncrementResult> WriteCommands::Increment(OneString key, int64_t delta,
                                                          const IncrementOptions& options) {
   return Access::Execute<IncrementResult>(*this, internal::IncrementRequest(key, delta, options));
 }
 
-absl::StatusOr<IncrementFloatResult> WriteCommands::IncrementFloat(std::string_view key,
-                                                                   double delta,
+absl::StatusOr<IncrementFloatResult> WriteCommands::IncrementFloat(OneString key, double delta,
                                                                    const WriteOptions& options) {
   return Access::Execute<IncrementFloatResult>(
       *this, internal::IncrementFloatRequest(key, delta, options));
 }
 
-absl::StatusOr<SizeResult> WriteCommands::Append(std::string_view key, std::string_view value,
+absl::StatusOr<SizeResult> WriteCommands::Append(OneString key, std::string_view value,
                                                  const WriteOptions& options) {
   return Access::Execute<SizeResult>(*this, internal::AppendRequest(key, value, options));
 }
 
-absl::StatusOr<SizeResult> WriteCommands::SetRange(std::string_view key, uint64_t offset,
+absl::StatusOr<SizeResult> WriteCommands::SetRange(OneString key, uint64_t offset,
                                                    std::string_view value,
                                                    const WriteOptions& options) {
   return Access::Execute<SizeResult>(*this, internal::SetRangeRequest(key, offset, value, options));
 }
 
-absl::StatusOr<ChangeResult> WriteCommands::Rename(std::string_view key, std::string_view new_key,
+absl::StatusOr<ChangeResult> WriteCommands::Rename(OneString key, OneString new_key,
                                                    const RenameOptions& options) {
   return Access::Execute<ChangeResult>(*this, internal::RenameRequest(key, new_key, options));
 }
 
-absl::StatusOr<ChangeResult> WriteCommands::Expire(std::string_view key, Duration ttl,
+absl::StatusOr<ChangeResult> WriteCommands::Expire(OneString key, Duration ttl,
                                                    const ExpireOptions& options) {
   if (absl::Status s = internal::CheckDuration("ttl", ttl); !s.ok()) return s;
   return Access::Execute<ChangeResult>(
       *this, internal::ExpireRequest(key, ttl, absl::InfiniteFuture(), options));
 }
 
-absl::StatusOr<ChangeResult> WriteCommands::ExpireAt(std::string_view key, absl::Time at,
+absl::StatusOr<ChangeResult> WriteCommands::ExpireAt(OneString key, absl::Time at,
                                                      const ExpireOptions& options) {
   return Access::Execute<ChangeResult>(
       *this, internal::ExpireRequest(key, absl::InfiniteDuration(), at, options));
 }
 
-absl::StatusOr<ChangeResult> WriteCommands::Persist(std::string_view key,
-                                                    const WriteOptions& options) {
+absl::StatusOr<ChangeResult> WriteCommands::Persist(OneString key, const WriteOptions& options) {
   return Access::Execute<ChangeResult>(*this, internal::PersistRequest(key, options));
 }
 
-absl::StatusOr<Receipt> WriteCommands::Publish(std::string_view channel, std::string_view message,
+absl::StatusOr<Receipt> WriteCommands::Publish(OneString channel, std::string_view message,
                                                const WriteOptions& options) {
   return Access::Execute<Receipt>(*this, internal::PublishRequest(channel, message, options));
 }

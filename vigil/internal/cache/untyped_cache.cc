@@ -181,10 +181,10 @@ CacheKey CacheKey::OfCache(std::string_view cache) {
   return CacheKey(engine::CacheKeyOf(cache, engine::CacheScope::kCache));
 }
 
-absl::Status CacheInTransaction::Invalidate(std::string_view key) const {
+absl::Status CacheInTransaction::Invalidate(OneString key) const {
   return InvalidateIn(transaction_, name_, CacheKey::OfEntry(name_, key), ack_);
 }
-absl::Status CacheInTransaction::InvalidateTag(std::string_view tag) const {
+absl::Status CacheInTransaction::InvalidateTag(OneString tag) const {
   return InvalidateIn(transaction_, name_, CacheKey::OfTag(name_, tag), ack_);
 }
 absl::Status CacheInTransaction::Clear() const {

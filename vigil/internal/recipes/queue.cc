@@ -151,7 +151,7 @@ absl::Status WorkOn(const recipes::Popper& popper, const Queue::Handler& handler
 
 }  // namespace
 
-Queue::Queue(StoreOrTransaction target, std::string_view name, const QueueOptions& options)
+Queue::Queue(StoreOrTransaction target, OneString name, const QueueOptions& options)
     : target_(target),
       commands_(std::make_shared<QueueCommands>(
           name, recipes::WithDefaultsOf(target.commands(), options))) {}
@@ -164,7 +164,7 @@ Queue Queue::In(Transaction& transaction) const {
 
 KeyName Queue::key() const { return {commands_->key, {kProtectedDatabase}}; }
 
-absl::Status Queue::Push(std::string_view data, const PushOptions& options) const {
+absl::Status Queue::Push(OneString data, const PushOptions& options) const {
   OneCall<Receipt> call = commands_->Push(data, WithId(options));
   // In a transaction, do not turn a duplicate id into an error. The push may run only at commit, so
   // its result is not known yet.
@@ -230,7 +230,7 @@ absl::Status Queue::Extend(const Job& job) const {
   return OnStore(target_, commands_->Extend(job)).Run(target_.commands()).status();
 }
 
-absl::Status Queue::Cancel(std::string_view id) const {
+absl::Status Queue::Cancel(OneString id) const {
   return Query<bool>(target_, commands_->Make({.rule = "queue.cancel"}, id)).status();
 }
 absl::Status Queue::Clear() const {
@@ -242,9 +242,9 @@ absl::StatusOr<std::vector<Job>> Queue::DeadLetters(size_t count, size_t skip) c
       target_,
       commands_->Make({.kind = Command::Kind::kRead, .rule = "queue.dead_letters"}, count, skip));
 }
-absl::StatusOr<uint64_t> Queue::Redrive(std::string_view id) const {
+absl::StatusOr<uint64_t> Queue::Redrive(OneString id) const {
   return MoveDeadLetters(target_, *commands_, /*removes=*/false,
-                         id.empty() ? std::nullopt : std::optional(id));
+                         id.empty() ? std::nullopt : std::optional<std::string_view>(id));
 }
 absl::StatusOr<uint64_t> Queue::ClearDeadLetters() const {
   return MoveDeadLetters(target_, *commands_, /*removes=*/true, std::nullopt);
@@ -270,7 +270,7 @@ Deferred<Job> AsyncQueue::Pop(Duration wait) const {
 }
 // A Deferred may be begun several times. Push and PushMany therefore draw their random ids when the
 // call begins. Otherwise the queue would take the later pushes for duplicates of the first.
-Deferred<Receipt> AsyncQueue::Push(std::string_view data, const PushOptions& options) const {
+Deferred<Receipt> AsyncQueue::Push(OneString data, const PushOptions& options) const {
   return [queue = queue_, job = std::string(data), options](Async::Done<Receipt> done) {
     return Defer(queue.target_, queue.commands_->Push(job, WithId(options))).Then(std::move(done));
   };

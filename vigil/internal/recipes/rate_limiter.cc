@@ -45,11 +45,11 @@ recipes::OneCall<Decision> TakeCall(const std::string& name, const RateLimiterOp
 
 }  // namespace
 
-absl::StatusOr<Decision> RateLimiter::Take(std::string_view key, int64_t cost) const {
+absl::StatusOr<Decision> RateLimiter::Take(OneString key, int64_t cost) const {
   return TakeCall(name_, recipes::WithDefaultsOf(*store_, options_), key, cost).Run(*store_);
 }
 
-Deferred<Decision> AsyncRateLimiter::Take(std::string_view key, int64_t cost) const {
+Deferred<Decision> AsyncRateLimiter::Take(OneString key, int64_t cost) const {
   return TakeCall(limiter_.name_, recipes::WithDefaultsOf(*limiter_.store_, limiter_.options_), key,
                   cost)
       .Defer(limiter_.store_);
