@@ -119,7 +119,8 @@ class Cache {
   // the failure. This call waits for its own loader even within stale_while_revalidate.
   //   kDeadlineExceeded    the load of another caller did not end within CacheOptions::timeout
   //   kUnknown             the loader of another caller threw an exception
-  //   kFailedPrecondition  the caller is the loader of this key, or the body of a transaction
+  //   kFailedPrecondition  this thread is in the loader of this key, even in another fiber; or in
+  //                        the body of a transaction
   //   kInvalidArgument     the key is too long, or an option of the entry is out of range
   //   kDataLoss            the codec cannot parse the value that was just loaded
   //   kCancelled           the store is closing

@@ -1,8 +1,11 @@
 // Cache<T> on real nodes and clients. tests/vigil/cache/ has what depends on time.
 #include "vigil/cache.h"
 
+#include <ucontext.h>
+
 #include <array>
 #include <atomic>
+#include <functional>
 #include <future>
 #include <map>
 #include <stdexcept>
@@ -10,6 +13,7 @@
 #include <thread>
 #include <vector>
 
+#include "engine/base/thread_sanitizer.h"
 #include "tests/support/group.h"
 #include "tests/vigil/promised.h"
 
@@ -236,6 +240,58 @@ INSTANTIATE_TEST_SUITE_P(
     [](const auto& kind) {
       return (std::array{"Private", "Master", "Replica", "Client"})[kind.index];
     });
+
+// --- In fibers
+
+// A stackful coroutine on the calling thread.
+class Fiber {
+ public:
+  explicit Fiber(std::function<void(Fiber&)> body) : body_(std::move(body)) {
+    getcontext(&own_);
+    own_.uc_stack = {.ss_sp = stack_.data(), .ss_flags = 0, .ss_size = stack_.size()};
+    own_.uc_link = &outside_;
+    makecontext(&own_, Enter, 0);
+  }
+  void Resume() {
+    resumed_ = this;
+    swapcontext(&outside_, &own_);
+  }
+  void Yield() { swapcontext(&own_, &outside_); }
+
+ private:
+  static void Enter() { resumed_->body_(*resumed_); }
+
+  static inline Fiber* resumed_ = nullptr;
+  const std::function<void(Fiber&)> body_;
+  std::vector<char> stack_ = std::vector<char>(1 << 20);
+  ucontext_t own_, outside_;
+};
+
+TEST(CacheInFibers, LoadersThatYieldMayReturnInAnyOrder) {
+  if (kThreadSanitizer) GTEST_SKIP() << "ThreadSanitizer does not follow swapcontext()";
+  const auto node = Node::Open({}).value();
+  const Pages pages(*node, "pages", kPatientCache);
+  std::vector<std::string> results;
+  const auto get = [&](std::string key) {
+    return [&, key](Fiber& fiber) {
+      const auto load = [&] {
+        fiber.Yield();
+        return key;
+      };
+      results.push_back(pages.Get(key, load).value_or("(error)"));
+    };
+  };
+  Fiber first(get("a")), second(get("b"));
+  first.Resume();
+  second.Resume();
+  first.Resume();
+  // Waiting for the suspended loader would block the thread that must resume it.
+  EXPECT_TRUE(absl::IsFailedPrecondition(pages.Get("b", [] { return ""; }).status()));
+  second.Resume();
+  EXPECT_EQ(results, (std::vector<std::string>{"a", "b"}));
+  ASSERT_TRUE(pages.Clear().ok());
+  EXPECT_EQ(Load(pages, "a", "new"), "new");
+}
 
 // --- In a group
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <exception>
+#include <thread>
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
@@ -34,9 +35,13 @@ absl::Status CacheCall::AddKey(size_t index, std::string_view key) {
   NamedCache& cache = *ref_->cache;
   std::string name = std::string(cache.entry_prefix).append(key);
   const bool may_load = request_.loader != nullptr;
-  if (may_load && IsInLoaderOf(cache, name)) {
+  const auto would_wait_for_itself = [&](CacheCore& core) {
+    return core.IsInLoaderOf(name, std::this_thread::get_id());
+  };
+  if (may_load && ref_->service->WithCore(would_wait_for_itself)) {
     return absl::FailedPreconditionError(
-        "the loader of a key has asked the cache for the same key");
+        "this thread is in the loader of the same key. A loader must not ask for its own key, and "
+        "fibers that share a thread must load through async()");
   }
   keys_.push_back({index,
                    {.cache = cache,

@@ -260,6 +260,11 @@ void CacheCore::Abandon(Load& load) {
   if (newest != loads_.end() && newest->second.get() == &load) loads_.erase(newest);
 }
 
+bool CacheCore::IsInLoaderOf(std::string_view key, std::thread::id thread) const {
+  const auto newest = loads_.find(key);
+  return newest != loads_.end() && newest->second->loader_thread == thread;
+}
+
 void CacheCore::PostponeReload(const Load& load, MonoTime mono) {
   BackoffOf(load).until = mono + kBackoffMin;
 }

@@ -114,6 +114,8 @@ class CacheCore {
   void Finish(Load& load, absl::StatusOr<engine::CacheEntry> loaded, const CacheLimits& limits,
               WallTime now, MonoTime mono);
   void Abandon(Load& load);
+  // Returns true if `thread` is in the loader of the newest running load of `key`.
+  bool IsInLoaderOf(std::string_view key, std::thread::id thread) const;
   // Records the cause of the key's next miss.
   void NoteLostFill(uint64_t hash, MissCause cause) { pending_.lost().Note(hash, cause); }
   // Briefly lets reads serve the key's stale value without starting a load. Call this when another

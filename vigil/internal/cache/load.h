@@ -11,6 +11,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <thread>
 
 #include "absl/status/statusor.h"
 #include "engine/concurrency/clock.h"
@@ -62,6 +63,9 @@ struct Load {
   uint64_t claim = 0;
   // The numbers of the waiting calls. A call occurs once for each time that it names the key.
   std::multiset<uint64_t> callers = {};
+  // The thread that has called the loader, until the loader returns. A loader may yield its fiber,
+  // so the loaders of one thread need not return in the reverse order of their calls.
+  std::thread::id loader_thread = {};
   bool ended = false;
   // Set when the load finishes. An abandoned load has no result, and its callers read the key
   // again.

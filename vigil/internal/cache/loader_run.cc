@@ -4,8 +4,8 @@
 
 #include <atomic>
 #include <exception>
-#include <set>
 #include <string>
+#include <thread>
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
@@ -22,18 +22,17 @@ struct LoaderRun {
   void End(absl::StatusOr<internal::LoadedEntries> loaded) {
     if (!has_ended.exchange(true)) ref->service->Finish(loads, ref->options, std::move(loaded));
   }
+  void SetLoaderThread(std::thread::id thread) {
+    ref->service->WithCore([&](CacheCore&) {
+      for (const auto& load : loads) load->loader_thread = thread;
+    });
+  }
 
   std::shared_ptr<const CacheRef> ref;
   std::vector<std::shared_ptr<Load>> loads;
   std::vector<std::string> keys;  // The application's keys, without the cache's prefix.
   std::atomic<bool> has_ended{false};
-  // The enclosing run on this thread. Runs nest when a loader reads other keys.
-  LoaderRun* outer = nullptr;
-  // The full keys of `loads`. The set is built when the loader first misses a key of its own cache.
-  std::set<std::string_view> index;
 };
-
-constinit thread_local LoaderRun* innermost_loader = nullptr;
 
 absl::Status LoaderThrew(const char* what) {
   return absl::UnknownError(absl::StrCat("the loader threw an exception: ", what));
@@ -53,8 +52,8 @@ std::exception_ptr RunLoader(const internal::CacheLoader& loader,
     run->End(std::move(entries));
   };
 
-  run->outer = std::exchange(innermost_loader, run.get());
-  const absl::Cleanup leave = [&] { innermost_loader = run->outer; };
+  run->SetLoaderThread(std::this_thread::get_id());
+  const absl::Cleanup leave = [&] { run->SetLoaderThread({}); };
   try {
     loader(run->keys, std::move(loaded));
   } catch (const abi::__forced_unwind&) {
@@ -67,17 +66,6 @@ std::exception_ptr RunLoader(const internal::CacheLoader& loader,
     return std::current_exception();
   }
   return nullptr;
-}
-
-bool IsInLoaderOf(const NamedCache& cache, std::string_view key) {
-  for (LoaderRun* run = innermost_loader; run != nullptr; run = run->outer) {
-    if (run->ref->cache.get() != &cache || run->has_ended) continue;
-    if (run->index.size() < run->loads.size()) {
-      for (const auto& load : run->loads) run->index.insert(load->key);
-    }
-    if (run->index.contains(key)) return true;
-  }
-  return false;
 }
 
 }  // namespace vigil

@@ -2,14 +2,14 @@
 // loader's result or exception, or as abandoned if the loader destroys its callback without calling
 // it.
 //
-// Thread-safety: the loader may call its callback on any thread.
+// Thread-safety: the loader may call its callback on any thread. It may yield its fiber, and return
+// on another thread.
 // Lifetime: the callback keeps the loads and their cache alive.
 #ifndef VIGIL_INTERNAL_CACHE_LOADER_RUN_H_
 #define VIGIL_INTERNAL_CACHE_LOADER_RUN_H_
 
 #include <exception>
 #include <memory>
-#include <string_view>
 #include <vector>
 
 #include "vigil/internal/cache/cache_service.h"
@@ -29,9 +29,6 @@ struct CacheRef {
 std::exception_ptr RunLoader(const internal::CacheLoader& loader,
                              std::shared_ptr<const CacheRef> ref,
                              std::vector<std::shared_ptr<Load>> loads);
-
-// Returns true if this thread is running a loader for `key`, a full key in kCacheDatabase.
-bool IsInLoaderOf(const NamedCache& cache, std::string_view key);
 
 }  // namespace vigil
 
