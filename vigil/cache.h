@@ -113,10 +113,12 @@ class Cache {
   // Returns the value of `key`. After a miss it calls loader() or loader(CacheEntryOptions&), which
   // returns a T or an absl::StatusOr<T>. The loader runs on this thread, under no lock, and may
   // call the store and the cache. Callers of this process that miss the key meanwhile wait for that
-  // load, and share its value or its error. An error is not cached, except for kNotFound with
-  // CacheOptions::not_found_ttl. A value above Options::max_value_bytes is returned, but it is not
-  // cached. An exception from the loader propagates to this caller, unless a stale value covers
-  // the failure. This call waits for its own loader even within stale_while_revalidate.
+  // load, and share its value or its error. If that error is kCancelled or kDeadlineExceeded, they
+  // share a new load instead, within their own time-outs. An error is not cached, except for
+  // kNotFound with CacheOptions::not_found_ttl. A value above Options::max_value_bytes is returned,
+  // but it is not cached. An exception from the loader propagates to this caller, unless a stale
+  // value covers the failure. This call waits for its own loader even within
+  // stale_while_revalidate.
   //   kDeadlineExceeded    the load of another caller did not end within CacheOptions::timeout
   //   kUnknown             the loader of another caller threw an exception
   //   kFailedPrecondition  this thread is in the loader of this key, even in another fiber; or in
@@ -153,9 +155,9 @@ class Cache {
 
   // Like Get, for several keys. Calls the loader once, for all missing keys that nobody else is
   // loading. That call is loader(const std::vector<std::string>& keys) or loader(keys,
-  // EntryOptions&), and returns a Loaded or an absl::StatusOr<Loaded>. The loader is called once
-  // more if a load of another caller turns out to be outdated. If any key has an error other than
-  // kNotFound, returns the first such error.
+  // EntryOptions&), and returns a Loaded or an absl::StatusOr<Loaded>. The loader is called again
+  // if a load of another caller turns out to be outdated, or must be repeated as in Get. If any
+  // key has an error other than kNotFound, returns the first such error.
   template <typename Loader>
   absl::StatusOr<Values> GetMany(Items<std::string_view> keys, Loader&& loader) const {
     Values values(keys.size());

@@ -219,6 +219,43 @@ class CacheInVirtualTime : public testing::Test {
   std::deque<Done<internal::LoadedEntries>> loads_;
 };
 
+// --- Loaders that give up
+
+TEST_F(CacheInVirtualTime, TheWaitersOfAnImpatientCallerShareOneNewLoad) {
+  for (const absl::Status& error : {absl::CancelledError(""), absl::DeadlineExceededError("")}) {
+    const std::string code = absl::StatusCodeToString(error.code());
+    loads_.clear();
+    const Result impatient = BeginGet(code), second = BeginGet(code), third = BeginGet(code);
+    EndLoad(0, error);
+    EXPECT_EQ(*impatient, code);
+    ASSERT_EQ(loads_.size(), 2u);
+    EndLoad(1, "value");
+    EXPECT_EQ(*second, "value");
+    EXPECT_EQ(*third, "value");
+  }
+}
+
+TEST_F(CacheInVirtualTime, ASourceThatAlwaysTimesOutGetsOneLoadAtATimeAndNoCallerWaitsLonger) {
+  std::vector<Result> results;
+  for (int i = 0; i < 10; ++i) results.push_back(BeginGet());
+  for (size_t load = 0; load < 2; ++load) {
+    node_.Pass(absl::Seconds(2));
+    ASSERT_EQ(loads_.size(), load + 1);
+    EndLoad(load, absl::DeadlineExceededError(""));
+  }
+  EXPECT_EQ(std::ranges::count_if(results, [](const Result& r) { return *r == "(waiting)"; }), 8);
+  node_.Pass(absl::Seconds(1));
+  for (const Result& result : results) EXPECT_EQ(*result, "DEADLINE_EXCEEDED");
+  EXPECT_EQ(loads_.size(), 3u);
+}
+
+TEST_F(CacheInVirtualTime, ACallThatNamesAKeyTwiceDoesNotRepeatItsOwnCancelledLoad) {
+  const Result result = BeginGetMany({"k", "k"});
+  EndLoad(0, absl::CancelledError(""));
+  EXPECT_EQ(*result, "CANCELLED");
+  EXPECT_EQ(loads_.size(), 1u);
+}
+
 // --- Outages
 
 struct Outage {

@@ -18,6 +18,12 @@ constexpr absl::Duration kClaimPause = absl::Milliseconds(20);
 
 absl::Status StoreIsClosing() { return absl::CancelledError("the store is closing"); }
 
+// Returns true if a loader's error may come from the deadline or the cancellation of the request
+// that ran the loader. Such an error says nothing about the requests of other callers.
+bool HasGivenUp(const absl::Status& error) {
+  return absl::IsCancelled(error) || absl::IsDeadlineExceeded(error);
+}
+
 }  // namespace
 
 bool ParsesAsValue(absl::FunctionRef<internal::UntypedCache::Parse> parse, size_t index,
@@ -275,7 +281,7 @@ void CacheCall::LoadAll() {
   for (Key& key : keys_) {
     if (key.state == State::kToLoad) key.state = State::kWaiting;
   }
-  time_.deadline.reset();
+  if (!time_.is_final) time_.deadline.reset();
 }
 
 void CacheCall::TakeResult(Key& key) {
@@ -293,7 +299,11 @@ void CacheCall::TakeResult(Key& key) {
                     "the loader has dropped its callback without a call, or memory has run out"));
     }
   } else if (!load->result->ok()) {
-    if (!ServeStale(key)) Fail(key, load->result->status());
+    if (ServeStale(key)) return;
+    if (load->owner == number_ || !HasGivenUp(load->result->status()))
+      return Fail(key, load->result->status());
+    key.state = State::kToObserve;
+    time_.is_final = true;
   } else if (!Serve(key, ***load->result, NamedCache::kMiss)) {
     Fail(key, absl::DataLossError("the codec cannot parse the value that was loaded"));
   }

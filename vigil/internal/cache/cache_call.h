@@ -20,6 +20,7 @@
 //   kWaiting    The loader has returned within stale_while_revalidate.             kDone
 //   kWaiting    Another caller's load was abandoned, or its tags may have been     kToObserve
 //               invalidated.
+//   kWaiting    Another caller's loader was cancelled, or missed its deadline.     kToObserve
 //
 // Thread-safety: Advance() has one caller at a time. Cancel() is thread-safe.
 // Lifetime: owned by a shared_ptr. A call that ends abandons any of its loads whose loader has not
@@ -135,6 +136,9 @@ class CacheCall final : public Cancellable, public std::enable_shared_from_this<
     MonoTime now;
     WallTime wall;
     std::optional<MonoTime> deadline;
+    // True once another caller has given up a load that this call has waited for. Running its own
+    // loader then no longer restarts the call's deadline.
+    bool is_final = false;
     MonoTime wake_at;
     MonoTime observe_until;  // The call continues without the lookup's answer at this time.
   } time_;

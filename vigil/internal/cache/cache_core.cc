@@ -124,6 +124,7 @@ CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, M
                       : std::make_shared<Load>(Load{
                             .cache = read.cache,
                             .key = read.query.key,
+                            .owner = read.caller,
                             .stamp = {seen.end, ++sequence_},
                             .began_at = mono,
                             .hung_at = mono + read.options.abandon_load_after,

@@ -45,7 +45,8 @@ struct EntryVersion {
 
 struct Load {
   NamedCache& cache;
-  const std::string key;  // The full key in kCacheDatabase.
+  const std::string key;     // The full key in kCacheDatabase.
+  const uint64_t owner = 0;  // The number of the call that runs the loader.
   const LoadStamp stamp;
   const MonoTime began_at;
   const MonoTime hung_at;      // From this time on, no caller joins the load.
