@@ -261,8 +261,8 @@ class Cache {
 // A loader is called on the callback thread, where it should start the load and return. The loader
 // must later call `loaded` once. It may do so on any thread, even after the store was destroyed.
 // The entry options stay valid until then. If `loaded` is destroyed without being called, the
-// caller gets kAborted, and another caller runs its own loader. If the loader throws, the callers
-// get kUnknown.
+// caller gets kAborted, and another caller runs its own loader. If the loader or the codec throws,
+// the callers get kUnknown.
 //
 // Within CacheOptions::stale_while_revalidate, a Get calls the loader, and answers with the old
 // value as soon as that call returns, unless the loader has already called `loaded`. (A blocking
@@ -287,7 +287,9 @@ class AsyncCache {
                                                     Done<internal::LoadedEntries> loaded) mutable {
       const auto entry = std::make_shared<CacheEntryOptions>();
       Done<T> encode = [entry, loaded = std::move(loaded)](absl::StatusOr<T> value) mutable {
-        loaded(internal::LoadedEntries{{Blocking::Encode(std::move(value)), *entry}});
+        internal::FinishLoad(loaded, [&] {
+          return internal::LoadedEntries{{Blocking::Encode(std::move(value)), *entry}};
+        });
       };
       if constexpr (std::invocable<Loader&, CacheEntryOptions&, Done<T>>) {
         loader(*entry, std::move(encode));
@@ -306,7 +308,8 @@ class AsyncCache {
       const auto entries = std::make_shared<EntryOptions>();
       Done<Loaded> encode = [&missing, entries,
                              loaded = std::move(loaded)](absl::StatusOr<Loaded> values) mutable {
-        loaded(Blocking::EncodeMany(missing, std::move(values), *entries));
+        internal::FinishLoad(
+            loaded, [&] { return Blocking::EncodeMany(missing, std::move(values), *entries); });
       };
       if constexpr (std::invocable<Loader&, decltype(missing), EntryOptions&, Done<Loaded>>) {
         loader(missing, *entries, std::move(encode));

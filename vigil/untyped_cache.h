@@ -40,6 +40,11 @@ using LoadedEntries = std::vector<LoadedEntry>;
 using CacheLoader =
     std::function<void(const std::vector<std::string>& keys, Done<LoadedEntries> loaded)>;
 
+// Passes the result of `encode` to `loaded`, or kUnknown if the codec throws. The calling thread
+// belongs to the source of the values, which cannot handle such an exception.
+void FinishLoad(Done<LoadedEntries>& loaded,
+                absl::FunctionRef<absl::StatusOr<LoadedEntries>()> encode);
+
 class UntypedCache {
  public:
   // A callback that receives the value of the call's key number `index`. It returns false if the

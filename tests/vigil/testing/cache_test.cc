@@ -194,6 +194,34 @@ TEST_P(CacheOnAnyStore, TheExceptionOfALoaderReachesItsCaller) {
   EXPECT_EQ(Load(pages_, "k", "1"), "1");
 }
 
+TEST_P(CacheOnAnyStore, TheExceptionOfACodecInAnAsynchronousLoadBecomesAnError) {
+  struct ThrowingCodec : NumberCodec<int> {
+    static std::string Encode(int number) {
+      if (number == 1) throw std::runtime_error("invalid UTF-8");
+      throw number;
+    }
+  };
+  using Numbers = Cache<int, ThrowingCodec>;
+  const Numbers numbers(store(), pages_.name(), kPatientCache);
+
+  std::promise<Done<int>> loading;
+  Promised<int> one;
+  const auto load = [&](Done<int> loaded) { loading.set_value(std::move(loaded)); };
+  ASSERT_TRUE(numbers.async().Get("k", load).Then(one.done()).accepted());
+  EXPECT_NO_THROW(loading.get_future().get()(1));
+  EXPECT_EQ(one.Get().status(), absl::UnknownError("the codec threw an exception: invalid UTF-8"));
+
+  std::promise<Done<Numbers::Loaded>> loading_many;
+  Promised<Numbers::Values> many;
+  const auto load_many = [&](const std::vector<std::string>&, Done<Numbers::Loaded> loaded) {
+    loading_many.set_value(std::move(loaded));
+  };
+  ASSERT_TRUE(numbers.async().GetMany({"k"}, load_many).Then(many.done()).accepted());
+  const Numbers::Loaded values = {{"k", 2}};
+  EXPECT_NO_THROW(loading_many.get_future().get()(values));
+  EXPECT_TRUE(absl::IsUnknown(many.Get().status()));
+}
+
 TEST_P(CacheOnAnyStore, ALoaderThatAsksForItsOwnKeyGetsAClearError) {
   EXPECT_TRUE(absl::IsFailedPrecondition(
       pages_.Get("k", [&] { return pages_.Get("k", [] { return "inner"; }); }).status()));

@@ -10,6 +10,7 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/out_of_memory.h"
 
 namespace vigil {
 namespace {
@@ -34,8 +35,8 @@ struct LoaderRun {
   std::atomic<bool> has_ended{false};
 };
 
-absl::Status LoaderThrew(const char* what) {
-  return absl::UnknownError(absl::StrCat("the loader threw an exception: ", what));
+absl::Status Threw(const char* who, const char* what) {
+  return absl::UnknownError(absl::StrCat("the ", who, " threw an exception: ", what));
 }
 
 }  // namespace
@@ -59,13 +60,31 @@ std::exception_ptr RunLoader(const internal::CacheLoader& loader,
   } catch (const abi::__forced_unwind&) {
     throw;  // The thread was cancelled. The process aborts unless unwinding continues.
   } catch (const std::exception& exception) {
-    run->End(LoaderThrew(exception.what()));
+    run->End(Threw("loader", exception.what()));
     return std::current_exception();
   } catch (...) {
-    run->End(LoaderThrew("not a std::exception"));
+    run->End(Threw("loader", "not a std::exception"));
     return std::current_exception();
   }
   return nullptr;
+}
+
+void internal::FinishLoad(Done<LoadedEntries>& loaded,
+                          absl::FunctionRef<absl::StatusOr<LoadedEntries>()> encode) {
+  // If memory runs out, the load is abandoned when `loaded` is destroyed.
+  CatchBadAlloc([&] {
+    absl::StatusOr<LoadedEntries> entries;
+    try {
+      entries = encode();
+    } catch (const abi::__forced_unwind&) {
+      throw;
+    } catch (const std::exception& exception) {
+      entries = Threw("codec", exception.what());
+    } catch (...) {
+      entries = Threw("codec", "not a std::exception");
+    }
+    loaded(std::move(entries));
+  });
 }
 
 }  // namespace vigil
