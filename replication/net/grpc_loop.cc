@@ -1,5 +1,7 @@
 #include "replication/net/grpc_loop.h"
 
+#include <grpcpp/ext/health_check_service_server_builder_option.h>
+
 #include <algorithm>
 #include <chrono>
 #include <optional>
@@ -42,6 +44,16 @@ class UnknownCall {
   GrpcEvent finished_{[this](bool) { delete this; }};
 };
 
+// Removes the plugins that the process has registered for all its gRPC servers, such as reflection
+// and channelz. They are meant for the application's server. On this one they would answer without
+// authentication, on threads of their own.
+class WithoutPlugins final : public grpc::ServerBuilderOption {
+  void UpdateArguments(grpc::ChannelArguments*) override {}
+  void UpdatePlugins(std::vector<std::unique_ptr<grpc::ServerBuilderPlugin>>* plugins) override {
+    plugins->clear();
+  }
+};
+
 }  // namespace
 
 GrpcLoop::GrpcLoop()
@@ -68,6 +80,9 @@ GrpcLoop::~GrpcLoop() {
 bool GrpcLoop::StartServer(const std::vector<GrpcService*>& services) {
   for (GrpcService* service : services) builder_.RegisterService(service);
   builder_.RegisterAsyncGenericService(&unknown_methods_);
+  builder_.SetOption(std::make_unique<WithoutPlugins>());
+  // gRPC's default health service is process-wide, too, and would collide with the node's own.
+  builder_.SetOption(std::make_unique<grpc::HealthCheckServiceServerBuilderOption>(nullptr));
   server_ = builder_.BuildAndStart();
   if (server_ == nullptr) return false;
   for (GrpcService* service : services) service->Serve(*this);

@@ -1,5 +1,7 @@
 #include "replication/net/grpc_loop.h"
 
+#include <grpcpp/generic/generic_stub.h>
+#include <grpcpp/health_check_service_interface.h>
 #include <gtest/gtest.h>
 #include <unistd.h>
 
@@ -8,6 +10,7 @@
 #include <future>
 #include <set>
 
+#include "tests/support/temp_dir.h"
 #include "tests/support/threads.h"
 
 namespace vigil::replication {
@@ -70,6 +73,53 @@ TEST(GrpcLoop, TwoThreadsTakeTurnsIfOneHandlerAtATimeIsBlocked) {
     ASSERT_TRUE(has_threads(2));
   }
   EXPECT_EQ(pollers.size(), 2u);
+}
+
+// Reflection and channelz are such plugins.
+class CountingPlugin final : public grpc::ServerBuilderPlugin {
+ public:
+  static std::unique_ptr<grpc::ServerBuilderPlugin> Create() {
+    return std::make_unique<CountingPlugin>();
+  }
+  std::string name() override { return "counting"; }
+  void InitServer(grpc::ServerInitializer*) override { ++servers; }
+  void Finish(grpc::ServerInitializer*) override {}
+  void ChangeArguments(const std::string&, void*) override {}
+
+  static inline std::atomic<int> servers{0};
+};
+
+TEST(GrpcLoop, TheServerGetsNoPluginOfTheApplication) {
+  grpc::ServerBuilder::InternalAddPluginFactory(CountingPlugin::Create);
+  GrpcLoop loop;
+  ASSERT_TRUE(loop.StartServer({}));
+  EXPECT_EQ(CountingPlugin::servers, 0);
+}
+
+TEST(GrpcLoop, TheServerDoesNotGetTheHealthServiceOfTheApplication) {
+  const TempDir directory;
+  const std::string address = "unix:" + directory.path() + "/socket";
+  GrpcLoop loop;
+  loop.builder().AddListeningPort(address, grpc::InsecureServerCredentials());
+  grpc::EnableDefaultHealthCheckService(true);
+  const bool has_started = loop.StartServer({});
+  grpc::EnableDefaultHealthCheckService(false);
+  ASSERT_TRUE(has_started);
+
+  grpc::GenericStub stub(grpc::CreateChannel(address, grpc::InsecureChannelCredentials()));
+  grpc::CompletionQueue queue;
+  grpc::ClientContext context;
+  const grpc::Slice empty;
+  grpc::ByteBuffer request(&empty, 1), reply;
+  grpc::Status status;
+  const auto call =
+      stub.PrepareUnaryCall(&context, "/grpc.health.v1.Health/Check", request, &queue);
+  call->StartCall();
+  call->Finish(&reply, &status, &status);
+  void* tag = nullptr;
+  bool ok = false;
+  ASSERT_TRUE(queue.Next(&tag, &ok));
+  EXPECT_EQ(status.error_code(), grpc::UNIMPLEMENTED);
 }
 
 }  // namespace
