@@ -49,6 +49,7 @@
 #include <functional>
 #include <initializer_list>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -163,7 +164,7 @@ class Async : public Collections<Async> {
   Deferred<Receipt> FlushDatabase(const WriteOptions& options = {});
   Deferred<Receipt> FlushAll(const WriteOptions& options = {});
   Deferred<Receipt> SwapDatabases(int a, int b, const WriteOptions& options = {});
-  Deferred<Receipt> Wait(const LogPosition& write, Ack ack, Duration timeout = kDefaultTimeout);
+  Deferred<Receipt> Wait(const LogPosition& write, Ack ack, std::optional<Duration> timeout = {});
 
   // Runs `body` as a transaction, like Store::Update. On the master `body` runs before Then
   // returns. On a replica it runs on the callback thread, so later writes may overtake it. The
@@ -174,7 +175,7 @@ class Async : public Collections<Async> {
   // ms late, or a second late while the disk of this node hangs. The result is kUnknown if `read`
   // threw an exception.
   Deferred<ReadPoint> Read(const Freshness& freshness, std::function<void()> read,
-                           Duration timeout = kDefaultTimeout);
+                           std::optional<Duration> timeout = {});
 
  private:
   friend class HookedAsync;  // The only subclass.

@@ -48,7 +48,7 @@ struct CacheOptions {
 
   // How long a call waits for the load of another caller, and a write for its Ack. A loader is
   // never interrupted. Range: positive.
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
 
   // A load that has run for this long counts as hung, and the next caller begins another one.
   // Range: positive.

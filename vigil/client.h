@@ -109,7 +109,7 @@ struct ClientOptions {
   // Set this if the group uses TLS. Omit the certificate and the key if the group does not require
   // client_certificates. The files are read once.
   std::optional<TlsOptions> tls = {};
-  // The time-out of the calls that do not specify one (kDefaultTimeout), and of plain reads. An
+  // The time-out of the calls that do not specify one, and of plain reads. An
   // administrative change also waits this long for a master. Range: positive.
   Duration default_timeout = absl::Seconds(5);
   // The Ack for writes that do not specify one.
@@ -138,7 +138,7 @@ class Client : public Store {
   //   kUnimplemented       what answers there is no Vigil node
   //   kResourceExhausted   the process lacks descriptors, threads or memory
   static absl::StatusOr<std::unique_ptr<Client>> Connect(const ClientOptions& options,
-                                                         Duration wait = kDefaultTimeout);
+                                                         std::optional<Duration> wait = {});
 
   // --- The group. In these methods `node` is the name of a node, or empty for the master. They
   // return kNotFound if the topology has no such node.

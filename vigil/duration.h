@@ -3,6 +3,10 @@
 //   node->Set("k", "v", {.ttl = 30s, .timeout = absl::Seconds(1)});
 //
 // Options and arguments have this type; results are plain absl::Duration.
+//
+// The `timeout` of most calls is a std::optional<Duration>. If it is not set, the call gets the
+// default_timeout of its Node or Client, as Ack::kDefault stands for the default_ack. A call in the
+// body of a transaction gets the transaction's time-out, and a call on a CacheNode five seconds.
 #ifndef VIGIL_DURATION_H_
 #define VIGIL_DURATION_H_
 
@@ -45,14 +49,6 @@ class Duration : public absl::Duration {
   // Without this overload, Abseil's templated operator/ would treat a Duration divisor as a number.
   friend int64_t operator/(absl::Duration a, Duration b) { return a / absl::Duration(b); }
 };
-
-// As the `timeout` of a call, this constant stands for the default_timeout of the Node or Client
-// that is called, as Ack::kDefault stands for its default_ack. In the body of a transaction it
-// stands for the transaction's time-out. Do not compute with it.
-//
-// Where no default_timeout applies, as on a CacheNode or in a call that has another default, it is
-// five seconds. The odd nanoseconds tell it from a time-out that a caller has chosen.
-inline constexpr Duration kDefaultTimeout = absl::Nanoseconds(5'000'000'037);
 
 }  // namespace vigil
 #pragma GCC visibility pop

@@ -47,6 +47,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -99,7 +100,7 @@ class Node : public Store {
   using Store::Get;
   absl::StatusOr<FreshValue> Get(std::string_view key, const Freshness& freshness,
                                  const ReadOptions& options = {},
-                                 Duration timeout = kDefaultTimeout) const override;
+                                 std::optional<Duration> timeout = {}) const override;
   // Like Get, but does not copy long values. Worth it above a few KiB.
   absl::StatusOr<PinnedValue> GetPinned(std::string_view key,
                                         const ReadOptions& options = {}) const;
@@ -134,7 +135,7 @@ class Node : public Store {
   //   kCancelled          the node is being destroyed
   [[nodiscard]] absl::StatusOr<ReadPoint> Read(const Freshness& freshness,
                                                const std::function<void()>& read,
-                                               Duration timeout = kDefaultTimeout) const;
+                                               std::optional<Duration> timeout = {}) const;
 
   // Hands all writes so far to the operating system, so that they survive if this process is
   // killed. The node also does that by itself, within about a millisecond. Like RocksDB's FlushWAL,

@@ -197,7 +197,7 @@ struct KeyName {
 struct DeleteOptions {
   std::optional<uint64_t> if_version = {};  // See SetOptions::if_version.
   Ack ack = Ack::kDefault;
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
   int database = 0;
 };
 
@@ -208,7 +208,7 @@ struct IncrementOptions {
   // The increment is applied only if the sum does not exceed this value.
   int64_t max = INT64_MAX;
   Ack ack = Ack::kDefault;
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
   int database = 0;
 };
 
@@ -217,7 +217,7 @@ struct WriteOptions {
   // How long the call may wait: under back-pressure (a full log, or a max_unreplicated_ bound), and
   // for the Ack. If the Ack is not reached by then, the outcome is unknown. Zero or less: the call
   // does not wait.
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
   int database = 0;
 
   operator DeleteOptions() const { return {.ack = ack, .timeout = timeout, .database = database}; }
@@ -250,14 +250,14 @@ struct SetOptions {
   // If true, the result includes the previous value, even if the condition does not hold.
   bool return_previous = false;
   Ack ack = Ack::kDefault;
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
   int database = 0;
 };
 
 struct SetManyOptions {
   Duration ttl = absl::InfiniteDuration();  // Applies to each key. See SetOptions::ttl.
   Ack ack = Ack::kDefault;
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
   int database = 0;
 };
 
@@ -372,14 +372,14 @@ struct ExpireOptions {
   // As in SetOptions. If the expiry changes, the index of the receipt is the new version.
   std::optional<uint64_t> if_version = {};
   Ack ack = Ack::kDefault;
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
   int database = 0;
 };
 
 struct RenameOptions {
   bool only_if_absent = false;  // If true, does nothing when the new key already exists.
   Ack ack = Ack::kDefault;
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
   int database = 0;
 };
 

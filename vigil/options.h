@@ -251,7 +251,7 @@ struct Options {
   Ack default_ack = Ack::kMemory;
 
   // The time-out of the writes, transactions, fresh reads, caches and recipes on this node that do
-  // not specify one (kDefaultTimeout). A Redis port uses RedisServerOptions::write_timeout instead.
+  // not specify one. A Redis port uses RedisServerOptions::write_timeout instead.
   // Range: positive.
   Duration default_timeout = absl::Seconds(5);
 

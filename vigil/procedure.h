@@ -21,6 +21,7 @@
 #define VIGIL_PROCEDURE_H_
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -43,7 +44,7 @@ struct CallOptions {
   // TransactOptions describes these fields.
   bool all_keys = false;
   Ack ack = Ack::kDefault;
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
   Duration busy_after = absl::Seconds(5);
 };
 

@@ -72,7 +72,7 @@ class Store : public WriteCommands {
   // another node. May also return the errors of Node::Read.
   virtual absl::StatusOr<FreshValue> Get(std::string_view key, const Freshness& freshness,
                                          const ReadOptions& options = {},
-                                         Duration timeout = kDefaultTimeout) const = 0;
+                                         std::optional<Duration> timeout = {}) const = 0;
   // One answer for each key, in the order of `keys`, all from the same moment:
   // a batch is seen whole or not at all. Keys may repeat, and there may be none. Faster than one
   // Get for each key, because the cache misses overlap and the values are stored together.

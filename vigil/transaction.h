@@ -68,7 +68,7 @@ struct TransactOptions {
   bool read_only = false;
   Ack ack = Ack::kDefault;
   // How long Update may take, including all attempts and the wait for the Ack.
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
   // How long one run of the body may take (Redis' busy-reply-threshold). If the body runs for
   // longer than busy_after plus sentinel.down_after, this node counts as down until the body
   // returns. A master is then replaced, and the transaction fails with kUnavailable. Has no effect
@@ -107,7 +107,7 @@ class Transaction : public WriteCommands {
   virtual uint64_t KeyCount(const ReadOptions& options = {}) = 0;
 
  protected:
-  Transaction() = default;
+  explicit Transaction(Duration timeout) : WriteCommands(Ack::kMemory, timeout) {}
 };
 
 }  // namespace vigil

@@ -7,6 +7,7 @@
 #include <concepts>
 #include <cstdint>
 #include <initializer_list>
+#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -182,10 +183,11 @@ class WriteCommands : public Collections<WriteCommands> {
   //                 receipt's, or a new master cannot tell yet; try again
   //   others        as for all writes; but this write was applied already
   [[nodiscard]] absl::StatusOr<Receipt> Wait(const LogPosition& write, Ack ack,
-                                             Duration timeout = kDefaultTimeout);
+                                             std::optional<Duration> timeout = {});
 
  protected:
-  explicit WriteCommands(Ack default_ack = Ack::kMemory, Duration default_timeout = kDefaultTimeout)
+  explicit WriteCommands(Ack default_ack = Ack::kMemory,
+                         Duration default_timeout = absl::Seconds(5))
       : default_ack_(default_ack), default_timeout_(default_timeout) {}
 
  private:

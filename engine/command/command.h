@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <tuple>
 #include <utility>
@@ -91,9 +92,15 @@ inline Ack Resolve(Ack ack, Ack default_ack, Ack minimum = Ack::kMemory) {
   return ack.level() == Ack::kDefault ? AckForBoth(default_ack, minimum) : ack;
 }
 
-// Returns `timeout`, or `default_timeout` in place of kDefaultTimeout.
-inline absl::Duration Resolve(absl::Duration timeout, absl::Duration default_timeout) {
-  return timeout == kDefaultTimeout ? default_timeout : timeout;
+// The time-out of a call that names none, if no Node or Client supplies a default_timeout.
+inline constexpr absl::Duration kFallbackTimeout = absl::Seconds(5);
+
+// Returns `timeout`, or `default_timeout` if `timeout` is not set. The entry points of the API call
+// this, so the layers behind them see only plain durations. Those layers compare time-outs with
+// zero, and std::nullopt would compare below every duration.
+inline absl::Duration Resolve(const std::optional<Duration>& timeout,
+                              const absl::Duration& default_timeout) {
+  return timeout ? static_cast<const absl::Duration&>(*timeout) : default_timeout;
 }
 
 // The weakest default Ack for recipes (locks, queues and so on). With a weaker Ack, a failover

@@ -1,6 +1,9 @@
 // Builds the commands for the calls that WriteCommands, Async and Batch have in common, and decodes
 // their results. The functions that execute the commands are called rules, and are in
 // engine/types/string.cc and key.cc.
+//
+// A command gets `default_timeout` if its options name no time-out. The entry points of the API
+// pass the default of the node, client or transaction that was called.
 #ifndef VIGIL_ENGINE_COMMAND_REQUESTS_H_
 #define VIGIL_ENGINE_COMMAND_REQUESTS_H_
 
@@ -18,13 +21,13 @@
 namespace vigil::internal {
 
 template <typename Options>
-Command CommandOf(RuleId rule, const Options& options, std::string_view key = {},
-                  std::string_view value = {}) {
+Command CommandOf(RuleId rule, const Options& options, const absl::Duration& default_timeout,
+                  std::string_view key = {}, std::string_view value = {}) {
   return {.rule = rule,
           .key = {key, {options.database}},
           .value = value,
           .ack = options.ack,
-          .timeout = options.timeout};
+          .timeout = Resolve(options.timeout, default_timeout)};
 }
 
 // The expiry argument of a rule: a time to live and an absolute time. Each is nullopt if infinite.
@@ -34,8 +37,9 @@ inline ExpiryArgument Expiry(absl::Duration ttl, absl::Time at = absl::InfiniteF
                    at == absl::InfiniteFuture() ? std::nullopt : std::optional(at));
 }
 
-inline Request SetRequest(std::string_view key, std::string_view value, const SetOptions& options) {
-  Request request(CommandOf("string.set", options, key, value));
+inline Request SetRequest(std::string_view key, std::string_view value, const SetOptions& options,
+                          const absl::Duration& default_timeout = kFallbackTimeout) {
+  Request request(CommandOf("string.set", options, default_timeout, key, value));
   // Omit the arguments if all options have their defaults, because missing arguments read as zero.
   if (options.when != When::kAlways || options.if_version || options.return_previous ||
       options.keep_ttl || options.ttl != absl::InfiniteDuration() ||
@@ -46,59 +50,72 @@ inline Request SetRequest(std::string_view key, std::string_view value, const Se
   return request;
 }
 inline Request IncrementRequest(std::string_view key, int64_t delta,
-                                const IncrementOptions& options) {
-  return Request(CommandOf("string.increment", options, key), delta, options.max,
+                                const IncrementOptions& options,
+                                const absl::Duration& default_timeout = kFallbackTimeout) {
+  return Request(CommandOf("string.increment", options, default_timeout, key), delta, options.max,
                  Expiry(options.ttl));
 }
 inline Request IncrementFloatRequest(std::string_view key, double delta,
-                                     const WriteOptions& options) {
-  return Request(CommandOf("string.increment_float", options, key), delta);
+                                     const WriteOptions& options,
+                                     const absl::Duration& default_timeout = kFallbackTimeout) {
+  return Request(CommandOf("string.increment_float", options, default_timeout, key), delta);
 }
 inline Request AppendRequest(std::string_view key, std::string_view value,
-                             const WriteOptions& options) {
-  return Request(CommandOf("string.append", options, key, value));
+                             const WriteOptions& options,
+                             const absl::Duration& default_timeout = kFallbackTimeout) {
+  return Request(CommandOf("string.append", options, default_timeout, key, value));
 }
 inline Request SetRangeRequest(std::string_view key, uint64_t offset, std::string_view value,
-                               const WriteOptions& options) {
-  return Request(CommandOf("string.set_range", options, key, value), offset);
+                               const WriteOptions& options,
+                               const absl::Duration& default_timeout = kFallbackTimeout) {
+  return Request(CommandOf("string.set_range", options, default_timeout, key, value), offset);
 }
 
 inline Request CheckRequest(const KeyName& key, When when, std::optional<uint64_t> version) {
   return Request({.rule = kCheckRule, .key = key}, when, version);
 }
-inline Request DeleteRequest(std::string_view key, const DeleteOptions& options) {
-  return Request(CommandOf("key.delete", options, key), When::kAlways, options.if_version);
+inline Request DeleteRequest(std::string_view key, const DeleteOptions& options,
+                             const absl::Duration& default_timeout = kFallbackTimeout) {
+  return Request(CommandOf("key.delete", options, default_timeout, key), When::kAlways,
+                 options.if_version);
 }
-inline Request DeleteManyRequest(Items<std::string_view> keys, const WriteOptions& options) {
-  Request request(CommandOf("key.delete_many", options));
+inline Request DeleteManyRequest(Items<std::string_view> keys, const WriteOptions& options,
+                                 const absl::Duration& default_timeout = kFallbackTimeout) {
+  Request request(CommandOf("key.delete_many", options, default_timeout));
   for (const std::string_view key : keys) request.AddKey({key, {options.database}});
   return request;
 }
 inline Request RenameRequest(std::string_view key, std::string_view new_key,
-                             const RenameOptions& options) {
-  Request request(CommandOf("key.rename", options, key),
+                             const RenameOptions& options,
+                             const absl::Duration& default_timeout = kFallbackTimeout) {
+  Request request(CommandOf("key.rename", options, default_timeout, key),
                   options.only_if_absent ? When::kIfAbsent : When::kAlways);
   request.AddKey({new_key, {options.database}});
   return request;
 }
 inline Request ExpireRequest(std::string_view key, absl::Duration ttl, absl::Time at,
-                             const ExpireOptions& options) {
-  return Request(CommandOf("key.expire", options, key), When::kAlways, options.if_version,
-                 options.when, Expiry(ttl, at));
+                             const ExpireOptions& options,
+                             const absl::Duration& default_timeout = kFallbackTimeout) {
+  return Request(CommandOf("key.expire", options, default_timeout, key), When::kAlways,
+                 options.if_version, options.when, Expiry(ttl, at));
 }
-inline Request PersistRequest(std::string_view key, const WriteOptions& options) {
-  return Request(CommandOf("key.persist", options, key));
+inline Request PersistRequest(std::string_view key, const WriteOptions& options,
+                              const absl::Duration& default_timeout = kFallbackTimeout) {
+  return Request(CommandOf("key.persist", options, default_timeout, key));
 }
 
 inline Request PublishRequest(std::string_view channel, std::string_view message,
-                              const WriteOptions& options) {
-  return Request(CommandOf("publish", options, channel, message));
+                              const WriteOptions& options,
+                              const absl::Duration& default_timeout = kFallbackTimeout) {
+  return Request(CommandOf("publish", options, default_timeout, channel, message));
 }
-inline Request SwapRequest(int a, int b, const WriteOptions& options) {
-  return Request(CommandOf("database.swap", options), a, b);
+inline Request SwapRequest(int a, int b, const WriteOptions& options,
+                           const absl::Duration& default_timeout = kFallbackTimeout) {
+  return Request(CommandOf("database.swap", options, default_timeout), a, b);
 }
-inline Request FlushRequest(bool all, const WriteOptions& options) {
-  return Request(CommandOf("database.flush", options), all);
+inline Request FlushRequest(bool all, const WriteOptions& options,
+                            const absl::Duration& default_timeout = kFallbackTimeout) {
+  return Request(CommandOf("database.flush", options, default_timeout), all);
 }
 inline Request WaitRequest(const LogPosition& receipt, Ack ack, absl::Duration timeout) {
   return Request(
@@ -108,12 +125,13 @@ inline Request WaitRequest(const LogPosition& receipt, Ack ack, absl::Duration t
 // the log position at which they were read (see CallAt in vigil/internal/hooks.h).
 inline Request CallRequest(std::string_view name, absl::Span<const KeyName> keys,
                            std::string_view argument, const CallOptions& options,
-                           const LogPosition& read_at = {}) {
+                           const LogPosition& read_at = {},
+                           const absl::Duration& default_timeout = kFallbackTimeout) {
   Request request({.kind = Command::Kind::kCall,
                    .value = argument,
                    .ack = options.ack,
                    .receipt = read_at,
-                   .timeout = options.timeout},
+                   .timeout = Resolve(options.timeout, default_timeout)},
                   name, options.all_keys, options.busy_after);
   for (const KeyName& key : keys) request.AddKey(key);
   return request;

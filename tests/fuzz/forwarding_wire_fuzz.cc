@@ -68,7 +68,8 @@ std::vector<std::string> Seeds() {
       internal::IncrementRequest("n", -1, {.ttl = absl::Hours(1), .max = 7, .ack = Ack::kMemory}),
       internal::RenameRequest("k", "l", {.only_if_absent = true}),
       internal::DeleteManyRequest({"a", "b"}, {}),
-      internal::Request(internal::CommandOf(internal::kBatchRule, quorum, {}, batch)),
+      internal::Request(
+          internal::CommandOf(internal::kBatchRule, quorum, internal::kFallbackTimeout, {}, batch)),
       internal::SwapRequest(1, 2, {.ack = Ack::Replicas(2)}),
       internal::WaitRequest({1, 9, 2}, Ack::kDisk, absl::Seconds(1))};
   std::vector<std::string> seeds;

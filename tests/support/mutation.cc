@@ -72,8 +72,9 @@ Request RequestOf(const Mutation& m) {
           m.key, absl::InfiniteDuration(), at,
           {.when = m.expire_if, .if_version = m.version, .database = m.database});
     case Kind::kIncrement:  // IncrementRequest takes only a ttl
-      return Request(internal::CommandOf("string.increment", here, m.key), m.delta, m.max,
-                     internal::Expiry(absl::InfiniteDuration(), at));
+      return Request(
+          internal::CommandOf("string.increment", here, internal::kFallbackTimeout, m.key), m.delta,
+          m.max, internal::Expiry(absl::InfiniteDuration(), at));
     case Kind::kIncrementFloat:
       return internal::IncrementFloatRequest(m.key, m.delta_float, here);
     case Kind::kAppend:

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -24,7 +25,8 @@ struct Access {
   static Ack Resolve(const WriteCommands& target, Ack ack, Ack minimum = Ack::kMemory) {
     return internal::Resolve(ack, target.default_ack_, minimum);
   }
-  static absl::Duration Resolve(const WriteCommands& target, absl::Duration timeout) {
+  static absl::Duration Resolve(const WriteCommands& target,
+                                const std::optional<Duration>& timeout) {
     return internal::Resolve(timeout, target.default_timeout_);
   }
   // Replaces Ack::kDefault in `command`, and executes the command. `outcome` is valid only if the
@@ -68,12 +70,14 @@ struct Access {
     return batch;
   }
   // Returns the command that writes `batch`. The command points into `batch`.
-  static Command CommandOf(const Batch& batch, const WriteOptions& options) {
-    return internal::CommandOf(kBatchRule, options, {}, batch.commands_);
+  static Command CommandOf(const Batch& batch, const WriteOptions& options,
+                           absl::Duration default_timeout) {
+    return internal::CommandOf(kBatchRule, options, default_timeout, {}, batch.commands_);
   }
   static auto& FenceAck(MaybeConst<Batch> auto& batch) { return batch.fence_ack_; }
 
   static WriteCommands& BlockingTarget(const Handle& handle) { return *handle.blocking_; }
+  static bool IsBlocking(const Handle& handle) { return handle.blocking_ != nullptr; }
   static Async& AsyncTarget(const Handle& handle) { return *handle.async_; }
 
   static Values NewValues(size_t size) { return Values(size); }

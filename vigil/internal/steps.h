@@ -93,6 +93,7 @@ class HookedAsync : public Async {
   virtual ~HookedAsync() = default;
 
   Ack Resolve(Ack ack) const { return internal::Resolve(ack, default_ack_); }
+  const absl::Duration& default_timeout() const { return default_timeout_; }
 
   // The entry point of all asynchronous commands. Makes one attempt, and ignores command.wait.
   AsyncOperation Execute(internal::Command command, Done<internal::Outcome> done,
@@ -136,7 +137,8 @@ class HookedAsync : public Async {
   std::stop_source closing;
 
  protected:
-  explicit HookedAsync(Ack default_ack) : default_ack_(default_ack) {}
+  HookedAsync(Ack default_ack, absl::Duration default_timeout)
+      : default_ack_(default_ack), default_timeout_(default_timeout) {}
 
  private:
   virtual AsyncOperation Begin(const internal::Command& command, Done<internal::Outcome> done,
@@ -145,6 +147,7 @@ class HookedAsync : public Async {
                                     AckDelivery delivery) = 0;
 
   const Ack default_ack_;
+  const absl::Duration default_timeout_;
 };
 
 inline HookedAsync& Hooks(Async& async) { return static_cast<HookedAsync&>(async); }

@@ -17,6 +17,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <stop_token>
 #include <string>
 #include <string_view>
@@ -48,7 +49,7 @@ struct LockOptions {
   // Must be kQuorum or kQuorumDurable. With kQuorumDurable, tokens keep increasing even across a
   // power cut of all machines. The default combines kQuorum with the store's default_ack.
   Ack ack = Ack::kDefault;
-  Duration timeout = kDefaultTimeout;  // The time-out of each write. Range: positive.
+  std::optional<Duration> timeout = {};  // The time-out of each write. Range: positive.
 };
 
 // Represents an acquired lock, and releases the lock when destroyed.

@@ -19,6 +19,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <stop_token>
 #include <string>
 #include <string_view>
@@ -53,7 +54,7 @@ struct QueueOptions {
   // What each write waits for. The default combines kQuorum with the store's default_ack. With less
   // than kQuorum, a failover can lose jobs.
   Ack ack = Ack::kDefault;
-  Duration timeout = kDefaultTimeout;  // The time-out of each write.
+  std::optional<Duration> timeout = {};  // The time-out of each write.
   // When a handler of Work() has run for this long, it is asked to stop, and its lease is no longer
   // extended. So even if the handler never returns, the attempt fails within one more `lease`.
   // Range: positive.

@@ -16,6 +16,7 @@
 #define VIGIL_RECIPES_RATE_LIMITER_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -35,7 +36,7 @@ struct RateLimiterOptions {
   // faster, but a failover may then forget the last calls. During a partition, the old and the new
   // master may also each allow the full limit.
   Ack ack = Ack::kDefault;
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
 };
 
 class AsyncRateLimiter;

@@ -45,7 +45,7 @@ struct TableOptions {
   Ack ack = Ack::kDefault;
   // The time-out of the writes, and of a Get with a Freshness. As in Store, other reads have none of
   // their own: a Node never waits for them, and a Client waits for its default_timeout.
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
   int database = 0;
 };
 
@@ -75,7 +75,7 @@ class Table {
   // each value that it uses. The view supports Get, Set, Modify and Delete.
   Table In(Transaction& transaction) const {
     Table table(transaction, prefix_, options_);
-    table.options_.timeout = kDefaultTimeout;  // The transaction's own time-out applies.
+    table.options_.timeout = std::nullopt;  // The transaction's own time-out applies.
     return table;
   }
   Key key(std::string_view id) const { return {NameOf(id), options_.database}; }

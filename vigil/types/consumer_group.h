@@ -30,7 +30,7 @@ struct GroupSeekOptions {
   std::optional<StreamId> after = StreamId{};
   std::optional<int64_t> entries_read = {};  // Sets ConsumerGroupInfo::entries_read.
   Ack ack = Ack::kDefault;
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
 };
 
 struct GroupReadOptions {
@@ -38,14 +38,14 @@ struct GroupReadOptions {
   bool keep_pending = true;              // If false, entries are acknowledged on delivery.
   Duration wait = absl::ZeroDuration();  // See PopOptions::wait.
   Ack ack = Ack::kDefault;
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
 };
 
 struct ReadPendingOptions {
   StreamId after = {};
   uint64_t count = UINT64_MAX;
   Ack ack = Ack::kDefault;
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
 };
 
 struct ClaimOptions {
@@ -57,7 +57,7 @@ struct ClaimOptions {
   bool force = false;               // If true, also claims entries that are not pending.
   StreamId last_delivered_id = {};  // The group's last delivered id is raised to this id.
   Ack ack = Ack::kDefault;
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
 };
 
 struct ClaimIdleOptions {
@@ -65,7 +65,7 @@ struct ClaimIdleOptions {
   uint64_t count = 100;   // The most entries to claim. Up to ten times as many are examined.
   bool ids_only = false;  // See ClaimOptions::ids_only.
   Ack ack = Ack::kDefault;
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
 };
 
 struct ClaimedEntries {

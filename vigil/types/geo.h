@@ -69,7 +69,7 @@ struct GeoMatch {
 struct GeoAddOptions {
   When when = When::kAlways;  // Evaluated for each member.
   Ack ack = Ack::kDefault;
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
 };
 
 struct GeoAddResult {
@@ -82,7 +82,7 @@ struct GeoStoreOptions {
   // geospatial index.
   bool distances = false;
   Ack ack = Ack::kDefault;
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
 };
 
 template <typename Target = WriteCommands>

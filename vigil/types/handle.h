@@ -24,6 +24,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -41,7 +42,7 @@ namespace vigil {
 // handle's database.
 struct AckOptions {
   Ack ack = Ack::kDefault;
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
 };
 
 // The options of a call that removes and returns elements, such as List().PopFront.
@@ -58,7 +59,7 @@ struct PopOptions {
   // `timeout` limits the pop itself.
   Duration wait = absl::ZeroDuration();
   Ack ack = Ack::kDefault;
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
 };
 
 struct MemberScanOptions {

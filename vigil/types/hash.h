@@ -30,13 +30,13 @@ struct SetFieldOptions {
   bool keep_ttl = false;  // If true, each field keeps its current expiry. Use in place of `ttl`.
   bool only_if_absent = false;  // If true, existing fields are left unchanged (HSETNX).
   Ack ack = Ack::kDefault;
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
 };
 
 struct ExpireFieldOptions {
   ExpireIf when = ExpireIf::kAlways;  // Evaluated for each field.
   Ack ack = Ack::kDefault;
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
 };
 
 // The result of changing the expiry of one field.

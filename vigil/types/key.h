@@ -21,7 +21,7 @@ namespace vigil {
 struct CopyOptions {
   bool replace = false;  // overwrite the destination if it exists
   Ack ack = Ack::kDefault;
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
   // The database of the destination. Defaults to the handle's database.
   std::optional<int> database = {};
 };

@@ -25,7 +25,7 @@ enum class ListEnd { kFront = 0, kBack = 1 };
 struct ListPushOptions {
   bool only_if_exists = false;  // If true, a missing list is not created (LPUSHX, RPUSHX).
   Ack ack = Ack::kDefault;
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
 };
 
 struct ListFindOptions {
@@ -39,7 +39,7 @@ struct ListRemoveOptions {
   ListEnd from = ListEnd::kFront;
   uint64_t count = UINT64_MAX;  // The maximum number of elements to remove.
   Ack ack = Ack::kDefault;
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
 };
 
 struct PoppedValues {

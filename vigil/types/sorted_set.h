@@ -68,7 +68,7 @@ struct ScoreOptions {
   // If true, the given scores are added to the members' current scores.
   bool increment = false;
   Ack ack = Ack::kDefault;
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
 };
 
 struct ScoreResult {

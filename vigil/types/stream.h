@@ -35,7 +35,7 @@ struct StreamAddOptions {
   bool create = true;          // If false, a missing key gives kNotFound.
   std::optional<StreamTrim> trim = {};  // Applied after the entry was added.
   Ack ack = Ack::kDefault;
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
 };
 
 struct StreamAdded {
@@ -60,7 +60,7 @@ struct StreamLastIdOptions {
   std::optional<uint64_t> entries_added = {};
   std::optional<StreamId> max_deleted_id = {};
   Ack ack = Ack::kDefault;
-  Duration timeout = kDefaultTimeout;
+  std::optional<Duration> timeout = {};
 };
 
 template <typename Target = WriteCommands>

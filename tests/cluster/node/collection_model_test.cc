@@ -55,8 +55,8 @@ class NodeCollectionModel : public testing::Test {
     return tuple.ok() ? Answer(tuple->bytes) : tuple.status();
   }
   static Answer Send(Transaction& to, absl::Span<const KeyName> keys, std::string_view rule) {
-    return TupleOf(
-        internal::Access::Execute<WholeTuple>(to, RequestOf(keys[0], rule, kDefaultTimeout)));
+    return TupleOf(internal::Access::Execute<WholeTuple>(
+        to, RequestOf(keys[0], rule, internal::Access::Resolve(to, std::nullopt))));
   }
   // The zeros at the end of a tuple may be left out.
   static std::string TextOf(const Answer& answer) {

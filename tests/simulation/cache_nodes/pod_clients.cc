@@ -132,7 +132,7 @@ void PodClients::ChangeSource(Application& application,
   std::ignore = pod.Begin({.rule = "cache.invalidate",
                            .key = {name, {engine::kCacheDatabase}},
                            .ack = pod.invalidation_ack(),
-                           .timeout = CacheOptions().timeout},
+                           .timeout = internal::kFallbackTimeout},
                           end);
 }
 

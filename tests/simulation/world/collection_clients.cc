@@ -115,7 +115,7 @@ std::shared_ptr<const Command> CollectionClients::CommandOf(const engine::MadeCa
   internal::Request request = engine::RequestOf(call.mutation());
   Command command = request.command();
   command.ack = options.ack;
-  command.timeout = options.timeout;
+  command.timeout = options.timeout.value();
   return CopyCommand(command);
 }
 

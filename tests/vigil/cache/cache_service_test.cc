@@ -784,14 +784,14 @@ TEST_F(CacheInVirtualTime, AWaiterWhoseTimeIsUpStartsNoOtherLoad) {
   BeginGet();
   for (int i = 0; i < 5; ++i) {
     const Result waiter = BeginGet();
-    node_.Pass(options_.timeout - absl::Milliseconds(1));
+    node_.Pass(Ref().timeout - absl::Milliseconds(1));
     ASSERT_EQ(*waiter, "(waiting)");
     node_.Pass(absl::Milliseconds(1));
     ASSERT_EQ(*waiter, "DEADLINE_EXCEEDED");
   }
   EndLoad(0, "late");
   EXPECT_EQ(Get(), "late");
-  EXPECT_EQ(status().load_time, 5 * options_.timeout);
+  EXPECT_EQ(status().load_time, 5 * Ref().timeout);
 }
 
 TEST_F(CacheInVirtualTime, ALoadThatHangsDoesNotBlockItsKeyNorReplaceALaterValue) {
@@ -856,7 +856,7 @@ TEST_F(CacheInVirtualTime, TheCostOfAMissingKeyDoesNotGrowWithTheSizeOfItsCall) 
 
 TEST_F(CacheInVirtualTime, ACallTimesOutEvenIfItsWakeUpRunsOutOfMemory) {
   const Result result = BeginGet();
-  node_.Pass(options_.timeout - absl::Milliseconds(1));
+  node_.Pass(Ref().timeout - absl::Milliseconds(1));
   node_.next_post_fails = true;
   node_.Pass(absl::Milliseconds(1));
   EXPECT_FALSE(node_.next_post_fails);
@@ -867,7 +867,7 @@ TEST_F(CacheInVirtualTime, ACallTimesOutEvenIfAnEarlierTickRunsOutOfMemory) {
   Get("other");  // The pending fill of this key keeps the timer ticking.
   const Result result = BeginGet();
   node_.next_post_fails = true;
-  node_.Pass(options_.timeout);
+  node_.Pass(Ref().timeout);
   EXPECT_FALSE(node_.next_post_fails);
   EXPECT_EQ(*result, "DEADLINE_EXCEEDED");
 }
@@ -963,7 +963,7 @@ TEST_F(CacheInVirtualTime, AWaiterWhoseTimeIsUpGetsTheStaleValue) {
   node_.Pass(options_.ttl);
   BeginGet();
   const Result waiter = BeginGet();
-  node_.Pass(options_.timeout);
+  node_.Pass(Ref().timeout);
   EXPECT_EQ(*waiter, "load 1");
 }
 

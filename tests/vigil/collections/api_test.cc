@@ -1,9 +1,14 @@
 // What the API refuses to compile, and the calls of a store that no other test has.
+#include <chrono>
+#include <optional>
 #include <string>
 #include <type_traits>
+#include <utility>
 #include <vector>
 
+#include "engine/command/command.h"
 #include "tests/vigil/collections/private_store.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/vigil.h"
 
 namespace vigil {
@@ -40,6 +45,33 @@ static_assert(!TakesAnAckForAVersion<Store> && !TakesAnAckForAVersion<Async>);
 // tests/tidy checks that all other enums of the API are scoped, too.
 static_assert(!std::is_convertible_v<decltype(Ack::kQuorum), int64_t>);
 static_assert(!std::is_convertible_v<decltype(Freshness::kLocal), int64_t>);
+
+// An unset time-out is not a number, so nobody can compute with it.
+template <typename Options>
+concept DoublesItsTimeout = requires(Options options) {
+  options.timeout * 2;
+};
+template <typename... Options>
+constexpr bool kTimeoutIsOptional = ((!DoublesItsTimeout<Options> &&
+                                      requires {
+                                        Options{.timeout = std::chrono::seconds(1)};
+                                        Options{.timeout = absl::Seconds(1)};
+                                        Options{.timeout = std::nullopt};
+                                      }) &&
+                                     ...);
+static_assert(kTimeoutIsOptional<WriteOptions, SetOptions, DeleteOptions, AckOptions, PopOptions,
+                                 TransactOptions, CallOptions, CacheOptions, LockOptions,
+                                 QueueOptions, TableOptions>);
+static_assert(DoublesItsTimeout<TaskOptions>);  // It has a default of its own.
+
+static_assert(ChangeKinds(ChangeKind::kSet | ChangeKind::kDeleted) == 3);
+static_assert(std::is_convertible_v<ChangeKind, decltype(WatchOptions::kinds)>);
+
+template <typename T>
+concept PersistsItsLog = requires(T& node) {
+  node.PersistLog();
+};
+static_assert(!PersistsItsLog<Node> && PersistsItsLog<HookedNode>);
 
 using Api = PrivateStoreTest;
 
@@ -128,6 +160,55 @@ TEST_F(Api, AWriteTakesItsKeyInEveryFormOfAString) {
   ASSERT_TRUE(node_->Increment({"keys", 3}).ok());
   ASSERT_TRUE(node_->Increment({text.begin(), text.end()}).ok());
   EXPECT_EQ(node_->Get("key").value().data, "6");
+}
+
+// Records the time-out of the last command, and refuses the command.
+class TimeoutRecorder final : public WriteCommands {
+ public:
+  explicit TimeoutRecorder(Duration timeout) : WriteCommands(Ack::kMemory, timeout) {}
+  absl::Duration TimeoutOf(const auto& /*result*/) { return std::exchange(last_, {}); }
+
+ private:
+  absl::Status ExecuteCommand(const internal::Command& command, internal::Outcome&) override {
+    last_ = command.timeout;
+    return absl::UnavailableError("recorded");
+  }
+
+  absl::Duration last_;
+};
+
+TEST_F(Api, AWriteGetsTheDefaultTimeoutUnlessItNamesOne) {
+  TimeoutRecorder t(absl::Hours(7));
+  const absl::Duration timeouts[] = {t.TimeoutOf(t.Set("k", "v")),
+                                     t.TimeoutOf(t.SetMany({{"k", "v"}})),
+                                     t.TimeoutOf(t.Delete("k")),
+                                     t.TimeoutOf(t.DeleteMany({"k"})),
+                                     t.TimeoutOf(t.Increment("k")),
+                                     t.TimeoutOf(t.IncrementFloat("k", 1)),
+                                     t.TimeoutOf(t.Append("k", "v")),
+                                     t.TimeoutOf(t.SetRange("k", 0, "v")),
+                                     t.TimeoutOf(t.Rename("k", "l")),
+                                     t.TimeoutOf(t.Expire("k", absl::Hours(1))),
+                                     t.TimeoutOf(t.ExpireAt("k", absl::UnixEpoch())),
+                                     t.TimeoutOf(t.Persist("k")),
+                                     t.TimeoutOf(t.Publish("c", "m")),
+                                     t.TimeoutOf(t.Call("p", {"k"}, "")),
+                                     t.TimeoutOf(t.FlushDatabase()),
+                                     t.TimeoutOf(t.FlushAll()),
+                                     t.TimeoutOf(t.SwapDatabases(0, 1)),
+                                     t.TimeoutOf(t.Wait({}, Ack::kDisk)),
+                                     t.TimeoutOf(t.Write(Batch().Set("k", "v"))),
+                                     t.TimeoutOf(t.Hash("h").Set("f", "v"))};
+  for (size_t i = 0; i < std::size(timeouts); ++i) EXPECT_EQ(timeouts[i], absl::Hours(7)) << i;
+  EXPECT_EQ(t.TimeoutOf(t.Set("k", "v", {.timeout = absl::Seconds(5)})), absl::Seconds(5));
+  EXPECT_EQ(t.TimeoutOf(t.Set("k", "v", {.timeout = -absl::Seconds(1)})), -absl::Seconds(1));
+}
+
+TEST_F(Api, AQueueWorksInATransactionThatDoesNotWait) {
+  const Queue queue(*node_, "q", {.timeout = absl::Minutes(1)});
+  const auto push = [&](Transaction& t) { return queue.In(t).Push("job").status(); };
+  node_->Update({queue.key()}, push, {.timeout = absl::ZeroDuration()}).IgnoreError();
+  EXPECT_EQ(queue.status().value().ready, 1u);
 }
 
 TEST_F(Api, ErrorProneCallsDoNotCompile) {

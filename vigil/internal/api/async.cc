@@ -32,95 +32,123 @@ Deferred<Value> Async::Get(std::string_view key, const ReadOptions& options) {
 }
 
 Deferred<SetResult> Async::Set(OneString key, std::string_view value, const SetOptions& options) {
-  return Defer<SetResult>(*this, internal::SetRequest(key, value, options).command());
+  return Defer<SetResult>(
+      *this, internal::SetRequest(key, value, options, Hooks(*this).default_timeout()).command());
 }
 
 Deferred<DeleteResult> Async::Delete(OneString key, const DeleteOptions& options) {
-  return Defer<DeleteResult>(*this, internal::DeleteRequest(key, options).command());
+  return Defer<DeleteResult>(
+      *this, internal::DeleteRequest(key, options, Hooks(*this).default_timeout()).command());
 }
 
 Deferred<DeleteManyResult> Async::DeleteMany(Items<std::string_view> keys,
                                              const WriteOptions& options) {
-  return Defer<DeleteManyResult>(*this, internal::DeleteManyRequest(keys, options).command());
+  return Defer<DeleteManyResult>(
+      *this, internal::DeleteManyRequest(keys, options, Hooks(*this).default_timeout()).command());
 }
 
 Deferred<IncrementResult> Async::Increment(OneString key, int64_t delta,
                                            const IncrementOptions& options) {
-  return Defer<IncrementResult>(*this, internal::IncrementRequest(key, delta, options).command());
+  return Defer<IncrementResult>(
+      *this,
+      internal::IncrementRequest(key, delta, options, Hooks(*this).default_timeout()).command());
 }
 
 Deferred<IncrementFloatResult> Async::IncrementFloat(OneString key, double delta,
                                                      const WriteOptions& options) {
   return Defer<IncrementFloatResult>(
-      *this, internal::IncrementFloatRequest(key, delta, options).command());
+      *this, internal::IncrementFloatRequest(key, delta, options, Hooks(*this).default_timeout())
+                 .command());
 }
 
 Deferred<SizeResult> Async::Append(OneString key, std::string_view value,
                                    const WriteOptions& options) {
-  return Defer<SizeResult>(*this, internal::AppendRequest(key, value, options).command());
+  return Defer<SizeResult>(
+      *this,
+      internal::AppendRequest(key, value, options, Hooks(*this).default_timeout()).command());
 }
 
 Deferred<SizeResult> Async::SetRange(OneString key, uint64_t offset, std::string_view value,
                                      const WriteOptions& options) {
-  return Defer<SizeResult>(*this, internal::SetRangeRequest(key, offset, value, options).command());
+  return Defer<SizeResult>(
+      *this, internal::SetRangeRequest(key, offset, value, options, Hooks(*this).default_timeout())
+                 .command());
 }
 
 Deferred<ChangeResult> Async::Rename(OneString key, OneString new_key,
                                      const RenameOptions& options) {
-  return Defer<ChangeResult>(*this, internal::RenameRequest(key, new_key, options).command());
+  return Defer<ChangeResult>(
+      *this,
+      internal::RenameRequest(key, new_key, options, Hooks(*this).default_timeout()).command());
 }
 
 Deferred<ChangeResult> Async::Expire(OneString key, Duration ttl, const ExpireOptions& options) {
-  internal::Request request = internal::ExpireRequest(key, ttl, absl::InfiniteFuture(), options);
+  internal::Request request = internal::ExpireRequest(key, ttl, absl::InfiniteFuture(), options,
+                                                      Hooks(*this).default_timeout());
   internal::RefuseIfNaN(ttl, request.command());
   return Defer<ChangeResult>(*this, request.command());
 }
 
 Deferred<ChangeResult> Async::ExpireAt(OneString key, absl::Time at, const ExpireOptions& options) {
-  return Defer<ChangeResult>(
-      *this, internal::ExpireRequest(key, absl::InfiniteDuration(), at, options).command());
+  return Defer<ChangeResult>(*this, internal::ExpireRequest(key, absl::InfiniteDuration(), at,
+                                                            options, Hooks(*this).default_timeout())
+                                        .command());
 }
 
 Deferred<ChangeResult> Async::Persist(OneString key, const WriteOptions& options) {
-  return Defer<ChangeResult>(*this, internal::PersistRequest(key, options).command());
+  return Defer<ChangeResult>(
+      *this, internal::PersistRequest(key, options, Hooks(*this).default_timeout()).command());
 }
 
 Deferred<Receipt> Async::Publish(OneString channel, std::string_view message,
                                  const WriteOptions& options) {
-  return Defer<Receipt>(*this, internal::PublishRequest(channel, message, options).command());
+  return Defer<Receipt>(
+      *this, internal::PublishRequest(channel, message, options, Hooks(*this).default_timeout())
+                 .command());
 }
 
 Deferred<CallResult> Async::Call(std::string_view name, Items<KeyName> keys,
                                  std::string_view argument, const CallOptions& options) {
-  return Defer<CallResult>(*this, internal::CallRequest(name, keys, argument, options).command());
+  return Defer<CallResult>(*this, internal::CallRequest(name, keys, argument, options, {},
+                                                        Hooks(*this).default_timeout())
+                                      .command());
 }
 
 Deferred<Receipt> Async::FlushDatabase(const WriteOptions& options) {
-  return Defer<Receipt>(*this, internal::FlushRequest(/*all=*/false, options).command());
+  return Defer<Receipt>(
+      *this,
+      internal::FlushRequest(/*all=*/false, options, Hooks(*this).default_timeout()).command());
 }
 
 Deferred<Receipt> Async::FlushAll(const WriteOptions& options) {
-  return Defer<Receipt>(*this, internal::FlushRequest(/*all=*/true, options).command());
+  return Defer<Receipt>(
+      *this,
+      internal::FlushRequest(/*all=*/true, options, Hooks(*this).default_timeout()).command());
 }
 
 Deferred<Receipt> Async::SwapDatabases(int a, int b, const WriteOptions& options) {
-  return Defer<Receipt>(*this, internal::SwapRequest(a, b, options).command());
+  return Defer<Receipt>(
+      *this, internal::SwapRequest(a, b, options, Hooks(*this).default_timeout()).command());
 }
 
-Deferred<Receipt> Async::Wait(const LogPosition& write, Ack ack, Duration timeout) {
-  return Defer<Receipt>(*this, internal::WaitRequest(write, ack, timeout).command());
+Deferred<Receipt> Async::Wait(const LogPosition& write, Ack ack, std::optional<Duration> timeout) {
+  return Defer<Receipt>(
+      *this,
+      internal::WaitRequest(write, ack, internal::Resolve(timeout, Hooks(*this).default_timeout()))
+          .command());
 }
 
 Deferred<Receipt> Async::SetMany(Items<std::pair<std::string_view, std::string_view>> entries,
                                  const SetManyOptions& options) {
-  return Defer<Receipt>(*this, internal::Access::CommandOf(BatchOf(entries, options),
-                                                           {options.ack, options.timeout}));
+  return Defer<Receipt>(
+      *this, internal::Access::CommandOf(BatchOf(entries, options), {options.ack, options.timeout},
+                                         Hooks(*this).default_timeout()));
 }
 
 Deferred<BatchResult> Async::Write(const Batch& batch, const WriteOptions& given) {
   WriteOptions options = given;
   options.ack = Hooks(*this).Resolve(given.ack);
-  return Defer<BatchResult>(*this, CommandOfBatch(batch, options));
+  return Defer<BatchResult>(*this, CommandOfBatch(batch, options, Hooks(*this).default_timeout()));
 }
 
 Deferred<Receipt> Async::Update(Items<KeyName> keys, Body body, const TransactOptions& options) {
@@ -135,7 +163,8 @@ Deferred<Receipt> Async::Update(Items<KeyName> keys, Body body, const TransactOp
 }
 
 Deferred<ReadPoint> Async::Read(const Freshness& freshness, std::function<void()> read,
-                                Duration timeout) {
+                                std::optional<Duration> given) {
+  const absl::Duration timeout = internal::Resolve(given, Hooks(*this).default_timeout());
   return [this, freshness, read = std::move(read), timeout](Done<ReadPoint> done) {
     if (absl::Status s = internal::CheckDuration("timeout", timeout); !s.ok())
       return OperationOf(s);
@@ -148,8 +177,9 @@ Deferred<ReadPoint> Async::Read(const Freshness& freshness, std::function<void()
 Deferred<CallResult> CallAt(Async& async, const LogPosition& read_at, std::string_view name,
                             Items<KeyName> keys, std::string_view argument,
                             const CallOptions& options) {
-  return Defer<CallResult>(async,
-                           internal::CallRequest(name, keys, argument, options, read_at).command());
+  return Defer<CallResult>(async, internal::CallRequest(name, keys, argument, options, read_at,
+                                                        Hooks(async).default_timeout())
+                                      .command());
 }
 
 }  // namespace vigil

@@ -4,9 +4,10 @@
 
 namespace vigil {
 
-internal::Command CommandOfBatch(const Batch& batch, WriteOptions options) {
+internal::Command CommandOfBatch(const Batch& batch, WriteOptions options,
+                                 absl::Duration default_timeout) {
   options.ack = internal::AckForBoth(options.ack, internal::Access::FenceAck(batch));
-  return internal::Access::CommandOf(batch, options);
+  return internal::Access::CommandOf(batch, options, default_timeout);
 }
 
 Batch BatchOf(Items<std::pair<std::string_view, std::string_view>> entries,

@@ -15,7 +15,8 @@ namespace vigil {
 // conditional on holding a lock (LockGuard::Fenced), the command waits for that lock's Ack as well
 // as for options.ack.
 // REQUIRES: options.ack is not Ack::kDefault.
-internal::Command CommandOfBatch(const Batch& batch, WriteOptions options);
+internal::Command CommandOfBatch(const Batch& batch, WriteOptions options,
+                                 absl::Duration default_timeout);
 
 // Returns the batch that implements SetMany for `entries`.
 Batch BatchOf(Items<std::pair<std::string_view, std::string_view>> entries,

@@ -77,7 +77,7 @@ class HandleCall {
                   .rule = rule.id,
                   .key = handle.key(),
                   .ack = options.ack,
-                  .timeout = options.timeout,
+                  .timeout = TimeoutOf(handle, options.timeout),
                   .wait = options.wait},
                  arguments...) {
     if (!rule.keys.empty()) AddKeys(rule);
@@ -115,6 +115,11 @@ class HandleCall {
   Found OrNotFound() && { return {*this}; }
 
  private:
+  static absl::Duration TimeoutOf(const Handle& handle, const std::optional<Duration>& timeout) {
+    using internal::Access;
+    if (Access::IsBlocking(handle)) return Access::Resolve(Access::BlockingTarget(handle), timeout);
+    return internal::Resolve(timeout, Hooks(Access::AsyncTarget(handle)).default_timeout());
+  }
   template <typename Argument>
   void RefuseIfNaN(const Argument& argument) {
     if constexpr (std::is_base_of_v<absl::Duration, Argument>) {

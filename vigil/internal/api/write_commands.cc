@@ -11,100 +11,116 @@ using internal::Access;
 
 [[gnu::flatten]] absl::StatusOr<SetResult> WriteCommands::Set(OneString key, std::string_view value,
                                                               const SetOptions& options) {
-  return Access::Execute<SetResult>(*this, internal::SetRequest(key, value, options));
+  return Access::Execute<SetResult>(*this,
+                                    internal::SetRequest(key, value, options, default_timeout_));
 }
 
 absl::StatusOr<DeleteResult> WriteCommands::Delete(OneString key, const DeleteOptions& options) {
-  return Access::Execute<DeleteResult>(*this, internal::DeleteRequest(key, options));
+  return Access::Execute<DeleteResult>(*this,
+                                       internal::DeleteRequest(key, options, default_timeout_));
 }
 
 absl::StatusOr<DeleteManyResult> WriteCommands::DeleteMany(Items<std::string_view> keys,
                                                            const WriteOptions& options) {
-  return Access::Execute<DeleteManyResult>(*this, internal::DeleteManyRequest(keys, options));
+  return Access::Execute<DeleteManyResult>(
+      *this, internal::DeleteManyRequest(keys, options, default_timeout_));
 }
 
 absl::StatusOr<IncrementResult> WriteCommands::Increment(OneString key, int64_t delta,
                                                          const IncrementOptions& options) {
-  return Access::Execute<IncrementResult>(*this, internal::IncrementRequest(key, delta, options));
+  return Access::Execute<IncrementResult>(
+      *this, internal::IncrementRequest(key, delta, options, default_timeout_));
 }
 
 absl::StatusOr<IncrementFloatResult> WriteCommands::IncrementFloat(OneString key, double delta,
                                                                    const WriteOptions& options) {
   return Access::Execute<IncrementFloatResult>(
-      *this, internal::IncrementFloatRequest(key, delta, options));
+      *this, internal::IncrementFloatRequest(key, delta, options, default_timeout_));
 }
 
 absl::StatusOr<SizeResult> WriteCommands::Append(OneString key, std::string_view value,
                                                  const WriteOptions& options) {
-  return Access::Execute<SizeResult>(*this, internal::AppendRequest(key, value, options));
+  return Access::Execute<SizeResult>(
+      *this, internal::AppendRequest(key, value, options, default_timeout_));
 }
 
 absl::StatusOr<SizeResult> WriteCommands::SetRange(OneString key, uint64_t offset,
                                                    std::string_view value,
                                                    const WriteOptions& options) {
-  return Access::Execute<SizeResult>(*this, internal::SetRangeRequest(key, offset, value, options));
+  return Access::Execute<SizeResult>(
+      *this, internal::SetRangeRequest(key, offset, value, options, default_timeout_));
 }
 
 absl::StatusOr<ChangeResult> WriteCommands::Rename(OneString key, OneString new_key,
                                                    const RenameOptions& options) {
-  return Access::Execute<ChangeResult>(*this, internal::RenameRequest(key, new_key, options));
+  return Access::Execute<ChangeResult>(
+      *this, internal::RenameRequest(key, new_key, options, default_timeout_));
 }
 
 absl::StatusOr<ChangeResult> WriteCommands::Expire(OneString key, Duration ttl,
                                                    const ExpireOptions& options) {
   if (absl::Status s = internal::CheckDuration("ttl", ttl); !s.ok()) return s;
   return Access::Execute<ChangeResult>(
-      *this, internal::ExpireRequest(key, ttl, absl::InfiniteFuture(), options));
+      *this, internal::ExpireRequest(key, ttl, absl::InfiniteFuture(), options, default_timeout_));
 }
 
 absl::StatusOr<ChangeResult> WriteCommands::ExpireAt(OneString key, absl::Time at,
                                                      const ExpireOptions& options) {
   return Access::Execute<ChangeResult>(
-      *this, internal::ExpireRequest(key, absl::InfiniteDuration(), at, options));
+      *this, internal::ExpireRequest(key, absl::InfiniteDuration(), at, options, default_timeout_));
 }
 
 absl::StatusOr<ChangeResult> WriteCommands::Persist(OneString key, const WriteOptions& options) {
-  return Access::Execute<ChangeResult>(*this, internal::PersistRequest(key, options));
+  return Access::Execute<ChangeResult>(*this,
+                                       internal::PersistRequest(key, options, default_timeout_));
 }
 
 absl::StatusOr<Receipt> WriteCommands::Publish(OneString channel, std::string_view message,
                                                const WriteOptions& options) {
-  return Access::Execute<Receipt>(*this, internal::PublishRequest(channel, message, options));
+  return Access::Execute<Receipt>(
+      *this, internal::PublishRequest(channel, message, options, default_timeout_));
 }
 
 absl::StatusOr<CallResult> WriteCommands::Call(std::string_view name, Items<KeyName> keys,
                                                std::string_view argument,
                                                const CallOptions& options) {
-  return Access::Execute<CallResult>(*this, internal::CallRequest(name, keys, argument, options));
+  return Access::Execute<CallResult>(
+      *this, internal::CallRequest(name, keys, argument, options, {}, default_timeout_));
 }
 
 absl::StatusOr<Receipt> WriteCommands::FlushDatabase(const WriteOptions& options) {
-  return Access::Execute<Receipt>(*this, internal::FlushRequest(/*all=*/false, options));
+  return Access::Execute<Receipt>(*this,
+                                  internal::FlushRequest(/*all=*/false, options, default_timeout_));
 }
 
 absl::StatusOr<Receipt> WriteCommands::FlushAll(const WriteOptions& options) {
-  return Access::Execute<Receipt>(*this, internal::FlushRequest(/*all=*/true, options));
+  return Access::Execute<Receipt>(*this,
+                                  internal::FlushRequest(/*all=*/true, options, default_timeout_));
 }
 
 absl::StatusOr<Receipt> WriteCommands::SwapDatabases(int a, int b, const WriteOptions& options) {
-  return Access::Execute<Receipt>(*this, internal::SwapRequest(a, b, options));
+  return Access::Execute<Receipt>(*this, internal::SwapRequest(a, b, options, default_timeout_));
 }
 
-absl::StatusOr<Receipt> WriteCommands::Wait(const LogPosition& write, Ack ack, Duration timeout) {
-  return Access::Execute<Receipt>(*this, internal::WaitRequest(write, ack, timeout));
+absl::StatusOr<Receipt> WriteCommands::Wait(const LogPosition& write, Ack ack,
+                                            std::optional<Duration> timeout) {
+  return Access::Execute<Receipt>(
+      *this, internal::WaitRequest(write, ack, internal::Resolve(timeout, default_timeout_)));
 }
 
 absl::StatusOr<Receipt> WriteCommands::SetMany(
     Items<std::pair<std::string_view, std::string_view>> entries, const SetManyOptions& options) {
   const Batch batch = BatchOf(entries, options);
   return Access::Execute<Receipt>(
-      *this, internal::Request(Access::CommandOf(batch, {options.ack, options.timeout})));
+      *this, internal::Request(
+                 Access::CommandOf(batch, {options.ack, options.timeout}, default_timeout_)));
 }
 
 absl::StatusOr<BatchResult> WriteCommands::Write(const Batch& batch, const WriteOptions& given) {
   WriteOptions options = given;
   options.ack = Access::Resolve(*this, given.ack);
-  return Access::Execute<BatchResult>(*this, internal::Request(CommandOfBatch(batch, options)));
+  return Access::Execute<BatchResult>(
+      *this, internal::Request(CommandOfBatch(batch, options, default_timeout_)));
 }
 
 }  // namespace vigil

@@ -163,7 +163,7 @@ bool CacheCall::Step(CacheBackend& backend) {
     return true;
   }
 
-  if (!time_.deadline) time_.deadline = time_.now + ref_->options.timeout;
+  if (!time_.deadline) time_.deadline = time_.now + ref_->timeout;
   bool has_changed = false;
   for (Key& key : keys_) {
     const State before = key.state;
@@ -312,7 +312,7 @@ void CacheCall::TakeResult(Key& key) {
 void CacheCall::TimeOut(Key& key) {
   if (ServeStale(key)) return;
   Fail(key, absl::DeadlineExceededError(absl::StrCat("the load of the key has not ended within ",
-                                                     absl::FormatDuration(ref_->options.timeout),
+                                                     absl::FormatDuration(ref_->timeout),
                                                      "; its value is cached when it does")));
 }
 

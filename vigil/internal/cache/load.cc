@@ -38,7 +38,7 @@ absl::Status CheckCacheOptions(const CacheOptions& options) {
   valid.Update(CheckPeriod("stale_while_revalidate", options.stale_while_revalidate, true));
   valid.Update(CheckPeriod("stale_if_error", options.stale_if_error, true));
   valid.Update(CheckPeriod("not_found_ttl", options.not_found_ttl, true));
-  valid.Update(CheckPeriod("timeout", options.timeout, false));
+  if (options.timeout) valid.Update(CheckPeriod("timeout", *options.timeout, false));
   valid.Update(CheckPeriod("abandon_load_after", options.abandon_load_after, false));
   // A node is confirmed once a second. With a lower bound, a short delay would cause misses.
   if (options.max_staleness < absl::Seconds(3)) {

@@ -12,6 +12,7 @@
 #include <memory>
 #include <vector>
 
+#include "engine/command/command.h"
 #include "vigil/internal/cache/cache_service.h"
 #include "vigil/untyped_cache.h"
 
@@ -22,6 +23,8 @@ struct CacheRef {
   std::shared_ptr<CacheService> service;
   std::shared_ptr<NamedCache> cache;
   CacheOptions options;
+  // Use this in place of options.timeout, which may be unset.
+  absl::Duration timeout = internal::Resolve(options.timeout, internal::kFallbackTimeout);
 };
 
 // Calls `loader` on this thread. An exception from the loader becomes the error of all `loads`.

@@ -241,7 +241,7 @@ SharedCommand ClearAllCommand(const CacheBackend& backend) {
   internal::Request request({.rule = "cache.invalidate",
                              .key = {keys.front(), {engine::kCacheDatabase}},
                              .ack = backend.invalidation_ack(),
-                             .timeout = CacheOptions().timeout});
+                             .timeout = internal::kFallbackTimeout});
   for (size_t i = 1; i < keys.size(); ++i) request.AddKey({keys[i], {engine::kCacheDatabase}});
   return CopyCommand(request.command());
 }

@@ -58,7 +58,11 @@ absl::Status InvalidateIn(Transaction& transaction, std::string_view name, const
   ack = AckOfCacheWrite(internal::Resolve(ack, Ack::kQuorum));
   Outcome outcome;
   return internal::Access::Execute(
-      transaction, {.rule = "cache.invalidate", .key = key, .ack = ack, .timeout = kDefaultTimeout},
+      transaction,
+      {.rule = "cache.invalidate",
+       .key = key,
+       .ack = ack,
+       .timeout = internal::Access::Resolve(transaction, std::nullopt)},
       outcome);
 }
 
@@ -115,10 +119,8 @@ absl::StatusOr<HookedAsync::Answer> CacheHandle::Accept(
 }
 
 CacheHandle::WriteCommand CacheHandle::InvalidateCommand(const KeyName& key) const {
-  return {CopyCommand({.rule = "cache.invalidate",
-                       .key = key,
-                       .ack = ResolveAck(),
-                       .timeout = ref->options.timeout})};
+  return {CopyCommand(
+      {.rule = "cache.invalidate", .key = key, .ack = ResolveAck(), .timeout = ref->timeout})};
 }
 
 CacheHandle::WriteCommand CacheHandle::SetCommand(const KeyName& key,
@@ -135,7 +137,7 @@ CacheHandle::WriteCommand CacheHandle::SetCommand(const KeyName& key,
                              .key = key,
                              .value = value,
                              .ack = ResolveAck(),
-                             .timeout = ref->options.timeout},
+                             .timeout = ref->timeout},
                             entry->cell_expiry().ms, now.ms);
   return {CopyCommand(request.command()), std::make_shared<engine::CacheEntry>(*std::move(entry))};
 }
@@ -209,8 +211,7 @@ UntypedCache::UntypedCache(Store* store, const std::shared_ptr<CacheService>& se
   if (!cache.ok()) return;
   CacheRef ref{service, *cache, options};
   // A CacheNode has no store, and no default_timeout of its own.
-  ref.options.timeout = store != nullptr ? Access::Resolve(*store, options.timeout)
-                                         : Resolve(options.timeout, absl::Seconds(5));
+  if (store != nullptr) ref.timeout = Access::Resolve(*store, options.timeout);
   handle->ref = std::make_shared<const CacheRef>(std::move(ref));
   handle->data = service->backend().data();
 }
@@ -357,7 +358,7 @@ Deferred<UntypedCache::Updated> UntypedCache::DeferUpdate(std::string_view key, 
                      .key = entry,
                      .value = bytes,
                      .ack = handle.ResolveAck(),
-                     .timeout = handle.ref->options.timeout},
+                     .timeout = handle.ref->timeout},
                     kind, number);
     request.AddKey(CacheKey::OfCache(handle.name));
     return backend.Begin(request.command(), [deletion, done = std::move(done)](

@@ -46,7 +46,8 @@ class ClientImpl final : public Client {
     return Ask({}, admin::GetRequest{std::string(key), options.database}, &admin::GetReply::value);
   }
   absl::StatusOr<FreshValue> Get(std::string_view key, const Freshness& freshness,
-                                 const ReadOptions& options, Duration timeout) const override {
+                                 const ReadOptions& options,
+                                 std::optional<Duration> timeout) const override {
     if (absl::Status s = internal::CheckDuration("max_staleness", freshness.max_staleness); !s.ok())
       return s;
     auto reply =
@@ -271,8 +272,8 @@ class ClientImpl final : public Client {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Client>> Client::Connect(const ClientOptions& options,
-                                                        Duration wait) {
-  return ConnectOn(/*runtime=*/nullptr, options, wait);
+                                                        std::optional<Duration> wait) {
+  return ConnectOn(/*runtime=*/nullptr, options, internal::Resolve(wait, options.default_timeout));
 }
 
 absl::StatusOr<std::unique_ptr<Client>> ConnectOn(std::shared_ptr<ClientRuntime> runtime,
@@ -292,8 +293,7 @@ absl::StatusOr<std::unique_ptr<Client>> ConnectOver(ClientNetwork network,
   auto parts = std::make_unique<ClientParts>(options, std::move(network));
   absl::Status started = parts->poller().Start();
   if (started.ok() && wait > absl::ZeroDuration())
-    started = parts->poller().AwaitAnswer(SystemClock().Mono() +
-                                          internal::Resolve(wait, options.default_timeout));
+    started = parts->poller().AwaitAnswer(SystemClock().Mono() + wait);
   if (!started.ok()) return started;
   return std::make_unique<ClientImpl>(std::move(parts), options);
 }

@@ -18,8 +18,8 @@ struct PooledCall final : Cancellable {
 }  // namespace
 
 ClientAsync::ClientAsync(ClientParts& parts, Executor& callbacks, const Clock& clock,
-                         Ack default_ack)
-    : HookedAsync(default_ack),
+                         Ack default_ack, absl::Duration default_timeout)
+    : HookedAsync(default_ack, default_timeout),
       parts_(parts),
       answers_([] { return AckProgress{}; }, no_disk_, &callbacks, clock,
                Options().max_async_operations) {}

@@ -20,7 +20,8 @@ class ClientParts;
 
 class ClientAsync final : public HookedAsync {
  public:
-  ClientAsync(ClientParts& parts, Executor& callbacks, const Clock& clock, Ack default_ack);
+  ClientAsync(ClientParts& parts, Executor& callbacks, const Clock& clock, Ack default_ack,
+              absl::Duration default_timeout);
 
   AsyncOperation Begin(const Command& command, Done<Outcome> done, AckDelivery delivery) override;
   AsyncOperation BeginAwait(const CallStep& step, Done<bool> done, AckDelivery delivery) override;

@@ -72,7 +72,7 @@ ClientParts::ClientParts(const ClientOptions& options, ClientNetwork network)
                 forwarder_->SetRoute(std::move(route));
               }),
       caches_(std::make_shared<CacheService>(cache_backend_, RandomFromSystem())),
-      async_(*this, callbacks_.executor(), clock_, options.default_ack) {}
+      async_(*this, callbacks_.executor(), clock_, options.default_ack, options.default_timeout) {}
 
 ClientParts::~ClientParts() {
   const MonoTime deadline = clock_.Mono() + absl::Seconds(1);
@@ -136,8 +136,7 @@ absl::StatusOr<Outcome> ClientParts::Read(const Command& command) {
   return outcome;
 }
 
-AsyncOperation ClientParts::BeginWrite(Command command, Forwarder::Done done) {
-  command.timeout = internal::Resolve(command.timeout, timeout_);
+AsyncOperation ClientParts::BeginWrite(const Command& command, Forwarder::Done done) {
   absl::Status valid = CheckTimeout(command.timeout);
   if (const uint64_t most = poller_.command_bytes_max(); most != 0 && BytesOf(command) > most) {
     valid.Update(engine::TooLargeError(
@@ -167,11 +166,12 @@ absl::StatusOr<Outcome> ClientParts::Write(const Command& command) {
 
 absl::StatusOr<Receipt> ClientParts::Update(Items<KeyName> keys, Transaction::Body body,
                                             TransactOptions options) {
-  options.timeout = internal::Resolve(options.timeout, timeout_);
-  if (absl::Status s = CheckTimeout(options.timeout); !s.ok()) return s;
+  const absl::Duration timeout = internal::Resolve(options.timeout, timeout_);
+  options.timeout = timeout;
+  if (absl::Status s = CheckTimeout(timeout); !s.ok()) return s;
   options.ack = AckOf(options, async_.Resolve(Ack::kDefault));
   if (absl::Status s = CheckTransactOptions(options); !s.ok()) return s;
-  const MonoTime deadline = clock_.Mono() + options.timeout;
+  const MonoTime deadline = clock_.Mono() + timeout;
   const auto call = [&](const admin::Request& request) {
     return Call({}, request, deadline - clock_.Mono());
   };

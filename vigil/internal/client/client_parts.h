@@ -52,7 +52,7 @@ class ClientParts {
   absl::StatusOr<Outcome> Execute(const Command& command);
   absl::StatusOr<Outcome> Read(const Command& command);
   // Forwards a write to the master. Calls `done` exactly once, on any thread.
-  AsyncOperation BeginWrite(Command command, Forwarder::Done done);
+  AsyncOperation BeginWrite(const Command& command, Forwarder::Done done);
   absl::StatusOr<Receipt> Update(Items<KeyName> keys, Transaction::Body body,
                                  TransactOptions options);
   // Sends `request` and waits for the reply. Retries as long as a retry is safe and may help. A

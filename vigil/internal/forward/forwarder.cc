@@ -310,8 +310,9 @@ void Forwarder::Execute(ForwardCore::CatchUp& wait) {
 void Forwarder::Execute(ForwardCore::Finish& finish) {
   if (finish.large_entry) {
     Begin(
-        internal::CommandOf(internal::kBatchRule, WriteOptions{.ack = Ack::kMemory}), OnFull::kWait,
-        [](const auto&) {}, finish.slot);
+        internal::CommandOf(internal::kBatchRule, WriteOptions{.ack = Ack::kMemory},
+                            internal::kFallbackTimeout),
+        OnFull::kWait, [](const auto&) {}, finish.slot);
   }
   Pending ended;
   {

@@ -24,7 +24,7 @@ class AsyncImpl final : public HookedAsync {
  public:
   AsyncImpl(CommandExecutor& commands, std::shared_ptr<FreshReader> reader,
             Transactions& transactions, std::shared_ptr<CacheService> caches, std::string name = {})
-      : HookedAsync(commands.default_ack()),
+      : HookedAsync(commands.default_ack(), commands.default_timeout()),
         commands_(commands),
         reader_(std::move(reader)),
         transactions_(transactions),
@@ -64,7 +64,7 @@ class AsyncImpl final : public HookedAsync {
     auto permit = commands_.acks()->AcquirePermit();
     if (!permit.ok()) return OperationOf(permit.status());
     return OperationOf(
-        reader_, reader_->Begin(freshness, std::move(read), commands_.Resolve(timeout),
+        reader_, reader_->Begin(freshness, std::move(read), timeout,
                                 commands_.acks()->Answering(*std::move(permit), std::move(done))));
   }
 

@@ -52,7 +52,6 @@ absl::Status CommandExecutor::Execute(const Command& command, Outcome& outcome) 
     return internal::NotADurationError(command);
   if (command.wait > absl::ZeroDuration()) return AwaitElement(command, outcome);
   if (command.kind == Command::Kind::kRead) return Read(command, outcome);
-  if (NeedsDefault(command.timeout)) return ExecuteWithDefaultTimeout(command, outcome);
   if (forwarder_->has_predecessors()) {
     return AwaitOrForward(command, ApplyInOrder(command, {.on_full = OnFull::kWait}, outcome),
                           outcome);
@@ -60,11 +59,6 @@ absl::Status CommandExecutor::Execute(const Command& command, Outcome& outcome) 
   return writer_.Execute(command, outcome, [&](absl::StatusOr<Written>* written) {
     return AwaitOrForward(command, std::move(*written), outcome);
   });
-}
-
-[[gnu::noinline]] absl::Status CommandExecutor::ExecuteWithDefaultTimeout(const Command& command,
-                                                                          Outcome& outcome) {
-  return Execute(WithDefaultTimeout(command), outcome);
 }
 
 absl::Status CommandExecutor::AwaitOrForward(const Command& command,
@@ -122,8 +116,6 @@ AsyncOperation CommandExecutor::Begin(const Command& command, Async::Done<Outcom
                                       AckDelivery delivery) {
   if (internal::HasNotADuration(command)) [[unlikely]]
     return OperationOf(internal::NotADurationError(command));
-  if (NeedsDefault(command.timeout))
-    return Begin(WithDefaultTimeout(command), std::move(done), delivery);
   if (forwarder_->draining()) {
     return OperationOf(absl::CancelledError("the node is being destroyed; nothing was applied"));
   }

@@ -54,7 +54,7 @@ class CommandExecutor {
     ForwarderOptions forwarder;
     size_t max_async_operations = 0;
     Ack default_ack = Ack::kMemory;
-    absl::Duration default_timeout = kDefaultTimeout;
+    absl::Duration default_timeout = internal::kFallbackTimeout;
   };
   CommandExecutor(const Ports& ports, const Options& options);
 
@@ -100,9 +100,7 @@ class CommandExecutor {
 
   // These methods expose the steps of Execute() to the class Transactions.
   Ack default_ack() const { return default_ack_; }
-  absl::Duration Resolve(absl::Duration timeout) const {
-    return internal::Resolve(timeout, default_timeout_);
-  }
+  absl::Duration default_timeout() const { return default_timeout_; }
   Writer& writer() { return writer_; }
   // Returns the WriteMode::gate for the calling thread's next write. Returns nullopt if the write
   // must be forwarded, because it would overtake an earlier write of the thread.
@@ -113,14 +111,6 @@ class CommandExecutor {
   absl::Status NotMaster() const { return port_.NotMaster(); }
 
  private:
-  bool NeedsDefault(const absl::Duration& timeout) const {
-    return default_timeout_differs_ && timeout == kDefaultTimeout;
-  }
-  Command WithDefaultTimeout(Command command) const {
-    command.timeout = default_timeout_;
-    return command;
-  }
-  absl::Status ExecuteWithDefaultTimeout(const Command& command, Outcome& outcome);
   std::optional<uint64_t> GateAfterPredecessor() const;
   // Like Writer::Apply(), but obeys GateForThisThread().
   absl::StatusOr<Written> ApplyInOrder(const Command& command, WriteMode mode, Outcome& outcome);
@@ -136,9 +126,6 @@ class CommandExecutor {
   const Clock& clock_;
   const Ack default_ack_;
   const absl::Duration default_timeout_;
-  // False if kDefaultTimeout is as long as the node's default. That saves a copy of each command.
-  const bool default_timeout_differs_ = absl::AbsDuration(default_timeout_ - kDefaultTimeout) >
-                                        absl::Microseconds(1);
   const DataPresence& presence_;
   ReplicatorPort port_;
   Writer writer_;

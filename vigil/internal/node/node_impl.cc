@@ -359,17 +359,19 @@ absl::Status Node::ForEach(const std::function<void(std::string_view, const Valu
 }
 
 absl::StatusOr<ReadPoint> Node::Read(const Freshness& freshness, const std::function<void()>& read,
-                                     Duration timeout) const {
+                                     std::optional<Duration> given) const {
   const NodeImpl& self = NodeImpl::Of(*this);
   if (self.guard_.refuses()) return self.guard_.Refusal();
+  const absl::Duration timeout = internal::Access::Resolve(self, given);
   if (absl::Status s = internal::CheckDuration("timeout", timeout); !s.ok()) return s;
   if (absl::Status s = internal::CheckDuration("max_staleness", freshness.max_staleness); !s.ok())
     return s;
-  return self.parts_->reader->Read(freshness, read, internal::Access::Resolve(self, timeout));
+  return self.parts_->reader->Read(freshness, read, timeout);
 }
 
 absl::StatusOr<FreshValue> Node::Get(std::string_view key, const Freshness& freshness,
-                                     const ReadOptions& options, Duration timeout) const {
+                                     const ReadOptions& options,
+                                     std::optional<Duration> timeout) const {
   absl::StatusOr<Value> value;
   const absl::StatusOr<ReadPoint> point = Read(
       freshness, [&] { value = Get(key, options); }, timeout);

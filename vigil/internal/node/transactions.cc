@@ -170,10 +170,12 @@ absl::StatusOr<Receipt> Transactions::Update(absl::Span<const KeyName> keys, Tra
     if (absl::Status s = RunReadOnly(call); !s.ok()) return s;
     return Receipt{};
   }
-  call.options.timeout = ports_.commands.Resolve(options.timeout);
-  const MonoTime deadline = ports_.clock.Mono() + call.options.timeout;
-  absl::StatusOr<Written> written = RunOnMaster(call, call.options.timeout, OnFull::kWait);
-  if (!from_source && ports_.commands.forwarder().Takes(written.status(), options.timeout))
+  const absl::Duration timeout =
+      internal::Resolve(options.timeout, ports_.commands.default_timeout());
+  call.options.timeout = timeout;
+  const MonoTime deadline = ports_.clock.Mono() + timeout;
+  absl::StatusOr<Written> written = RunOnMaster(call, timeout, OnFull::kWait);
+  if (!from_source && ports_.commands.forwarder().Takes(written.status(), timeout))
     return RunOnReplica(call, deadline);
   if (!written.ok()) return written.status();
   if (!call.result_status.ok()) written->ack.result_status = call.result_status;
@@ -258,7 +260,7 @@ class Transactions::AsyncUpdate final : public Cancellable,
         body_(std::move(body)),
         done_(std::move(done)),
         call_(keys, guarded_, options, owner.ports_),
-        dry_run_(owner, call_, clock_.Mono() + options.timeout) {
+        dry_run_(owner, call_, clock_.Mono() + options.timeout.value()) {
     if (!body_) call_.valid = absl::InvalidArgumentError("the body is empty");
     names_.reserve(keys.size());
     for (const KeyName& key : keys)
@@ -350,8 +352,9 @@ AsyncOperation Transactions::Begin(HookedAsync& async, absl::Span<const KeyName>
                                    Async::Body body, const TransactOptions& given,
                                    Async::Done<Receipt> done) {
   CommandExecutor& commands = ports_.commands;
+  const absl::Duration timeout = internal::Resolve(given.timeout, commands.default_timeout());
   TransactOptions options = given;
-  options.timeout = commands.Resolve(given.timeout);
+  options.timeout = timeout;
   const auto update =
       std::make_shared<AsyncUpdate>(*this, async, keys, std::move(body), options, std::move(done));
   auto permit = commands.acks()->AcquirePermit();
@@ -363,10 +366,10 @@ AsyncOperation Transactions::Begin(HookedAsync& async, absl::Span<const KeyName>
     result = call.valid;
   } else if (options.read_only) {
     if (absl::Status s = RunReadOnly(call); !s.ok()) result = s;
-  } else if (auto written = RunOnMaster(call, options.timeout, OnFull::kRefuse); written.ok()) {
+  } else if (auto written = RunOnMaster(call, timeout, OnFull::kRefuse); written.ok()) {
     if (!call.result_status.ok()) written->ack.result_status = call.result_status;
     return commands.AnswerAtAck(*std::move(permit), *written, finish);
-  } else if (commands.forwarder().Takes(written.status(), options.timeout)) {
+  } else if (commands.forwarder().Takes(written.status(), timeout)) {
     commands.acks()->Answer(
         *std::move(permit), [update](const auto&) { update->Attempt(); }, result);
     return OperationOf(update, 0);

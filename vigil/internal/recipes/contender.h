@@ -28,16 +28,19 @@ namespace vigil::recipes {
 // Builds the commands that engine/types/recipes/lock.cc executes.
 // REQUIRES: options.ack has been resolved by WithDefaultsOf().
 struct LockCommands {
+  absl::Duration timeout() const {
+    return internal::Resolve(options.timeout, internal::kFallbackTimeout);
+  }
   SharedCommand Renew(uint64_t grant) const { return Make({.rule = "lock.renew"}, grant); }
-  SharedCommand Release(uint64_t caller, uint64_t grant, absl::Duration timeout) const {
-    return Make({.rule = "lock.release", .timeout = timeout}, caller, grant);
+  SharedCommand Release(uint64_t caller, uint64_t grant, absl::Duration within) const {
+    return Make({.rule = "lock.release", .timeout = within}, caller, grant);
   }
   // Fills in the keys and the Ack, and the time-out unless `command` has one.
   SharedCommand Make(Command command, const auto&... arguments) const {
     const std::string key = internal::kLockPrefix + name;
     command.key = {key, {kProtectedDatabase}};
     command.ack = options.ack;
-    if (command.timeout == absl::ZeroDuration()) command.timeout = options.timeout;
+    if (command.timeout == absl::ZeroDuration()) command.timeout = timeout();
     internal::Request request(command, arguments...);
     request.AddKey({internal::kOwnerPrefix + name, {kProtectedDatabase}});
     return CopyCommand(request.command());

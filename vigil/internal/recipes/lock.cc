@@ -68,8 +68,8 @@ class Holder {
   // Returns the command that releases the lock. Its timeout is at most the ttl, because after that
   // time waiters can take the lock without a release.
   SharedCommand ReleaseCommand() const {
-    const LockOptions& options = commands_.options;
-    return commands_.Release(grant_.caller, grant_.grant, std::min(options.ttl, options.timeout));
+    return commands_.Release(grant_.caller, grant_.grant,
+                             std::min<absl::Duration>(commands_.options.ttl, commands_.timeout()));
   }
 
   Store& store_;
@@ -101,8 +101,8 @@ absl::StatusOr<std::shared_ptr<Contender>> NewContender(Store& store, LockComman
   options = WithDefaultsOf(store, options);
   if (!IsQuorum(options.ack))
     return InvalidOption("ack", "one that a failover can lose", "kQuorum, kQuorumDurable");
-  if (options.timeout <= absl::ZeroDuration())
-    return InvalidOption("timeout", absl::FormatDuration(options.timeout), "more than 0");
+  if (commands.timeout() <= absl::ZeroDuration())
+    return InvalidOption("timeout", absl::FormatDuration(commands.timeout()), "more than 0");
   if (options.holder.empty()) options.holder = HooksOf(store).name();
   if (options.holder.empty()) options.holder = ProcessName();
   return std::make_shared<Contender>(std::move(commands), wait, RandomFromSystem, LeaseKeeper::Now);
@@ -121,7 +121,9 @@ absl::StatusOr<LockGuard> Lock::Acquire(Duration wait, const std::stop_token& ca
 // Sends the query as a write that changes nothing, so that the master answers it and measures the
 // heartbeat's age by its own clock.
 absl::StatusOr<LockStatus> Lock::status() const {
-  const recipes::LockCommands commands{name_, {.ack = Ack::kMemory, .timeout = options_.timeout}};
+  const recipes::LockCommands commands{
+      name_,
+      {.ack = Ack::kMemory, .timeout = internal::Access::Resolve(*store_, options_.timeout)}};
   const SharedCommand command = commands.Make({.rule = "lock.status"});
   auto status =
       recipes::OneCall<LockStatus>{command, &internal::Outcome::As<LockStatus>}.Run(*store_);
@@ -170,7 +172,7 @@ Deferred<bool> RemoteLock::Renew(const Ticket& ticket) const {
 
 Deferred<bool> RemoteLock::Release(const Ticket& ticket) const {
   const recipes::LockCommands commands{name_, recipes::WithDefaultsOf(*store_, options_)};
-  return recipes::OneCall<bool>{commands.Release(ticket.caller, ticket.grant, options_.timeout),
+  return recipes::OneCall<bool>{commands.Release(ticket.caller, ticket.grant, commands.timeout()),
                                 &internal::Outcome::As<bool>}
       .Defer(store_);
 }

@@ -47,9 +47,8 @@ OneCall<Receipt> PushAsBatch(const QueueCommands& queue, Items<std::string_view>
   if (!pushes.ok()) return {pushes.status(), nullptr};
   Batch batch;
   for (const SharedCommand& push : *pushes) internal::Access::Add(batch, *push);
-  return {
-      CopyCommand(internal::Access::CommandOf(batch, {queue.options.ack, queue.options.timeout})),
-      &Outcome::As<Receipt>};
+  return {CopyCommand(internal::Access::CommandOf(batch, {queue.options.ack}, queue.timeout)),
+          &Outcome::As<Receipt>};
 }
 
 // Makes `call` fail if `target` is a transaction rather than a store.
@@ -152,13 +151,17 @@ absl::Status WorkOn(const recipes::Popper& popper, const Queue::Handler& handler
 }  // namespace
 
 Queue::Queue(StoreOrTransaction target, OneString name, const QueueOptions& options)
-    : target_(target),
-      commands_(std::make_shared<QueueCommands>(
-          name, recipes::WithDefaultsOf(target.commands(), options))) {}
+    : target_(target) {
+  // The time-out stays unset: a transaction's may be zero, which QueueOptions does not allow.
+  QueueOptions resolved = options;
+  resolved.ack = internal::Access::Resolve(target.commands(), options.ack, internal::kRecipeAck);
+  commands_ = std::make_shared<QueueCommands>(
+      name, resolved, internal::Access::Resolve(target.commands(), std::nullopt));
+}
 
 Queue Queue::In(Transaction& transaction) const {
   QueueOptions options = commands_->options;
-  options.timeout = kDefaultTimeout;  // The transaction's own timeout applies instead.
+  options.timeout = std::nullopt;  // The transaction's own timeout applies instead.
   return Queue(transaction, commands_->name, options);
 }
 

@@ -19,8 +19,8 @@ absl::Status Validate(const QueueOptions& options) {
     return InvalidOption("max_attempts", std::to_string(options.max_attempts), "1 or more");
   if (std::min(options.backoff, options.max_backoff) < absl::ZeroDuration())
     return InvalidOption("backoff or max_backoff", "negative", "0 or more");
-  if (options.timeout <= absl::ZeroDuration())
-    return InvalidOption("timeout", absl::FormatDuration(options.timeout), "more than 0");
+  if (options.timeout && *options.timeout <= absl::ZeroDuration())
+    return InvalidOption("timeout", absl::FormatDuration(*options.timeout), "more than 0");
   if (options.time_limit <= absl::ZeroDuration())
     return InvalidOption("time_limit", absl::FormatDuration(options.time_limit), "more than 0");
   return CheckFinite("backoff or max_backoff", std::max(options.backoff, options.max_backoff));
@@ -37,8 +37,13 @@ auto OrElse(absl::StatusCode code, const char* message) {
 
 }  // namespace
 
-QueueCommands::QueueCommands(std::string_view queue, const QueueOptions& given)
-    : name(queue), key(internal::kQueuePrefix + name), options(given), valid(Validate(given)) {}
+QueueCommands::QueueCommands(std::string_view queue, const QueueOptions& given,
+                             absl::Duration default_timeout)
+    : name(queue),
+      key(internal::kQueuePrefix + name),
+      options(given),
+      timeout(internal::Resolve(given.timeout, default_timeout)),
+      valid(Validate(given)) {}
 
 OneCall<Receipt> QueueCommands::Push(std::string_view data, const PushOptions& push) const {
   absl::Status s = CheckFinite("delay", push.delay);

@@ -25,8 +25,9 @@ auto TupleMembers(MaybeConst<Job> auto& s) { return std::tie(s.data, s.id, s.att
 namespace vigil::recipes {
 
 struct QueueCommands {
-  // REQUIRES: given.ack has been resolved by WithDefaultsOf().
-  QueueCommands(std::string_view queue, const QueueOptions& given);
+  // REQUIRES: given.ack is not Ack::kDefault.
+  QueueCommands(std::string_view queue, const QueueOptions& given,
+                absl::Duration default_timeout = internal::kFallbackTimeout);
 
   // REQUIRES: `push` has an id.
   OneCall<Receipt> Push(std::string_view data, const PushOptions& push) const;
@@ -41,7 +42,7 @@ struct QueueCommands {
     if (!valid.ok()) return valid;
     command.key = {key, {kProtectedDatabase}};
     command.ack = options.ack;
-    if (command.timeout == absl::ZeroDuration()) command.timeout = options.timeout;
+    if (command.timeout == absl::ZeroDuration()) command.timeout = timeout;
     return CopyCommand(internal::Request(command, arguments...).command());
   }
   OneCall<Receipt> End(internal::RuleId rule, const Job& job, const auto&... more) const {
@@ -51,6 +52,7 @@ struct QueueCommands {
   const std::string name;
   const std::string key;
   const QueueOptions options;
+  const absl::Duration timeout;  // Use this in place of options.timeout, which may be unset.
   absl::Status valid;
   // True if the last pop found a job. The next Popper then pops at once, without first checking
   // locally that a job is ready. This is only a hint.

@@ -28,7 +28,7 @@ recipes::OneCall<Decision> TakeCall(const std::string& name, const RateLimiterOp
   internal::Request request({.rule = "rate.take",
                              .key = {counter, {kProtectedDatabase}},
                              .ack = options.ack,
-                             .timeout = options.timeout},
+                             .timeout = options.timeout.value()},
                             cost, limit, options.window);
   const auto convert = [limit](const internal::Outcome& outcome) -> absl::StatusOr<Decision> {
     const auto [has_room, allowed, used, rest] =

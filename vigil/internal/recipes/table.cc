@@ -68,7 +68,8 @@ void RenewTtl(const StoreOrTransaction& target, std::string_view name, absl::Tim
   if (!renewals->Begin(&store, key)) return;
   const auto done = [of = &store, key](const absl::StatusOr<Outcome>&) { renewals->End(of, key); };
   Request expire = ExpireRequest(name, options.ttl, absl::InfiniteFuture(),
-                                 {.timeout = options.timeout, .database = options.database});
+                                 {.timeout = options.timeout, .database = options.database},
+                                 recipes::HooksOf(store).default_timeout());
   const AsyncOperation begun =
       recipes::HooksOf(store).Execute(expire.command(), done, AckDelivery::kInline);
   if (!begun.accepted()) done(begun.status());

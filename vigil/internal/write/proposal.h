@@ -38,8 +38,9 @@ struct Proposal {
 // `commands`.
 inline internal::Request ReplayRequest(std::string_view commands, absl::Time now,
                                        const WriteOptions& options = {.ack = Ack::kMemory}) {
-  return internal::Request(internal::CommandOf(internal::kBatchRule, options, {}, commands),
-                           std::optional(now));
+  return internal::Request(
+      internal::CommandOf(internal::kBatchRule, options, internal::kFallbackTimeout, {}, commands),
+      std::optional(now));
 }
 
 // The decisions of the retry loop that is drawn at the top of this file. The caller does the

@@ -18,7 +18,7 @@ absl::Status CheckTransactOptions(const TransactOptions& options) {
                      "' in a read_only transaction; allowed: kMemory. For fresh data, run it "
                      "within Node::Read"));
   }
-  if (absl::Status s = internal::CheckDuration("timeout", options.timeout); !s.ok()) return s;
+  if (options.timeout == internal::kNotADuration) return internal::NotADurationError("timeout");
   return internal::CheckDuration("busy_after", options.busy_after);
 }
 
@@ -38,12 +38,12 @@ std::optional<ValueView> RunningTransaction::Get(std::string_view key, const Rea
 }
 
 absl::Status RunningTransaction::Adopt(const Command& command) {
-  if (command.timeout != kDefaultTimeout && command.timeout != timeout_) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("timeout is ", absl::FormatDuration(command.timeout),
-                     " in a write of a transaction whose own is ",
-                     timeout_ == kDefaultTimeout ? "the default" : absl::FormatDuration(timeout_),
-                     "; nothing was applied. Set TransactOptions::timeout instead"));
+  if (command.timeout != timeout_) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "timeout is ", absl::FormatDuration(command.timeout),
+        " in a write of a transaction whose own is ",
+        timeout_ == absl::InfiniteDuration() ? "unlimited" : absl::FormatDuration(timeout_),
+        "; nothing was applied. Set TransactOptions::timeout instead"));
   }
   ack_ = internal::AckForBoth(ack_, command.ack);
   return absl::OkStatus();

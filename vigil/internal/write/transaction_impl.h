@@ -55,7 +55,9 @@ class RunningTransaction : public Transaction {
 
  protected:
   explicit RunningTransaction(const TransactOptions& options)
-      : timeout_(options.timeout), ack_(AckOf(options, Ack::kMemory)) {
+      : Transaction(TimeoutOf(options)),
+        timeout_(TimeoutOf(options)),
+        ack_(AckOf(options, Ack::kMemory)) {
     running_ = this;
   }
   ~RunningTransaction() override { running_ = nullptr; }
@@ -67,6 +69,11 @@ class RunningTransaction : public Transaction {
 
  private:
   static inline constinit thread_local RunningTransaction* running_ = nullptr;
+
+  // Update resolves its time-out before the body runs. A transaction without one never waits.
+  static absl::Duration TimeoutOf(const TransactOptions& options) {
+    return internal::Resolve(options.timeout, absl::InfiniteDuration());
+  }
 
   // Raises the transaction's Ack to include the Ack of `command`. Returns an error if `command`
   // sets a timeout that differs from the transaction's.

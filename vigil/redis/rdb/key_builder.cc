@@ -146,7 +146,7 @@ absl::Status KeyBuilder::Write(const Consumer& consumer) {
     internal::Request restore({.rule = "group.restore_consumer",
                                .key = name(),
                                .ack = options_.ack,
-                               .timeout = options_.timeout},
+                               .timeout = internal::Access::Resolve(to, options_.timeout)},
                               consumer.group, consumer.name, consumer.seen_at, consumer.active_at,
                               pending);
     return internal::Access::Execute<bool>(to, std::move(restore)).status();

@@ -34,7 +34,7 @@ Handle CacheOf(Call& call, CacheOptions options) {
 }
 
 bool CheckTimeout(Call& call, const CacheOptions& options) {
-  return options.timeout <= kMaxTimeout ||
+  return !options.timeout || *options.timeout <= kMaxTimeout ||
          options.timeout == call.session().options().write_timeout ||
          Reject(call, absl::StrCat("ERR the time-out is at most ",
                                    absl::ToInt64Milliseconds(kMaxTimeout)));

@@ -38,6 +38,9 @@ bool ParseInto(std::string_view text, Duration& time) {
   time = absl::Milliseconds(ms);
   return ms >= 0;
 }
+bool ParseInto(std::string_view text, std::optional<Duration>& time) {
+  return ParseInto(text, time.emplace());
+}
 
 }  // namespace
 

@@ -30,7 +30,7 @@ inline constexpr uint32_t kRecipeWrite = kRecipe | kNeedsQuorum | kNoScript | kW
 // The variable that receives a parsed argument. A Duration is parsed as a non-negative number of
 // milliseconds. A vector has the argument appended. A bool is set by a keyword that takes no value.
 using ArgumentTarget = std::variant<std::string*, int*, int64_t*, uint64_t*, double*, bool*,
-                                    Duration*, std::vector<std::string>*>;
+                                    Duration*, std::optional<Duration>*, std::vector<std::string>*>;
 bool ParseArgument(Call& call, size_t i, ArgumentTarget target);
 // Parses the keywords in `known`, and their values, from argument `i` to the end.
 bool ParseKeywords(Call& call, size_t i,
