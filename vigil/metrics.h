@@ -1,4 +1,7 @@
 // A node's status as text: for Prometheus, as Redis' INFO, and as JSON.
+//
+// Most metrics and fields are diagnostics, which a minor version may change. docs/compatibility.md
+// lists the stable ones.
 #ifndef VIGIL_METRICS_H_
 #define VIGIL_METRICS_H_
 
@@ -41,7 +44,7 @@ std::string Metrics(const NodeStatus& status);
 // Empty if there is no such section.
 std::string InfoText(const NodeStatus& status, std::string_view section = {});
 
-// Returns the whole status as one line of JSON, with the field names of status.h. Durations are in
+// Returns the whole status as one line of JSON, with the field names of NodeStatus. Durations are in
 // seconds, and times are in seconds since 1970. Infinite values, absent values and OK statuses are
 // null. A key that is not valid UTF-8 is written with C escapes.
 std::string InfoJson(const NodeStatus& status);

@@ -12,6 +12,7 @@
 #include "vigil/change.h"                // IWYU pragma: export
 #include "vigil/client.h"                // IWYU pragma: export
 #include "vigil/coroutine.h"             // IWYU pragma: export
+#include "vigil/diagnostics.h"           // IWYU pragma: export
 #include "vigil/dropped_writes.h"        // IWYU pragma: export
 #include "vigil/duration.h"              // IWYU pragma: export
 #include "vigil/freshness.h"             // IWYU pragma: export

@@ -25,6 +25,7 @@ USERS = ["tests", "examples"]
 # no value is defined twice. They include only the standard library, Abseil and each other.
 LEAF_HEADERS = [
     "vigil/change.h",
+    "vigil/diagnostics.h",
     "vigil/duration.h",
     "vigil/items.h",
     "vigil/operation.h",

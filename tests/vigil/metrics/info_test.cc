@@ -118,16 +118,16 @@ NodeStatus Master() {
                .loads = 12,
                .load_errors = 2,
                .load_time = absl::Milliseconds(1500),
-               .dropped_fills = 3,
-               .pending_fills = 4,
-               .pending_bytes = 400,
-               .undelivered_invalidations = 1,
-               .misses_unconfirmed = 1,
-               .misses_cleared = 2,
-               .misses_other_tags = 3,
-               .misses_slow_load = 4,
-               .misses_no_room = 5},
+               .undelivered_invalidations = 1},
               {.name = "\"\xff"}};
+  static_cast<CacheDiagnostics&>(s.caches[0]) = {.dropped_fills = 3,
+                                                 .pending_fills = 4,
+                                                 .pending_bytes = 400,
+                                                 .misses_unconfirmed = 1,
+                                                 .misses_cleared = 2,
+                                                 .misses_other_tags = 3,
+                                                 .misses_slow_load = 4,
+                                                 .misses_no_room = 5};
   s.cache_entries = 6;
   return s;
 }

@@ -123,15 +123,16 @@ TEST(StatusTable, HasARowForEachMember) {
   ExpectARowForEachMember<BackPressureStatus>();
   ExpectARowForEachMember<UnreplicatedStatus>();
   ExpectARowForEachMember<ForwardingStatus>();
-  ExpectARowForEachMember<NodeStatus, StoreStatus, ReplicaCounters, DroppedCounters,
-                          FormationCounters>();
+  ExpectARowForEachMember<CacheStatus, CacheDiagnostics>();
+  ExpectARowForEachMember<NodeStatus, NodeDiagnostics, StoreStatus, ReplicaCounters,
+                          DroppedCounters, FormationCounters>();
 }
 
 TEST(AdminWire, KeysAreBytesTextsAreEscapedAndNeverStaysNever) {
-  const NodeStatus sent{.unavailable_reason = "\xc3\xa4",
-                        .lineage = "\xff",
-                        .tasks = {{}},
-                        .big_keys = {{.key = "\xff"}}};
+  NodeStatus sent{.unavailable_reason = "\xc3\xa4"};
+  sent.lineage = "\xff";
+  sent.tasks = {{}};
+  sent.big_keys = {{.key = "\xff"}};
   const Request like = StatusRequest{};
   const auto got = std::get<NodeStatus>(DecodeReply(like, EncodeReply(like, sent)).value());
   EXPECT_EQ(got.unavailable_reason, "\xc3\xa4");
@@ -149,10 +150,10 @@ TEST(AdminWire, AnUnknownEnumeratorIsRefused) {
 }
 
 TEST(InfoJson, HasPlainNumbersNamesAndSeconds) {
-  const std::string json =
-      InfoJson({.role = {.role = NodeRole::kMaster, .epoch = 3, .reason = "\"a\"\n"},
-                .unreplicated = {.age = absl::Milliseconds(1500)},
-                .big_keys = {{.key = "\xff"}, {}}});
+  NodeStatus status{.role = {.role = NodeRole::kMaster, .epoch = 3, .reason = "\"a\"\n"}};
+  status.unreplicated.age = absl::Milliseconds(1500);
+  status.big_keys = {{.key = "\xff"}, {}};
+  const std::string json = InfoJson(status);
   EXPECT_THAT(json, testing::StartsWith(R"({"role":{"role":"master","epoch":3,"master":"",)"));
   for (const char* part : {R"("reason":"\"a\"\u000a")", R"("age":1.5})", R"("health":null)",
                            R"("replicas":[])", R"([{"database":0,"key":"\\xff","bytes":0},{)"}) {

@@ -142,14 +142,14 @@ TEST(Survey, NamesTheNodeAndTheCacheOfUndeliveredInvalidations) {
 
 TEST(StatusPage, HasARowForEachCacheWithTheSumsOfTheNodesThatAnswer) {
   Survey survey = GroupOfTwo();
-  const CacheStatus users{.name = "users",
-                          .hits = 40,
-                          .stale_hits = 3,
-                          .misses = 7,
-                          .loads = 5,
-                          .load_errors = 1,
-                          .load_time = absl::Milliseconds(20),
-                          .dropped_fills = 2};
+  CacheStatus users{.name = "users",
+                    .hits = 40,
+                    .stale_hits = 3,
+                    .misses = 7,
+                    .loads = 5,
+                    .load_errors = 1,
+                    .load_time = absl::Milliseconds(20)};
+  users.dropped_fills = 2;
   survey.nodes["a"]->caches = {users};
   survey.nodes["b"]->caches = {{.name = "pages"}, users};
   survey.nodes["c"] = absl::UnavailableError("down");

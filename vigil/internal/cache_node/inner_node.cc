@@ -58,7 +58,9 @@ InnerNodeFacts InnerNode::facts() const {
 NodeStatus InnerNode::status() const {
   const MutexLock lock(mu_);
   if (node_ != nullptr) return node_->status();
-  NodeStatus status{.kind = MemberKind::kNewcomer, .server = server_};
+  NodeStatus status;
+  status.kind = MemberKind::kNewcomer;
+  status.server = server_;
   ReportCaches(*backend_.caches(), status);
   owner_.amend_status(status);
   return status;

@@ -10,7 +10,8 @@
 // prometheus.cc have their own code for strings, lists, and values computed from several members.
 // tests/vigil/rpc/wire_test.cc fails if a member has no row.
 //
-// The names are an interface: dashboards and alert rules break if one changes.
+// Dashboards and alert rules break if a name changes. docs/compatibility.md lists the names that
+// must not change, and the changelog must mention a change of any other.
 #ifndef VIGIL_INTERNAL_METRICS_STATUS_TABLE_H_
 #define VIGIL_INTERNAL_METRICS_STATUS_TABLE_H_
 

@@ -1,4 +1,4 @@
-// The ToString functions of vigil/status.h.
+// The ToString functions of vigil/status.h and vigil/diagnostics.h.
 #include <string>
 
 #include "absl/strings/str_cat.h"

@@ -233,16 +233,17 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   const uint64_t commit = from.view.role == replication::Role::kMaster
                               ? std::max(from.view.commit, parts.replicator->commit_point().index)
                               : from.view.commit;
-  NodeStatus to{.role = ToRoleView(from),
-                .linked = from.view.linked,
-                .syncing = from.syncing,
-                .loading = parts.engine->loading() || !parts.presence->HasData(),
-                .chained = from.chained,
-                .commit_index = commit,
-                .refusal = from.refusal,
-                .missing_records = from.missing_records,
-                .good_replicas = from.good_replicas,
-                .server = ServerStatusOf(parts.options, parts.clock.Mono() - opened)};
+  NodeStatus to;
+  to.role = ToRoleView(from);
+  to.linked = from.view.linked;
+  to.syncing = from.syncing;
+  to.loading = parts.engine->loading() || !parts.presence->HasData();
+  to.chained = from.chained;
+  to.commit_index = commit;
+  to.refusal = from.refusal;
+  to.missing_records = from.missing_records;
+  to.good_replicas = from.good_replicas;
+  to.server = ServerStatusOf(parts.options, parts.clock.Mono() - opened);
   static_cast<ReplicaCounters&>(to) = from.counters;
   static_cast<DroppedCounters&>(to) = from.dropped;
   ReportEngine(*parts.engine, to);
