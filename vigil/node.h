@@ -137,14 +137,6 @@ class Node : public Store {
                                                const std::function<void()>& read,
                                                std::optional<Duration> timeout = {}) const;
 
-  // Hands all writes so far to the operating system, so that they survive if this process is
-  // killed. The node also does that by itself, within about a millisecond. Like RocksDB's FlushWAL,
-  // this makes one write() call on the caller's thread, and does not sync. Without a data_dir it
-  // does nothing.
-  //   kResourceExhausted  the volume is full; the node hands them over once there is space
-  //   others              as NodeStatus::health
-  [[nodiscard]] absl::Status PersistLog();
-
   // --- The node and its group.
 
   // Waits until this node is the master, or is linked to the master and has all that the master had

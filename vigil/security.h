@@ -126,7 +126,7 @@ struct SecurityOptions {
 
 // Returns an equivalent of `secret` to be written to a file. For a vigil-server secret of the form
 // "redis-password=...", the result is a digest that does not reveal the password. Other secrets are
-// returned unchanged.
+// returned unchanged. This function is a preview (docs/compatibility.md).
 std::string StorableSecret(const std::string& secret);
 
 }  // namespace vigil

@@ -63,7 +63,7 @@ enum class FailoverMode {
   // The group has a master as long as one node is alive, as with Redis Sentinel: witnesses
   // (witness.h) let that node take over alone. A takeover can lose any write, so the group refuses
   // Ack::kQuorum and kQuorumDurable. So it has no locks, and a Queue or RateLimiter must name
-  // another Ack. Requires Options::autopilot.
+  // another Ack. Requires Options::autopilot. This mode is a preview (docs/compatibility.md).
   kAvailable = 1,
 };
 // Returns "strict" or "available".

@@ -85,7 +85,8 @@ class Witness {
 
 // Returns a digest of one of the members' secrets, which the members accept from a witness. The
 // digest gives no access to keys or to the status. A Client that has it can follow the topology and
-// the events, fail over, remove a member, and set down_after and failover_timeout.
+// the events, fail over, remove a member, and set down_after and failover_timeout. This function
+// is a preview (docs/compatibility.md).
 std::string WitnessSecret(const std::string& members_secret);
 
 }  // namespace vigil

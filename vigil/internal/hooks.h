@@ -62,6 +62,14 @@ class HookedNode : public Node {
                                                 const TransactOptions& options = {},
                                                 bool manual_flush = false) = 0;
 
+  // Hands all writes so far to the operating system, so that they survive if this process is
+  // killed. The node also does that by itself, within about a millisecond. Like RocksDB's FlushWAL,
+  // this makes one write() call on the caller's thread, and does not sync. Without a data_dir it
+  // does nothing.
+  //   kResourceExhausted  the volume is full; the node hands them over once there is space
+  //   others              as NodeStatus::health
+  [[nodiscard]] virtual absl::Status PersistLog() = 0;
+
   // Returns how many other members are known to hold `write`, like the reply of Redis' WAIT. Read
   // replicas do not count. Returns 0 unless this node is the master and has the write.
   virtual int CountReplicas(const LogPosition& write) const = 0;

@@ -15,6 +15,7 @@
 #include "engine/base/input_file.h"
 #include "engine/concurrency/clock.h"
 #include "vigil/backup.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/internal/server_node.h"
 #include "vigil/node.h"
 #include "vigil/redis/aof.h"
@@ -206,7 +207,7 @@ absl::Status MakeDataDir(const Options& node, bool replaces, const LoadContext& 
   if (!store.ok()) return store.status();
   absl::Status status = LoadRedisFiles(**store, context);
   // Persist only the log. The server can write a checkpoint later, while it serves clients.
-  if (status.ok()) status = (*store)->PersistLog();
+  if (status.ok()) status = Hooks(**store).PersistLog();
   if (status.ok()) status = MakeFinalBackup(**store, scratch / "backup", work);
   if (!status.ok()) return status;
   WarnOfExcess(**store, node.max_memory, process);

@@ -17,6 +17,7 @@
 #include "tests/benchmarks/ours.h"
 #include "tests/benchmarks/rows/engine_rows.h"
 #include "tests/support/temp_dir.h"
+#include "vigil/internal/hooks.h"
 
 namespace vigil::bench {
 namespace {
@@ -63,7 +64,7 @@ class FilledNode {
     Random random(1);
     for (uint64_t writes = 1;; ++writes) {
       WriteAny(random);
-      if (together != 0 && writes % together == 0) Must(node_->PersistLog());
+      if (together != 0 && writes % together == 0) Must(Hooks(*node_).PersistLog());
       if (writes % 20'000 == 0 && node_->status().checkpoint_index != before) return writes;
     }
   }

@@ -28,6 +28,7 @@
 #include "tests/cluster/live_node.h"
 #include "tests/support/process/unique_fd.h"
 #include "tests/support/temp_dir.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/vigil.h"
 
 namespace vigil::guest_disk {
@@ -188,7 +189,7 @@ TEST(GuestDiskSlow, SpaceComesBackAfterFlushAll) {
     MountVolume(volume, 64);
     const Nodes nodes = OpenAll(group);
     Overwrite(**nodes[0], 22 << 10, 22, volume);
-    Require((*nodes[0])->PersistLog());
+    Require(Hooks(**nodes[0]).PersistLog());
     Require(BytesOn(volume) > 20 * kMiB, "data");
     Require((*nodes[0])->FlushAll().status());
     Require(Eventually([&] { return BytesOn(volume) < 10 * kMiB; }), "space");
@@ -238,12 +239,12 @@ TEST(GuestDisk, PersistLogDoesNotWaitForSpace) {
     const auto node = Node::Open({.data_dir = volume, .checkpoint_period = absl::Hours(1)}).value();
     const std::string ballast = FillVolume(volume);
     Require(node->Set("k", std::string(kMiB, 'v')).status());
-    Require(absl::IsResourceExhausted(node->PersistLog()), "an error");
+    Require(absl::IsResourceExhausted(Hooks(*node).PersistLog()), "an error");
     Require(absl::IsResourceExhausted(node->admin().Backup(folder + "/backup")),
             "a backup does not wait either");
     unlink(ballast.c_str());
     RequireWritable(*node, Ack::kDisk);
-    Require(node->PersistLog());
+    Require(Hooks(*node).PersistLog());
   });
 }
 
@@ -395,7 +396,7 @@ TEST(GuestDescriptors, PersistLogDoesNotWaitForADescriptor) {
     while (status.ok()) {
       for (int fd; (fd = dup(0)) >= 0;) hoard.emplace_back(fd);
       status = node->Set("k", std::string(16 << 10, 'v')).status();
-      if (status.ok()) status = node->PersistLog();
+      if (status.ok()) status = Hooks(*node).PersistLog();
     }
     Require(absl::IsResourceExhausted(status), status.ToString());
     hoard.clear();

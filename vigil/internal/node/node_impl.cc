@@ -397,10 +397,9 @@ absl::StatusOr<Subscription> NodeImpl::RegisterProcedure(std::string_view name,
       parts_->commands->writer().procedures().Register(name, std::move(procedure)));
 }
 
-absl::Status Node::PersistLog() {
-  NodeImpl& self = NodeImpl::Of(*this);
-  if (self.guard_.refuses()) return self.guard_.Refusal();
-  return self.parts_->engine->Persist();
+absl::Status NodeImpl::PersistLog() {
+  if (guard_.refuses()) return guard_.Refusal();
+  return parts_->engine->Persist();
 }
 
 // --- Status and subscriptions

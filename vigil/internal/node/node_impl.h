@@ -115,6 +115,7 @@ class NodeImpl final : public HookedNode {
   void SetAlarm(const std::string& alarm) override {
     if (!guard_.refuses()) parts_->alarm.Set(alarm);
   }
+  absl::Status PersistLog() override;
   absl::StatusOr<uint64_t> Digest() const override;
   absl::Status ReasonToRestart() const override {
     // After a disk failure, return OK until the engine has written the file that tells the next

@@ -68,7 +68,7 @@ TransactOptions OptionsFor(const Plan& plan, const Service& service);
 struct RunMode {
   Ack ack = Ack::kMemory;
   bool forward = false;  // The value of RedisServerOptions::forward_writes.
-  // True if the caller will write the log to its file (Node::PersistLog) before it replies, so that
+  // True if the caller will write the log to its file (PersistLog) before it replies, so that
   // many commands share one write. See HookedNode::Transact.
   bool manual_flush = false;
 };

@@ -63,7 +63,7 @@ void AckBatch::EndTurn() {
   for (const auto& wait : std::exchange(waits_, {})) {
     try {
       if (OnlyPersists(service_, wait->last.ack)) {
-        wait->End(service_.node()->PersistLog());
+        wait->End(Hooks(*service_.node()).PersistLog());
       } else if (const absl::Status begun = Begin(wait); !begun.ok()) {
         wait->End(begun);
       }

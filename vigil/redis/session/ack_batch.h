@@ -25,7 +25,7 @@
 
 namespace vigil::redis {
 
-// Returns true if a reply with this Ack waits for nothing more than Node::PersistLog.
+// Returns true if a reply with this Ack waits for nothing more than HookedNode::PersistLog.
 inline bool OnlyPersists(const Service& service, Ack ack) {
   return ack == Ack::kMemory && !Hooks(*service.node()).SyncsEachWrite();
 }
