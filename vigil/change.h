@@ -1,4 +1,5 @@
-// Change streams: Store::Watch reports every change, in the order of the log.
+// Change streams: Store::Watch reports every change, in the order of the log. They are a
+// preview (docs/compatibility.md), because the kinds of changes follow the encoding of the log.
 //
 // A subscription is a position in the log. The node never waits for a subscriber, and keeps nothing
 // else for it. A slow one falls behind in the log, first in memory, then on disk. When the log no
@@ -55,6 +56,15 @@ constexpr uint32_t operator|(ChangeKind a, ChangeKind b) {
   return static_cast<uint32_t>(a) | static_cast<uint32_t>(b);
 }
 constexpr uint32_t operator|(uint32_t a, ChangeKind b) { return a | static_cast<uint32_t>(b); }
+
+// A set of kinds: one ChangeKind, or several that are joined by |.
+struct ChangeKinds {
+  constexpr ChangeKinds(ChangeKind kind) : bits(static_cast<uint32_t>(kind)) {}
+  constexpr ChangeKinds(uint32_t joined) : bits(joined) {}
+  constexpr operator uint32_t() const { return bits; }
+
+  uint32_t bits;
+};
 
 // Describes a change within a collection. "The value" below is the `value` field of the enclosing
 // Change or DroppedWrite.
@@ -172,8 +182,8 @@ struct WatchOptions {
   // kAllChanges.
   bool initial = false;
 
-  // Report only these kinds of changes, given as ChangeKinds joined by |. Must not be 0.
-  uint32_t kinds = kAllChanges;
+  // Report only these kinds of changes. Must not be empty.
+  ChangeKinds kinds = kAllChanges;
 
   // Report only this database; default: all. Range: 0 to
   // Options::databases - 1.

@@ -165,7 +165,7 @@ class Store : public WriteCommands {
   // the changes that come next. Once it does not, the callback is told which changes are missing,
   // and continues after them. By default only changes that a quorum holds are delivered, so none of
   // them is ever taken back. During a full sync or a rewind nothing is delivered. On a replica the
-  // call may wait for the master (WatchOptions::after).
+  // call may wait for the master (WatchOptions::after). Watch is a preview (change.h).
   //   kInvalidArgument  an option is out of range
   //   others            of a client: see client.h
   virtual absl::StatusOr<Subscription> Watch(const WatchOptions& options,

@@ -114,9 +114,7 @@ Subscription ReportTotals(Node& node) {
       process::SendReport(Heard{std::exchange(previous, total), total});
     }
   };
-  return node
-      .Watch({.prefix = kTotalKey, .kinds = static_cast<uint32_t>(ChangeKind::kPublished)}, report)
-      .value();
+  return node.Watch({.prefix = kTotalKey, .kinds = ChangeKind::kPublished}, report).value();
 }
 
 void OnLog(LogSeverity severity, std::string_view line) {

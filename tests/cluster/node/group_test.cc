@@ -65,7 +65,7 @@ TEST(NodeGroup, OnlyTheMasterEvictsAndTheReplicasFollow) {
   std::vector<std::unique_ptr<std::atomic<uint64_t>>> evicted;
   const auto watch = [&](Node& node) {
     auto& count = *evicted.emplace_back(std::make_unique<std::atomic<uint64_t>>(0));
-    auto added = node.Watch({.kinds = static_cast<uint32_t>(ChangeKind::kEvicted)},
+    auto added = node.Watch({.kinds = ChangeKind::kEvicted},
                             [&count](const ChangeBatch& batch) { count += batch.changes.size(); });
     ASSERT_TRUE(added.ok());
     watches.push_back(*std::move(added));

@@ -132,8 +132,7 @@ void NodeModel::Subscribe() {
     for (const Change& change : batch.changes)
       heard->messages.emplace_back(change.key, change.value);
   };
-  heard_->subscription =
-      other().Watch({.kinds = static_cast<uint32_t>(ChangeKind::kPublished)}, hear).value();
+  heard_->subscription = other().Watch({.kinds = ChangeKind::kPublished}, hear).value();
 }
 
 void NodeModel::CompareMessages() {

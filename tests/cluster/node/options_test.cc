@@ -43,7 +43,7 @@ TEST_P(NodeEviction, WritesContinueWhileKeysAreEvicted) {
   testing::Group group(1, {.directories = true, .configure = TwoMiBWith(GetParam())});
   Node& node = group[0];
   std::atomic<uint64_t> evicted{0};
-  const auto watch = node.Watch({.kinds = static_cast<uint32_t>(ChangeKind::kEvicted)},
+  const auto watch = node.Watch({.kinds = ChangeKind::kEvicted},
                                 [&](const ChangeBatch& batch) { evicted += batch.changes.size(); });
   ASSERT_TRUE(watch.ok());
   constexpr uint64_t kKeys = 6000;

@@ -121,8 +121,7 @@ TEST_F(ChangeStreamTest, EachSubscriberGetsTheChangesThatItAskedFor) {
   CollectedChanges deletes;
   CollectedChanges names;
   const Subscription a = Watch({.prefix = "user:", .uncommitted = true}, users);
-  const Subscription b =
-      Watch({.kinds = static_cast<uint32_t>(ChangeKind::kDeleted), .uncommitted = true}, deletes);
+  const Subscription b = Watch({.kinds = ChangeKind::kDeleted, .uncommitted = true}, deletes);
   const Subscription c = Watch({.values = false, .uncommitted = true}, names);
   Set("item", "1");
   Set("user:1", "ann");

@@ -133,7 +133,7 @@ class ClientImpl final : public Client {
     // subscription in the middle of that batch.
     const auto ended = std::make_shared<std::atomic<bool>>(false);
     absl::StatusOr<Subscription> watch =
-        Watch({.prefix = name, .kinds = static_cast<uint32_t>(ChangeKind::kPublished)},
+        Watch({.prefix = name, .kinds = ChangeKind::kPublished},
               [parts = parts_, name, ended, call = std::move(callback)](const ChangeBatch& batch) {
                 for (const Change& message : batch.changes) {
                   if (message.key == name && !*ended)

@@ -140,8 +140,8 @@ void VisitFields(MaybeConst<std::pair<std::string, std::string>> auto& s, auto&&
   F(first), F(second);
 }
 VIGIL_FIELDS(LogPosition, F(epoch), F(leader), F(index))
-VIGIL_FIELDS(WatchOptions, F(prefix), F(initial), F(kinds), F(database), F(after), F(values),
-             F(uncommitted), F(from_local_data), F(timeout))
+VIGIL_FIELDS(WatchOptions, F(prefix), F(initial), visit("kinds", s.kinds.bits), F(database),
+             F(after), F(values), F(uncommitted), F(from_local_data), F(timeout))
 VIGIL_FIELDS(ElementChange, F(kind), F(type), F(name), F(rank), F(count), F(score), F(expires_at),
              F(fields))
 VIGIL_FIELDS(Change, F(index), F(kind), F(database), F(key), F(value), F(expires_at), F(offset),

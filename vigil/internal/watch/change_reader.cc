@@ -54,7 +54,7 @@ bool NeedsReload(const ChangeBatch& batch) {
 absl::Status ChangeReader::Check(const WatchOptions& options, int databases) {
   if (options.kinds == 0 || (options.kinds & ~(kAllChanges | ChangeKind::kPublished)) != 0) {
     return absl::InvalidArgumentError(
-        absl::StrCat("WatchOptions::kinds is ", options.kinds,
+        absl::StrCat("WatchOptions::kinds is ", options.kinds.bits,
                      "; it must be one or more ChangeKinds joined by |"));
   }
   if (options.database.has_value() && !engine::IsDatabase(*options.database, databases)) {

@@ -84,9 +84,9 @@ absl::StatusOr<Subscription> MessageRouter::Subscribe(std::string_view channel, 
                                    exceptions_.Around("Subscribe", std::move(callback)));
   MutexLock lock(state_->mu);
   if (state_->channels.empty()) {
-    absl::StatusOr<Subscription> stream = changes_.Watch(
-        {.kinds = static_cast<uint32_t>(ChangeKind::kPublished), .from_local_data = true},
-        std::bind_front(&State::Route, state_, ++state_->streams));
+    absl::StatusOr<Subscription> stream =
+        changes_.Watch({.kinds = ChangeKind::kPublished, .from_local_data = true},
+                       std::bind_front(&State::Route, state_, ++state_->streams));
     if (!stream.ok()) return stream.status();
     state_->stream = *std::move(stream);
   }
