@@ -10,7 +10,7 @@
 absl::Status Run(vigil::Store& store) {
   const vigil::Queue queue(store, "thumbnails");
   for (const char* image : {"a.png", "b.png", "c.png"}) {
-    if (absl::Status pushed = queue.Push(image); !pushed.ok()) return pushed;
+    if (auto pushed = queue.Push(image); !pushed.ok()) return pushed.status();
   }
   std::latch resized(3);
   const auto work = [&](const std::stop_token& stop, const std::string& name) {

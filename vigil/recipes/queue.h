@@ -76,6 +76,11 @@ struct PushOptions {
   int priority = 0;
 };
 
+struct PushResult {
+  std::string id;   // PushOptions::id, or the random id that the job got. Queue::Cancel takes it.
+  Receipt receipt;  // Empty in a transaction, whose own receipt covers the push.
+};
+
 struct RetryOptions {
   // The delay before the next attempt may begin. Range: finite.
   Duration delay = {};
@@ -110,7 +115,7 @@ class Queue {
 
   // Adds a job. Returns kAlreadyExists if a job with this id is waiting, and kInvalidArgument if
   // `data` is larger than kMaxJobBytes.
-  absl::Status Push(OneString data, const PushOptions& options = {}) const;
+  absl::StatusOr<PushResult> Push(OneString data, const PushOptions& options = {}) const;
   // Pushes all jobs or none, in this order, as one batch (WriteCommands::Write). Each gets a random
   // id, so `options.id` must be empty.
   absl::Status PushMany(Items<std::string_view> jobs, const PushOptions& options = {}) const;
@@ -188,7 +193,7 @@ class AsyncQueue {
  public:
   explicit AsyncQueue(Queue queue) : queue_(std::move(queue)) {}
 
-  Deferred<Receipt> Push(OneString data, const PushOptions& options = {}) const;
+  Deferred<PushResult> Push(OneString data, const PushOptions& options = {}) const;
   Deferred<Receipt> PushMany(Items<std::string_view> jobs, const PushOptions& options = {}) const;
   Deferred<Job> Pop(Duration wait = {}) const;
   Deferred<Receipt> Done(const Job& job) const;

@@ -30,7 +30,7 @@ void PushJobs(const std::stop_token& stop, Node* node) {
   const Queue queue = SharedQueue(*node);
   const auto push = [&](Transaction& t) {
     const absl::Status counted = CountJob(t, 1);
-    return counted.ok() ? queue.In(t).Push("job") : counted;
+    return counted.ok() ? queue.In(t).Push("job").status() : counted;
   };
   const auto compare = [&](Transaction& t) {
     const auto open = t.Get(kOpenJobs.name, {kOpenJobs.database});

@@ -132,7 +132,7 @@ TEST_F(CacheNodes, AGroupRefusesKeysAndOrdinaryNodes) {
   const auto client = Client::Connect({.addresses = {addresses_[0]}, .secret = kSecret}).value();
   for (const absl::Status& refused :
        {client->Set("k", "v").status(), Lock(*client, "l").Acquire().status(),
-        Queue(*client, "q").Push("job"),
+        Queue(*client, "q").Push("job").status(),
         client->Update({"k"}, [](Transaction& t) { return t.Set("k", "v").status(); }).status()})
     EXPECT_THAT(refused.ToString(), HasSubstr("holds only caches"));
   EXPECT_EQ(Cache<int>(*client, "c").Invalidate("k").status(), absl::OkStatus());

@@ -199,7 +199,7 @@ void WriteByRecipes(Store& store, Ack ack) {
   const Queue mails(store, "mails");
   const auto order = [&](Transaction& t) {
     if (auto set = t.Set("order", "paid"); !set.ok()) return set.status();
-    return mails.In(t).Push("order");
+    return mails.In(t).Push("order").status();
   };
   EXPECT_WAITS(store.Update({"order", mails.key()}, order));
   EXPECT_WAITS(store.async().Update({"order", mails.key()}, order));
@@ -223,7 +223,7 @@ void AddProcedures(Options& options) {
     return "";
   };
   options.procedures["push"] = [](Transaction& t, auto, auto) -> absl::StatusOr<std::string> {
-    if (absl::Status s = Queue(t, "mails").Push("x"); !s.ok()) return s;
+    if (absl::Status s = Queue(t, "mails").Push("x").status(); !s.ok()) return s;
     return "";
   };
 }
@@ -283,7 +283,7 @@ TEST(DefaultAck, NoRecipeSucceedsWithoutTheDiskThatItAsksFor) {
     const RateLimiter limiter(client, "r", {});
     const Lock lock(client, "x");
     for (const absl::Status& status :
-         {queue.Push("x"), queue.PushMany(kAB), queue.Pop().status(), queue.Done(job),
+         {queue.Push("x").status(), queue.PushMany(kAB), queue.Pop().status(), queue.Done(job),
           queue.Retry(job), queue.Release(job), queue.Extend(job), queue.Cancel("id"),
           queue.Clear(), queue.Redrive().status(), queue.ClearDeadLetters().status(),
           ResultOf(queue.async().Pop()).status(), limiter.Take("k").status(),
@@ -315,7 +315,7 @@ TEST(DefaultTimeout, EndsTheCallsThatNameNoTimeout) {
           store->Update({"k"}, body, {.ack = ack}).status(),
           ResultOf(store->async().Update({"k"}, body, {.ack = ack})).status(),
           store->Get("k", Freshness::AtLeast(future)).status(),
-          Queue(*store, "q", {.ack = ack}).Push("x")}) {
+          Queue(*store, "q", {.ack = ack}).Push("x").status()}) {
       EXPECT_FALSE(status.ok());
     }
     // One call that ignored default_timeout would take five seconds.

@@ -25,7 +25,7 @@ TEST(ProtectedDatabase, KeepsLocksJobsAndCountersInACache) {
   LockGuard lock = Lock(replica, "x", {.ttl = day}).Acquire().value();
   const Queue queue(replica, "q");
   const RateLimiter limiter(replica, "", {.window = day});
-  ASSERT_EQ(queue.Push("job"), absl::OkStatus());
+  ASSERT_EQ(queue.Push("job").status(), absl::OkStatus());
   ASSERT_TRUE(limiter.Take("ann").value().allowed);
 
   for (int i = 0; i < 2000; ++i)

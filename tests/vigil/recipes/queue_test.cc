@@ -61,7 +61,7 @@ TEST_F(Queues, PushManyAddsAllJobsInOrderOrNone) {
 }
 
 TEST_F(Queues, DeliverByPriorityThenInOrderAndDelayedJobsWhenDue) {
-  ASSERT_EQ(queue_.Push("later", {.delay = absl::Hours(1)}), absl::OkStatus());
+  ASSERT_EQ(queue_.Push("later", {.delay = absl::Hours(1)}).status(), absl::OkStatus());
   ASSERT_TRUE(queue_.Push("low", {.priority = -100}).ok());
   for (const char* data : {"a", ""}) ASSERT_TRUE(queue_.Push(data).ok());
   ASSERT_TRUE(queue_.Push("high", {.priority = 100}).ok());
@@ -87,13 +87,33 @@ TEST_F(Queues, AllOfManyJobsFallDue) {
 
 TEST_F(Queues, RefuseWhatIsOutOfRange) {
   for (const absl::Status& refused :
-       {queue_.Push("", {.delay = kForever}), queue_.Push("", {.priority = 101}),
-        queue_.Push("", {.id = std::string(257, 'i')}),
-        queue_.Push(std::string(Queue::kMaxJobBytes + 1, 'x')), queue_.Retry({}, kForever),
+       {queue_.Push("", {.delay = kForever}).status(), queue_.Push("", {.priority = 101}).status(),
+        queue_.Push("", {.id = std::string(257, 'i')}).status(),
+        queue_.Push(std::string(Queue::kMaxJobBytes + 1, 'x')).status(), queue_.Retry({}, kForever),
         Queue(*node_, "q", {.max_attempts = 0}).Pop().status(),
         Queue(*node_, "q", {.time_limit = {}}).Pop().status(),
         Queue(*node_, "q", {.lease = {}}).async().Push("").Then(nullptr).status()})
     EXPECT_TRUE(absl::IsInvalidArgument(refused)) << refused;
+}
+
+TEST_F(Queues, PushReturnsTheIdThatCancelsTheJob) {
+  const PushResult blocking = queue_.Push("a").value();
+  std::promise<absl::StatusOr<PushResult>> answer;
+  ASSERT_TRUE(
+      queue_.async().Push("b").Then([&](auto pushed) { answer.set_value(pushed); }).accepted());
+  const PushResult async = answer.get_future().get().value();
+  EXPECT_EQ(async.receipt.index, blocking.receipt.index + 1);
+  std::string in_transaction;
+  const auto push = [&](Transaction& t) {
+    in_transaction = queue_.In(t).Push("c").value().id;
+    return absl::OkStatus();
+  };
+  ASSERT_TRUE(node_->Update({queue_.key()}, push).ok());
+  EXPECT_EQ(queue_.Push("d", {.id = "7"}).value().id, "7");
+
+  for (const std::string& id : {blocking.id, async.id, in_transaction})
+    EXPECT_EQ(queue_.Cancel(id), absl::OkStatus());
+  EXPECT_EQ(queue_.status().value().ready, 1u);
 }
 
 TEST_F(Queues, JobOfASilentWorkerComesBackAndThenIsADeadLetter) {
@@ -118,20 +138,20 @@ TEST_F(Queues, JobOfASilentWorkerComesBackAndThenIsADeadLetter) {
 
 TEST_F(Queues, AnIdDeduplicatesAndCancels) {
   ASSERT_TRUE(queue_.Push("a", {.id = "7", .delay = absl::Hours(1)}).ok());
-  EXPECT_TRUE(absl::IsAlreadyExists(queue_.Push("b", {.id = "7"})));
+  EXPECT_TRUE(absl::IsAlreadyExists(queue_.Push("b", {.id = "7"}).status()));
   EXPECT_EQ(queue_.Cancel("7"), absl::OkStatus());
   EXPECT_TRUE(absl::IsNotFound(queue_.Cancel("7")));
   ASSERT_TRUE(queue_.Push("c", {.id = "7"}).ok());
   const Job job = Queue(*node_, "q", {.max_attempts = 1}).Pop().value();
   ASSERT_TRUE(queue_.Retry(job).ok());
-  EXPECT_EQ(queue_.Push("in place of the dead letter", {.id = "7"}), absl::OkStatus());
+  EXPECT_EQ(queue_.Push("in place of the dead letter", {.id = "7"}).status(), absl::OkStatus());
   EXPECT_EQ(CountsOf(queue_), (Counts{1, 0, 0, 0}));
   EXPECT_EQ(ReasonOf(node_->Hash(queue_.key()).Remove("7").status()), Reason::kWrongType);
 }
 
 TEST_F(Queues, AnAsyncPushThatIsBegunTwiceAddsItsJobsTwice) {
   // The master applies an asynchronous write before Then returns.
-  const Deferred<Receipt> push = queue_.async().Push("a");
+  const Deferred<PushResult> push = queue_.async().Push("a");
   for (int i = 0; i < 2; ++i) ASSERT_TRUE(push.Then(nullptr).accepted());
   EXPECT_EQ(CountsOf(queue_), (Counts{2, 0, 0, 0}));
   const Deferred<Receipt> push_many = queue_.async().PushMany({"b", "c"});
@@ -151,7 +171,7 @@ TEST_F(Queues, APushOfARunningIdRunsOnceMoreHoweverTheAttemptEnds) {
       ASSERT_TRUE(queue_.Push("old", {.id = "7"}).ok());
       const Job running = worker.Pop().value();
       for (const char* data : {"new", "newest"})
-        EXPECT_EQ(queue_.Push(data, {.id = "7"}), absl::OkStatus());
+        EXPECT_EQ(queue_.Push(data, {.id = "7"}).status(), absl::OkStatus());
       EXPECT_EQ(CountsOf(queue_), (Counts{0, 1, 0, 0}));
       ASSERT_EQ(end(running), absl::OkStatus());
 
@@ -308,7 +328,7 @@ TEST(QueuesInAGroup, AJobAndItsDataAreOneWriteThatConflictsWithNoWorker) {
     int runs = 0;
     const auto order = [&](Transaction& t) {
       ++runs;
-      const absl::Status pushed = queue.In(t).Push(data, {.id = "7", .priority = 1});
+      const absl::Status pushed = queue.In(t).Push(data, {.id = "7", .priority = 1}).status();
       if (store != &group[group.master()]) std::jthread([&] { EXPECT_TRUE(rival.Push("").ok()); });
       EXPECT_TRUE(absl::IsFailedPrecondition(queue.In(t).Pop().status()));
       return pushed.ok() ? t.Set("order", "open").status() : pushed;
@@ -337,7 +357,7 @@ TEST(QueuesInAGroup, ATransactionThatPushesARunningIdIsFollowedByAJob) {
     ASSERT_TRUE(queue.Push("old", {.id = "doc"}).ok());
     const Job running = queue.Pop().value();
     const auto change = [&](Transaction& t) {
-      const absl::Status pushed = queue.In(t).Push("new", {.id = "doc"});
+      const absl::Status pushed = queue.In(t).Push("new", {.id = "doc"}).status();
       return pushed.ok() ? t.Set("doc", "new").status() : pushed;
     };
     ASSERT_TRUE(store->Update({"doc", queue.key()}, change).ok());
@@ -366,7 +386,7 @@ TEST(QueuesInAGroup, OnlyTheMastersClockCounts) {
   const Queue queue(group[ahead], "q", kPatient);
   ASSERT_TRUE(queue.Push("a").ok());
   const auto later = [&](Transaction& t) {
-    return queue.In(t).Push("b", {.delay = absl::Hours(1)});
+    return queue.In(t).Push("b", {.delay = absl::Hours(1)}).status();
   };
   ASSERT_TRUE(group[ahead].Update({queue.key()}, later).ok());
   ASSERT_TRUE(queue.Pop().ok());
@@ -382,7 +402,7 @@ TEST(QueuesInAGroup, NoJobIsLostWithTheMasterAndItsWorker) {
   const QueueOptions options{.lease = kSoon, .max_attempts = 1000, .timeout = kPatient.timeout};
   const Queue queue(group.Connect(), "q", options);
   std::set<std::string> open = {"a", "b", "c"};
-  for (const std::string& data : open) ASSERT_EQ(queue.Push(data), absl::OkStatus());
+  for (const std::string& data : open) ASSERT_EQ(queue.Push(data).status(), absl::OkStatus());
   ASSERT_TRUE(Queue(group[group.master()], "q", options).Pop(kForever).ok());
   group.Kill(group.master());
   while (!open.empty()) {

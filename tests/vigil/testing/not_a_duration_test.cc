@@ -44,7 +44,7 @@ void ExpectEveryStoreToRefuse(Store& store) {
       store.Watch({.timeout = kNaN}, ignore).status(),
       Lock(store, "lock").Acquire(kNaN).status(),
       Lock(store, "lock", {.ttl = kNaN}).Acquire().status(),
-      Queue(store, "queue").Push("job", {.delay = kNaN}),
+      Queue(store, "queue").Push("job", {.delay = kNaN}).status(),
       Queue(store, "queue").Pop(kNaN).status(),
       RateLimiter(store, "rate", {.limit = 1, .window = kNaN}).Take("k").status(),
       Cache<std::string>(store, "cache", {.ttl = kNaN}).Set("k", "v").status(),

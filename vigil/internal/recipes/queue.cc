@@ -61,7 +61,8 @@ template <typename T>
 absl::StatusOr<T> Query(const StoreOrTransaction& target, absl::StatusOr<SharedCommand> command) {
   return OnStore<T>(target, {std::move(command), &Outcome::As<T>}).Run(target.commands());
 }
-Deferred<Receipt> Defer(const StoreOrTransaction& target, OneCall<Receipt> call) {
+template <typename T>
+Deferred<T> Defer(const StoreOrTransaction& target, OneCall<T> call) {
   return OnStore(target, std::move(call)).Defer(target.store);
 }
 
@@ -167,12 +168,14 @@ Queue Queue::In(Transaction& transaction) const {
 
 KeyName Queue::key() const { return {commands_->key, {kProtectedDatabase}}; }
 
-absl::Status Queue::Push(OneString data, const PushOptions& options) const {
-  OneCall<Receipt> call = commands_->Push(data, WithId(options));
+absl::StatusOr<PushResult> Queue::Push(OneString data, const PushOptions& options) const {
+  const PushOptions push = WithId(options);
+  OneCall<PushResult> call = commands_->Push(data, push);
   // In a transaction, do not turn a duplicate id into an error. The push may run only at commit, so
   // its result is not known yet.
-  if (target_.transaction != nullptr) call.convert = &Outcome::As<Receipt>;
-  return call.Run(target_.commands()).status();
+  if (target_.transaction != nullptr)
+    call.convert = [&](const Outcome&) { return PushResult{std::string(push.id), {}}; };
+  return call.Run(target_.commands());
 }
 
 absl::Status Queue::PushMany(Items<std::string_view> jobs, const PushOptions& options) const {
@@ -273,8 +276,8 @@ Deferred<Job> AsyncQueue::Pop(Duration wait) const {
 }
 // A Deferred may be begun several times. Push and PushMany therefore draw their random ids when the
 // call begins. Otherwise the queue would take the later pushes for duplicates of the first.
-Deferred<Receipt> AsyncQueue::Push(OneString data, const PushOptions& options) const {
-  return [queue = queue_, job = std::string(data), options](Async::Done<Receipt> done) {
+Deferred<PushResult> AsyncQueue::Push(OneString data, const PushOptions& options) const {
+  return [queue = queue_, job = std::string(data), options](Async::Done<PushResult> done) {
     return Defer(queue.target_, queue.commands_->Push(job, WithId(options))).Then(std::move(done));
   };
 }

@@ -26,15 +26,6 @@ absl::Status Validate(const QueueOptions& options) {
   return CheckFinite("backoff or max_backoff", std::max(options.backoff, options.max_backoff));
 }
 
-// Returns a converter for an operation whose result says whether it was applied. The converter
-// turns false into the given error.
-auto OrElse(absl::StatusCode code, const char* message) {
-  return [=](const Outcome& outcome) -> absl::StatusOr<Receipt> {
-    if (!outcome.As<bool>()) return absl::Status(code, message);
-    return outcome.receipt;
-  };
-}
-
 }  // namespace
 
 QueueCommands::QueueCommands(std::string_view queue, const QueueOptions& given,
@@ -45,7 +36,7 @@ QueueCommands::QueueCommands(std::string_view queue, const QueueOptions& given,
       timeout(internal::Resolve(given.timeout, default_timeout)),
       valid(Validate(given)) {}
 
-OneCall<Receipt> QueueCommands::Push(std::string_view data, const PushOptions& push) const {
+OneCall<PushResult> QueueCommands::Push(std::string_view data, const PushOptions& push) const {
   absl::Status s = CheckFinite("delay", push.delay);
   // Limit the size, so that any job can also be pushed in a Client's transaction, whose writes must
   // fit into a request of 1 MiB.
@@ -55,9 +46,13 @@ OneCall<Receipt> QueueCommands::Push(std::string_view data, const PushOptions& p
   if (push.priority < -100 || push.priority > 100)
     s = InvalidOption("priority", std::to_string(push.priority), "-100 to 100");
   if (!s.ok()) return {s, nullptr};
-  return {Make({.rule = "queue.push", .value = data}, push.id, push.priority, push.delay),
-          OrElse(absl::StatusCode::kAlreadyExists,
-                 "a job with this id waits already; nothing was applied")};
+  return {
+      Make({.rule = "queue.push", .value = data}, push.id, push.priority, push.delay),
+      [id = std::string(push.id)](const Outcome& outcome) -> absl::StatusOr<PushResult> {
+        if (!outcome.As<bool>())
+          return absl::AlreadyExistsError("a job with this id waits already; nothing was applied");
+        return PushResult{id, outcome.receipt};
+      }};
 }
 
 OneCall<Receipt> QueueCommands::Retry(const Job& job, absl::Duration delay,
@@ -68,7 +63,11 @@ OneCall<Receipt> QueueCommands::Retry(const Job& job, absl::Duration delay,
 
 OneCall<Receipt> QueueCommands::Extend(const Job& job) const {
   return {End("queue.extend", job, options.lease).command,
-          OrElse(absl::StatusCode::kNotFound, "the job is done, or was queued again")};
+          [](const Outcome& outcome) -> absl::StatusOr<Receipt> {
+            if (!outcome.As<bool>())
+              return absl::NotFoundError("the job is done, or was queued again");
+            return outcome.receipt;
+          }};
 }
 
 CallStep Popper::Step(CallStep::Kind kind) const {

@@ -30,7 +30,7 @@ struct QueueCommands {
                 absl::Duration default_timeout = internal::kFallbackTimeout);
 
   // REQUIRES: `push` has an id.
-  OneCall<Receipt> Push(std::string_view data, const PushOptions& push) const;
+  OneCall<PushResult> Push(std::string_view data, const PushOptions& push) const;
   OneCall<Receipt> Done(const Job& job) const { return End("queue.done", job); }
   OneCall<Receipt> Retry(const Job& job, absl::Duration delay, std::string_view error) const;
   OneCall<Receipt> Release(const Job& job) const { return End("queue.give_back", job); }

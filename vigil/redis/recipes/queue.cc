@@ -33,21 +33,28 @@ void AllOrNothing(Call& call) {
     call.Abort(std::string(reply.substr(1, reply.size() - 3)));
 }
 
+const absl::Status& StatusOfWrite(const absl::Status& status) { return status; }
+const absl::Status& StatusOfWrite(const absl::StatusOr<PushResult>& pushed) {
+  return pushed.status();
+}
+const Receipt& ReceiptOfWrite(const Receipt& receipt) { return receipt; }
+const Receipt& ReceiptOfWrite(const PushResult& pushed) { return pushed.receipt; }
+
 // Calls `write` with an AsyncQueue, or with a Queue within EXEC. Replies with `success` or with the
 // error. Outside EXEC, replies with null if a job with the same id is already queued.
 void WriteQueue(Call& call, auto write, const WriteReply& success) {
   const std::optional<Queue> queue = QueueToWrite(call);
   if (!queue) return;
   if (call.in_transaction()) {
-    const absl::Status status = write(*queue);
+    const absl::Status status = StatusOfWrite(write(*queue));
     return status.ok() ? success(call.reply) : call.reply.Error(RecipeErrorOf(status));
   }
   // Capturing `state` is safe: the inner lambda runs only if the session still exists.
   Await(call, write(queue->async()),
-        [success, state = &call.session().state()](absl::StatusOr<Receipt> written) -> WriteReply {
+        [success, state = &call.session().state()](auto written) -> WriteReply {
           if (absl::IsAlreadyExists(written.status())) return &Reply::Null;
-          return ReplyTo(std::move(written), [=](Reply& reply, const Receipt& receipt) {
-            state->last_write = receipt;
+          return ReplyTo(std::move(written), [=](Reply& reply, const auto& result) {
+            state->last_write = ReceiptOfWrite(result);
             success(reply);
           });
         });
