@@ -309,7 +309,7 @@ struct SetResult {
 
 struct DeleteResult {
   // True if the key was deleted: it existed, and matched if_version if that was set.
-  bool existed = false;
+  bool applied = false;
   Receipt receipt;
 };
 

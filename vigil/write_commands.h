@@ -92,7 +92,7 @@ class WriteCommands : public Collections<WriteCommands> {
   // Sets all keys atomically, as Redis' MSET does. The size limits of a batch apply (see Write).
   absl::StatusOr<Receipt> SetMany(Items<std::pair<std::string_view, std::string_view>> entries,
                                   const SetManyOptions& options = {});
-  // Deletes the key. It is not an error if the key does not exist: `existed` is then false.
+  // Deletes the key. It is not an error if the key does not exist: `applied` is then false.
   absl::StatusOr<DeleteResult> Delete(OneString key, const DeleteOptions& options = {});
   // Deletes all `keys` at once, as a batch, whose limits apply (Write). A key that is named twice
   // counts once. An empty list is not an error.

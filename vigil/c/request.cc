@@ -98,7 +98,7 @@ absl::Status Execute(Node& node, const ApiRequest& request, absl::Duration timeo
       const auto deleted =
           node.Delete(request.key, {.ack = ack, .timeout = timeout, .database = options.database});
       if (deleted.ok()) take(deleted->receipt.ToString());
-      if (!deleted.ok() || deleted->existed) return deleted.status();
+      if (!deleted.ok() || deleted->applied) return deleted.status();
       return absl::NotFoundError("there is no such key");
     }
     case ApiRequest::Verb::kWaitReady:

@@ -14,11 +14,11 @@ class NodeChange : public OneNode {};
 TEST_F(NodeChange, Delete) {
   ASSERT_TRUE(node().Set("k", "v").ok());
   const auto gone = node().Delete("k", {.ack = Ack::kQuorum});
-  EXPECT_TRUE(gone->existed);
+  EXPECT_TRUE(gone->applied);
   EXPECT_EQ(gone->receipt.reached, Ack::kQuorum);
   const uint64_t last = Last();
   const auto again = node().Delete("k");
-  EXPECT_FALSE(again->existed);
+  EXPECT_FALSE(again->applied);
   EXPECT_EQ(again->receipt.index, last);
   EXPECT_EQ(Last(), last) << "nothing was written";
 }

@@ -44,7 +44,7 @@ TEST(NodeForward, EveryWriteOnAReplicaRunsOnTheMasterAndIsVisibleLocally) {
   EXPECT_EQ(here.Write(Batch().Set("a", "1").Increment("a", 4), kPatient)->results[1].integer, 5);
   EXPECT_TRUE(absl::IsAborted(here.Write(Batch().CheckAbsent("a")).status()));
   EXPECT_EQ(here.DeleteMany({"a", "none"})->deleted, 1u);
-  EXPECT_TRUE(here.Delete("k")->existed);
+  EXPECT_TRUE(here.Delete("k")->applied);
   ASSERT_TRUE(here.Set("z", "v", {.database = 3}).ok());
   EXPECT_TRUE(here.SwapDatabases(0, 3).ok());
   EXPECT_EQ(here.Get("z")->data, "v");

@@ -246,7 +246,7 @@ absl::StatusOr<MutationResult> NodeModel::Do(WriteCommands& to, const Mutation& 
     case Kind::kDelete:
       return take(
           to.Delete(mutation.key, {ConditionOf(mutation), how.ack, how.timeout, how.database}),
-          [&](const DeleteResult& r) { done.applied = r.existed; });
+          [&](const DeleteResult& r) { done.applied = r.applied; });
     case Kind::kExpire:
       return DoExpire(to, mutation, how, receipt);
     case Kind::kIncrement:

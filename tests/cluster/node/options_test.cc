@@ -112,8 +112,8 @@ TEST(NodeMemory, WithoutEvictionAFullNodeRefusesAndChangesNothing) {
   EXPECT_EQ(node.Get("k0")->data, kValue);
   // Writes that take no memory are applied, and may free some.
   EXPECT_TRUE(node.Expire("k0", absl::Hours(1)).ok());
-  EXPECT_TRUE(node.Delete("k1")->existed);
-  EXPECT_TRUE(node.Delete("k2")->existed);
+  EXPECT_TRUE(node.Delete("k1")->applied);
+  EXPECT_TRUE(node.Delete("k2")->applied);
   EXPECT_TRUE(node.Set("new", "v").ok());
 }
 

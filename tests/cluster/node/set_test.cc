@@ -134,7 +134,7 @@ TEST_F(NodeSet, OutOfRangeArgumentsChangeNothing) {
   const std::string longest_value(16 << 20, 'v');
   EXPECT_TRUE(node().Set(longest_key, longest_value).ok());
   EXPECT_TRUE(node().Rename(longest_key, std::string(65536, 'n')).ok());
-  EXPECT_TRUE(node().Delete(std::string(65536, 'n'))->existed);
+  EXPECT_TRUE(node().Delete(std::string(65536, 'n'))->applied);
 }
 
 TEST_F(NodeSet, ReadsOfNoSuchDatabaseFindNothing) {

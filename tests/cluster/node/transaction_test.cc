@@ -37,7 +37,7 @@ TEST(NodeTransaction, MovesAKeyBetweenDatabasesInOneRecord) {
   const auto set = node->Set("", "v", {.ttl = absl::Hours(1)});
   const auto moved = Hooks(*node).Transact({"", {"", {.database = 3}}}, [](Transaction& t) {
     const ValueView value = t.Get("").value();
-    EXPECT_TRUE(t.Delete("")->existed);
+    EXPECT_TRUE(t.Delete("")->applied);
     EXPECT_FALSE(t.Increment("", 1, {.database = 16}).ok());
     return t.Set("", value.data, {.expires_at = value.expires_at, .database = 3}).status();
   });

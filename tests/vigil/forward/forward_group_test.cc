@@ -148,7 +148,7 @@ TEST_F(Forwarding, EveryOperationGivesWhatItGivesOnTheMaster) {
   EXPECT_TRUE(absl::IsAborted(b.Wait({0, 0, 1}, Ack::kDisk, kPatience).status()));
   const LogPosition leaderless{batch->receipt.epoch, 0, batch->receipt.index};
   EXPECT_TRUE(absl::IsInvalidArgument(b.Wait(leaderless, Ack::kDisk, kPatience).status()));
-  EXPECT_TRUE(b.Delete("x")->existed);
+  EXPECT_TRUE(b.Delete("x")->applied);
   ASSERT_TRUE(b.Set("x", "v", {.database = 3}).ok());
   EXPECT_EQ(b.DeleteMany({"x", "y"}, {.database = 3})->deleted, 1u);
   EXPECT_EQ(b.DeleteMany({"x", "y", "y"})->deleted, 1u);

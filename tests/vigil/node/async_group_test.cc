@@ -84,7 +84,7 @@ TEST(Async, EveryOperationReturnsWhatItsBlockingTwinDoes) {
   EXPECT_EQ(wait.Get()->reached, Ack::kDisk);
   Promised<DeleteResult> one;
   EXPECT_TRUE(a.async.Delete("x", quorum).Then(one.done()).accepted());
-  EXPECT_TRUE(one.Get()->existed);
+  EXPECT_TRUE(one.Get()->applied);
   Promised<DeleteManyResult> many;
   EXPECT_TRUE(a.async.DeleteMany({"x", "y", "y"}, quorum).Then(many.done()).accepted());
   EXPECT_EQ(many.Get()->deleted, 1u);

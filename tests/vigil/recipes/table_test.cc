@@ -31,7 +31,7 @@ TEST_F(Tables, ModifyCreatesOnlyIfAskedAndStoresNothingAfterAnError) {
   };
   EXPECT_TRUE(absl::IsOutOfRange(table_.Modify("a", refuse).status()));
   EXPECT_EQ(table_.Get("a").value().seconds(), 1);
-  EXPECT_TRUE(table_.Delete("a").value().existed);
+  EXPECT_TRUE(table_.Delete("a").value().applied);
   EXPECT_TRUE(absl::IsNotFound(table_.Get("a").status()));
 }
 

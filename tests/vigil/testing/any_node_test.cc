@@ -47,8 +47,8 @@ TEST_F(AnyNode, OnlyThePresentVersionRenewsOrDeletes) {
   const ExpireOptions renew{.if_version = old, .timeout = kPatience};
   const uint64_t renewed = b.Expire("k", absl::Hours(1), renew)->receipt.index;
   EXPECT_FALSE(b.Expire("k", absl::Hours(2), renew)->applied);
-  EXPECT_FALSE(b.Delete("k", {.if_version = old, .timeout = kPatience})->existed);
-  EXPECT_TRUE(b.Delete("k", {.if_version = renewed, .timeout = kPatience})->existed);
+  EXPECT_FALSE(b.Delete("k", {.if_version = old, .timeout = kPatience})->applied);
+  EXPECT_TRUE(b.Delete("k", {.if_version = renewed, .timeout = kPatience})->applied);
 }
 
 TEST_F(AnyNode, AsynchronousUpdatesOfAllNodesAreAppliedOnceEach) {
