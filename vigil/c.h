@@ -113,7 +113,8 @@ void vigil_options_destroy(vigil_options* options);
  *
  * The option `peers` selects a CacheNode (vigil/cache_node.h), which holds only caches. Use the CACHE
  * commands through vigil_connect; vigil_get, vigil_set and vigil_delete are refused. Such a node
- * takes the options of CacheNodeOptions, and so neither data_dir nor members.
+ * takes the options of CacheNodeOptions, and so neither data_dir nor members. Like the CACHE
+ * commands, `peers` is a preview (docs/compatibility.md).
  *
  *   peers shop-headless:7001    with commas between addresses; without a value, the cache is private
  *
