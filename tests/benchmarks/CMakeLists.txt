@@ -48,6 +48,20 @@ vigil_program(replication_benchmark
 vigil_program(benchmark_member SOURCES member_main.cc member_writer.cc LINK vigil_benchmark)
 add_dependencies(replication_benchmark benchmark_member)
 
+if(VIGIL_HIREDIS_INCLUDE AND VIGIL_HIREDIS_LIBRARY)
+  vigil_program(benchmark_replica SOURCES service/replica_main.cc service/*_cache.cc
+    LINK vigil_benchmark protobuf::libprotobuf ${VIGIL_HIREDIS_LIBRARY})
+  target_include_directories(benchmark_replica PRIVATE ${VIGIL_HIREDIS_INCLUDE})
+  vigil_program(cache_benchmark SOURCES rows/cache_*.cc service/fleet.cc LINK vigil_benchmark)
+  add_dependencies(cache_benchmark benchmark_replica)
+  target_compile_definitions(cache_benchmark PRIVATE
+    VIGIL_REPLICA_BINARY="$<TARGET_FILE:benchmark_replica>")
+  if(VIGIL_BUILD_TESTS)
+    vigil_run(cache_benchmark_quick slow cache_benchmark --quick)
+    set_tests_properties(cache_benchmark_quick PROPERTIES RUN_SERIAL TRUE)
+  endif()
+endif()
+
 # It runs the demo, and so needs no node itself.
 if(VIGIL_BUILD_EXAMPLES)
   vigil_program(failover_benchmark SOURCES rows/failover_*.cc LINK vigil_benchmark_harness)

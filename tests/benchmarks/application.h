@@ -4,7 +4,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <ctime>
 #include <random>
 #include <string>
 #include <string_view>
@@ -14,8 +13,6 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
-#include "absl/time/clock.h"
-#include "tests/benchmarks/harness/latency.h"
 #include "tests/benchmarks/harness/stopwatch.h"
 #include "tests/benchmarks/harness/zipf.h"
 
@@ -31,7 +28,6 @@ inline std::string ApplicationValue() { return std::string(100, 'v'); }
 inline constexpr int kCacheKeys = 300'000;
 inline constexpr int kCacheMib = 64;
 inline constexpr int kCacheTtlSeconds = 600;
-inline constexpr int kKeysPerPage = 5;  // At a fixed rate, a thread sleeps after so many reads.
 inline constexpr char kCacheName[] = "pages";
 inline std::string CacheValue() { return std::string(1000, 'v'); }
 inline Zipf CacheRanks() { return {kCacheKeys, 1.0, std::random_device()()}; }
@@ -44,21 +40,15 @@ struct Work {
   bool quorum = false;
   int in_flight = 0;   // if not 0, a write is so many asynchronous ones
   bool cache = false;  // each call reads through a cache, whose loader takes no time
-  int rate = 0;        // the reads of a cache per second and thread, or 0 for no limit
   int seconds = 0;
-  auto Fields() {
-    return std::tie(threads, write_percent, quorum, in_flight, cache, rate, seconds);
-  }
+  auto Fields() { return std::tie(threads, write_percent, quorum, in_flight, cache, seconds); }
 };
 
 struct Worked {
   static constexpr std::string_view kVerb = "worked";
   double per_second = 0;
   double loads_per_second = 0;  // the misses of a cache
-  double cpu_seconds = 0;       // of the threads that read a cache
-  double hit_ns = 0;            // The median time of a hit. Measured only at a fixed rate.
-  double miss_ns = 0;           // The same for a miss.
-  auto Fields() { return std::tie(per_second, loads_per_second, cpu_seconds, hit_ns, miss_ns); }
+  auto Fields() { return std::tie(per_second, loads_per_second); }
 };
 
 // Calls `read` and `write` with the number of a thread, and a key.
@@ -86,41 +76,21 @@ inline Worked RunWork(const Work& work, Access read, Access write) {
 // The same for Work::cache. `get` returns whether it had to load the value.
 inline Worked RunCacheWork(const Work& work, absl::FunctionRef<bool(int, const std::string&)> get) {
   std::atomic<uint64_t> operations{0}, loads{0};
-  std::atomic<int64_t> cpu_ns{0};
-  std::atomic<double> hit_ns{0}, miss_ns{0};  // the means of the threads' medians
   std::vector<std::jthread> threads;
   const Stopwatch watch;
   for (int thread = 0; thread < work.threads; ++thread) {
     threads.emplace_back([&, thread] {
       Zipf ranks = CacheRanks();
       uint64_t done = 0, loaded = 0;
-      Latency hits, misses;
-      for (; watch.seconds() < work.seconds; ++done) {
-        const std::string key = ApplicationKey(ranks.Next());
-        if (work.rate == 0) {
-          loaded += get(thread, key);
-          continue;
-        }
-        if (done % kKeysPerPage == 0)
-          absl::SleepFor(absl::Seconds(static_cast<double>(done) / work.rate - watch.seconds()));
-        const Stopwatch call;
-        const bool missed = get(thread, key);
-        (missed ? misses : hits).Add(call.ns());
-        loaded += missed;
-      }
-      hit_ns += hits.QuantileNs(0.5) / work.threads;
-      miss_ns += misses.QuantileNs(0.5) / work.threads;
-      timespec cpu{};
-      clock_gettime(CLOCK_THREAD_CPUTIME_ID, &cpu);
-      cpu_ns += absl::ToInt64Nanoseconds(absl::DurationFromTimespec(cpu));
+      for (; watch.seconds() < work.seconds; ++done)
+        loaded += get(thread, ApplicationKey(ranks.Next()));
       operations += done;
       loads += loaded;
     });
   }
   threads.clear();
   const double seconds = watch.seconds();
-  return {static_cast<double>(operations) / seconds, static_cast<double>(loads) / seconds,
-          static_cast<double>(cpu_ns) / 1e9, hit_ns, miss_ns};
+  return {static_cast<double>(operations) / seconds, static_cast<double>(loads) / seconds};
 }
 
 }  // namespace vigil::bench

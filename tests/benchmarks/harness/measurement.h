@@ -19,8 +19,6 @@ struct Settings {
 
   // Measures only the rows whose name contains this.
   std::string row;
-  // If not empty, measures only these rows: whole names, separated by commas.
-  std::string only;
 
   // The parent of the data directories. It must be on a real disk: in a tmpfs a sync costs nothing.
   std::string dir = "/var/tmp";

@@ -18,11 +18,7 @@ class Run {
  public:
   explicit Run(const Settings& settings) : settings_(settings) {}
 
-  bool Wanted(const std::string& row) const {
-    return absl::StrContains(row, settings_.row) &&
-           (settings_.only.empty() ||
-            absl::StrContains("," + settings_.only + ",", "," + row + ","));
-  }
+  bool Wanted(const std::string& row) const { return absl::StrContains(row, settings_.row); }
 
   void Measure(const Measurement& measurement) {
     const auto wanted = [this](const std::string& row) { return Wanted(row); };
@@ -73,7 +69,6 @@ int RunSuite(int argc, char** argv, const std::vector<std::vector<Measurement> (
   bool list = false;
   process::FlagSet flags;
   flags.Add("row", &settings.row, "NAME", "Only rows whose name contains NAME.");
-  flags.Add("only", &settings.only, "A,B", "Only the rows with these names.");
   flags.Add("quick", &settings.quick, "Fewer keys, rounds and seconds: to see that it runs.");
   flags.Add("strict", &strict, "Exit with 1 if a target is missed.");
   flags.Add("dir", &settings.dir, "DIR", "Where data goes; not a tmpfs.");

@@ -28,21 +28,22 @@ class RedisGroup {
              const std::vector<std::string>& configuration = {}) {
     const std::vector<int> ports = Must(process::FreePorts(2));
     if (round_trip > absl::ZeroDuration()) proxy_.emplace(ports[1], ports[0], round_trip);
-    const int port = ports[proxy_ ? 1 : 0];
+    port_ = ports[proxy_ ? 1 : 0];
     for (int i = 0; i < 3; ++i) {
       const std::string dir = dirs_.emplace_back(std::make_unique<TempDir>(parent))->path();
       std::vector<std::string> words = {
           "--dir", dir, "--appendonly", "yes", "--repl-diskless-sync-delay", "0"};
       words.insert(words.end(),
                    {i == 0 ? "--port" : "--replicaof",
-                    i == 0 ? absl::StrCat(ports[0]) : absl::StrCat("127.0.0.1 ", port)});
+                    i == 0 ? absl::StrCat(ports[0]) : absl::StrCat("127.0.0.1 ", port_)});
       words.insert(words.end(), configuration.begin(), configuration.end());
       servers_.push_back(Must(Redis::Start(dir, words)));
       if (i > 0) servers_.back()->AwaitLink();
     }
-    for (int user = 0; user < users; ++user) users_.push_back(servers_[0]->Connect(port));
+    for (int user = 0; user < users; ++user) users_.push_back(servers_[0]->Connect(port_));
   }
 
+  int port() const { return port_; }
   Redis& connection(int user) { return *users_[user]; }
   // A connection to the master that is never delayed.
   Redis& master() { return *servers_[0]; }
@@ -59,6 +60,7 @@ class RedisGroup {
   }
 
  private:
+  int port_ = 0;
   std::optional<DelayingProxy> proxy_;
   std::vector<std::unique_ptr<TempDir>> dirs_;
   std::vector<std::unique_ptr<Redis>> servers_;

@@ -1,7 +1,4 @@
 // Rows about the two processes of a group of three that are not its master.
-#include <unistd.h>
-
-#include <deque>
 #include <functional>
 #include <span>
 #include <string>
@@ -14,8 +11,6 @@
 #include "tests/benchmarks/application.h"
 #include "tests/benchmarks/harness/alternating.h"
 #include "tests/benchmarks/harness/must.h"
-#include "tests/benchmarks/harness/process_meter.h"
-#include "tests/benchmarks/peers/near_cache.h"
 #include "tests/benchmarks/peers/redis_group.h"
 #include "tests/benchmarks/replicated.h"
 #include "tests/benchmarks/rows/replication_rows.h"
@@ -27,9 +22,7 @@ struct ApplicationRow {
   const char* name;
   const char* what;
   Work work;
-  double ratio_min = 0;            // 0: no target
-  bool near = false;               // whether each of the peer's processes has a NearCache
-  double Worked::*time = nullptr;  // If set, the row reports this time instead of a rate.
+  double ratio_min = 0;  // 0: no target
 };
 
 constexpr int kProcesses = 2;
@@ -73,18 +66,9 @@ constexpr ApplicationRow kDistantRows[] = {
 };
 constexpr char kOneReader[] = "1 thread reads through a Cache (GET; after a miss SET)";
 constexpr char kEightReaders[] = "8 threads read through a Cache (GET; after a miss SET)";
-constexpr char kSteadyReaders[] = "4 threads read through a Cache, 500 times a second each";
-constexpr Work kSteadyReads{.threads = 4, .cache = true, .rate = 500};
 constexpr ApplicationRow kCacheRows[] = {
     {"cache_1_thread", kOneReader, {.cache = true}, 5},
     {"cache_8_threads", kEightReaders, {.threads = 8, .cache = true}, 5},
-    {"cache_1_thread_near", kOneReader, {.cache = true}, 0, /*near=*/true},
-    {"cache_cpu", kSteadyReaders, kSteadyReads, 1.5},
-    {"cache_cpu_near", kSteadyReaders, kSteadyReads, 0, /*near=*/true},
-    {"cache_hit", kSteadyReaders, kSteadyReads, 0, /*near=*/false, &Worked::hit_ns},
-    {"cache_hit_near", kSteadyReaders, kSteadyReads, 0, /*near=*/true, &Worked::hit_ns},
-    {"cache_miss", kSteadyReaders, kSteadyReads, 0, /*near=*/false, &Worked::miss_ns},
-    {"cache_miss_near", kSteadyReaders, kSteadyReads, 0, /*near=*/true, &Worked::miss_ns},
 };
 constexpr ApplicationRow kDistantCacheRows[] = {
     {"cache_1_thread_1ms", kOneReader, {.cache = true}, 30},
@@ -100,32 +84,13 @@ Worked OurWork(Replicated& group, const Work& work) {
     const auto worked = group.replica(i).Answer<Worked>();
     sum.per_second += worked.per_second;
     sum.loads_per_second += worked.loads_per_second;
-    sum.hit_ns += worked.hit_ns / kProcesses;
-    sum.miss_ns += worked.miss_ns / kProcesses;
   }
   return sum;
 }
 
-// Returns a full cache for each process.
-std::vector<NearCache> WarmNearCaches() {
-  std::vector<NearCache> caches(kProcesses);
-  Zipf ranks = CacheRanks();
-  for (NearCache& cache : caches) {
-    for (int i = 0; i < 500'000; ++i) {
-      const std::string key = ApplicationKey(ranks.Next());
-      if (!cache.Get(key)) cache.Put(key, CacheValue());
-    }
-  }
-  return caches;
-}
-
-Worked ReadThroughRedis(RedisGroup& redis, std::span<NearCache> near, const Work& work) {
+Worked ReadThroughRedis(RedisGroup& redis, const Work& work) {
   const std::string value = CacheValue();
   return RunCacheWork(work, [&](int user, const std::string& key) {
-    if (!near.empty()) {
-      if (near[user % kProcesses].Get(key)) return false;
-      near[user % kProcesses].Put(key, value);
-    }
     if (redis.connection(user).Get(key)) return false;
     redis.connection(user).RunLines(
         absl::StrCat("SET ", key, " ", value, " EX ", kCacheTtlSeconds, "\r\n"));
@@ -133,9 +98,9 @@ Worked ReadThroughRedis(RedisGroup& redis, std::span<NearCache> near, const Work
   });
 }
 
-Worked RedisWork(RedisGroup& redis, std::span<NearCache> near, Work work) {
+Worked RedisWork(RedisGroup& redis, Work work) {
   work.threads *= kProcesses;
-  if (work.cache) return ReadThroughRedis(redis, near, work);
+  if (work.cache) return ReadThroughRedis(redis, work);
   const std::string value = ApplicationValue();
   const auto read = [&](int user, const std::string& key) { redis.connection(user).Get(key); };
   const auto write = [&](int user, const std::string& key) {
@@ -151,26 +116,6 @@ double HitPercent(const Worked& worked) {
   return 100 - 100 * worked.loads_per_second / worked.per_second;
 }
 
-// Returns the processor time that these processes use while `run` runs.
-double CpuSecondsDuring(const std::vector<pid_t>& pids, absl::FunctionRef<void()> run) {
-  std::deque<ProcessMeter> meters;
-  for (const pid_t pid : pids) meters.emplace_back(pid, /*counts_system_calls=*/false);
-  run();
-  double seconds = 0;
-  for (ProcessMeter& meter : meters) seconds += meter.Stop().cpu_seconds;
-  return seconds;
-}
-
-const char* UnitOf(const ApplicationRow& row) {
-  return row.time ? "us" : row.work.rate == 0 ? "k calls/s" : "k calls/CPU-s";
-}
-
-// Returns the row's figure, in UnitOf(row). `cores` is the processor time per second.
-double FigureOf(const ApplicationRow& row, const Worked& worked, double cores) {
-  if (row.time) return worked.*row.time / 1e3;
-  return worked.per_second / 1e3 / (row.work.rate == 0 ? 1 : cores);
-}
-
 void Compare(Rows rows, Replicated& group, RedisGroup& redis, const Settings& settings,
              Report& report) {
   group.AwaitInSync();
@@ -179,19 +124,8 @@ void Compare(Rows rows, Replicated& group, RedisGroup& redis, const Settings& se
     Work work = row.work;
     work.seconds = settings.Choose(2, 1);
     Worked ours, peer;  // of the last round
-    std::vector<NearCache> near = row.near ? WarmNearCaches() : std::vector<NearCache>();
-    const auto run_ours = [&] {
-      const double cpu =
-          CpuSecondsDuring({getpid(), group.replica(0).pid(), group.replica(1).pid()},
-                           [&] { ours = OurWork(group, work); });
-      return FigureOf(row, ours, cpu / work.seconds);
-    };
-    // This process also runs Vigil's master, so the peer is charged only for its own threads here.
-    const auto run_peer = [&] {
-      const double cpu =
-          CpuSecondsDuring(redis.pids(), [&] { peer = RedisWork(redis, near, work); });
-      return FigureOf(row, peer, (cpu + peer.cpu_seconds) / work.seconds);
-    };
+    const auto run_ours = [&] { return (ours = OurWork(group, work)).per_second / 1e3; };
+    const auto run_peer = [&] { return (peer = RedisWork(redis, work)).per_second / 1e3; };
     const Medians rates = Alternate(settings.Choose(3, 1), run_ours, run_peer);
     Numbers numbers{.ours = rates.ours, .peer = rates.peer};
     if (work.cache) {
@@ -250,9 +184,8 @@ Measurement Describe(decltype(MeasureStore) measure, Rows rows, absl::Duration r
   for (const ApplicationRow& row : rows) {
     measurement.rows.push_back(
         {row.name,
-         UnitOf(row),
-         absl::StrCat("in each of two replicas: ", row.what, network, "; peer: Redis over TCP",
-                      row.near ? ", behind a near cache" : ""),
+         "k calls/s",
+         absl::StrCat("in each of two replicas: ", row.what, network, "; peer: Redis over TCP"),
          {row.ratio_min == 0 ? Bound::kNone : Bound::kRatioAtLeast, row.ratio_min}});
   }
   return measurement;
