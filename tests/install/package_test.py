@@ -55,13 +55,22 @@ class PackageTest(programs.ProgramTest):
             print(path, file=shop.stdin)
             return shop.stdout.readline()
 
-        # Each shop renders for itself until the group has formed.
-        for path in itertools.count():
-            rendered = page(a, path)
-            self.assertEqual(rendered, f"{path}, rendered by {addresses[0]}\n")
-            time.sleep(0.1)
-            if page(c, path) == rendered:
-                break
+        paths = itertools.count()
+
+        def shared_page():
+            # Each shop renders for itself until the group has formed.
+            for path in paths:
+                rendered = page(a, path)
+                self.assertEqual(rendered, f"{path}, rendered by {addresses[0]}\n")
+                time.sleep(0.1)
+                if page(c, path) == rendered:
+                    break
+            return path, rendered
+
+        path, _ = shared_page()
+        page(c, f"!{path}")
+        self.assertEqual(page(c, path), f"{path}, rendered by {addresses[2]}\n")
+        path, rendered = shared_page()
         a.kill()
         b.kill()
         self.assertEqual([page(c, path), page(c, "new")], [rendered, f"new, rendered by {addresses[2]}\n"])
