@@ -459,7 +459,7 @@ EngineStatus Engine::status() const {
                    .log_bytes = parts_->log.bytes(),
                    .storage_bytes = disk.memory_bytes,
                    .staging_bytes = parts_->resyncer.bytes(),
-                   .unfreed_values = freeing.waiting,
+                   .unfreed_values = freeing.waiting + parts_->data.orphans(),
                    .unfreed_bytes = freeing.waiting_bytes,
                    .freed_values = freeing.freed};
   AddShardMemory(status.bytes, status.idle_page_bytes, status.memory);

@@ -119,6 +119,16 @@ TEST_F(Rdb, AllThatIsUnsupportedIsListedAndSkippedOnlyOnRequest) {
   EXPECT_EQ(node_->Stream("released", {.database = 2}).Group("g").Pending().value().size(), 1u);
 }
 
+TEST_F(Rdb, AnExportDoesNotTakeTheFreeingOfADeletedCollectionForAWrite) {
+  const std::string item(1000, 'x');
+  for (int i = 0; i < 5000; ++i) ASSERT_TRUE(node_->Set(std::to_string(i), "kept").ok());
+  for (int i = 0; i < 20000; ++i) ASSERT_TRUE(node_->List("deleted").PushBack(item).ok());
+  ASSERT_TRUE(node_->Delete("deleted").ok());
+  const absl::StatusOr<RdbProgress> exported = ExportRdb(*node_, path_);
+  ASSERT_EQ(exported.status(), absl::OkStatus());
+  EXPECT_EQ(exported->keys, 5000u);
+}
+
 TEST_F(Rdb, LibrariesJoinThoseOfTheStoreAndGoOutAgain) {
   namespace rdb = redis::rdb;
   const auto [key, database] = rdb::kLibrariesKey;

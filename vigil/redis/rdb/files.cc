@@ -1,5 +1,6 @@
 // Implements ImportRdb and ExportRdb, which vigil/redis/rdb.h declares.
 #include <cerrno>
+#include <chrono>
 #include <cstdio>
 #include <filesystem>
 #include <system_error>
@@ -10,6 +11,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "engine/base/durable_file.h"
 #include "engine/base/input_file.h"
 #include "engine/base/reason.h"
@@ -109,6 +111,22 @@ absl::Status AddDatabase(Store& store, int database, rdb::AddKey add) {
   return added.ok() ? scanned : added;
 }
 
+// A node frees a deleted collection in later log records, which would look like writes to an export.
+// Returns the first status in which nothing waits to be freed. The wait has a limit, because writers
+// may keep deleting.
+absl::StatusOr<NodeStatus> AwaitLazyFree(AskForStatus ask) {
+  constexpr auto kWaitMax = std::chrono::seconds(10);
+  const auto deadline = std::chrono::steady_clock::now() + kWaitMax;
+  absl::StatusOr<NodeStatus> status = ask();
+  while (status.ok() && status->memory.unfreed_values > 0 &&
+         std::chrono::steady_clock::now() < deadline) {
+    absl::SleepFor(absl::Milliseconds(10));
+    status = ask();
+  }
+  // A status is not read atomically, so its log position may precede the last of those records.
+  return status.ok() ? ask() : status;
+}
+
 // Exports by scanning the keys. Fails if the log advances meanwhile, because the scan is then not a
 // consistent snapshot.
 absl::StatusOr<RdbProgress> ExportAtRest(Store& store, AskForStatus ask, const std::string& path,
@@ -117,7 +135,7 @@ absl::StatusOr<RdbProgress> ExportAtRest(Store& store, AskForStatus ask, const s
     return std::tie(of.lineage, of.role.epoch, of.last_index);
   };
   const auto list_keys = [&](rdb::AddKey add) -> absl::Status {
-    const absl::StatusOr<NodeStatus> before = ask();
+    const absl::StatusOr<NodeStatus> before = AwaitLazyFree(ask);
     if (!before.ok()) return before.status();
     // A status is not read atomically. Take the list of databases from a second status, so that the
     // list is not older than the log position in `before`.
