@@ -84,7 +84,7 @@ struct Replica {
       done.push_back("clear");
       clear = request->request;
     } else if (const auto* log = std::get_if<Formation::Log>(&action)) {
-      if (log->severity == LogSeverity::kWarning) warnings.push_back(log->text);
+      (log->severity == LogSeverity::kWarning ? warnings : notices).push_back(log->text);
     } else {
       done.push_back("attach");
     }
@@ -99,6 +99,7 @@ struct Replica {
   int probes = 0;
   uint64_t clear = 0;
   std::vector<std::string> warnings;
+  std::vector<std::string> notices;
 };
 
 TEST(Formation, ANodeJoinsTheLowestLineageEvenIfItIsNotListed) {
@@ -158,6 +159,12 @@ TEST(Formation, ANodeFoundsAGroupOrWarnsWhyItDoesNot) {
     EXPECT_EQ(replica.formation.counters().foundings, obstacle.empty());
     EXPECT_THAT(replica.warnings, ElementsAre(HasSubstr(obstacle)));
   }
+}
+
+TEST(Formation, AFounderNamesAPeerThatMayHaveAnotherGroup) {
+  Replica replica{{{"a", Says({.id = 51, .vote = kOwnId})}, {"b", Refuses()}}};
+  ASSERT_EQ(replica.Pass(6), "found");
+  EXPECT_THAT(replica.notices, ::testing::Contains(HasSubstr("Not all peers answer (b: ")));
 }
 
 TEST(Formation, AnAddressIsSilentUntilItHasRefusedForThirtySecondsInARow) {

@@ -246,8 +246,13 @@ void Formation::Conclude(const PeerSurvey& survey, MonoTime now) {
   // One survey may miss a peer, whose port is closed while it replaces its inner node.
   if (!inner_.was_elected || !was_elected) return;
   ++counters_.foundings;
-  Replace({.founds = true}, {},
-          {LogSeverity::kNotice, "this node founds a group, because no peer that answers has one"});
+  std::string notice = "this node founds a group, because no peer that answers has one";
+  if (const std::string silent = survey.SilentExample(); !silent.empty()) {
+    absl::StrAppend(&notice, ". Not all peers answer (", silent,
+                    "). If a silent peer has a group, invalidations do not reach that group until "
+                    "the two groups merge");
+  }
+  Replace({.founds = true}, {}, {LogSeverity::kNotice, std::move(notice)});
   inner_.is_founder = true;
 }
 

@@ -130,11 +130,14 @@ std::vector<std::string> PeerSurvey::SeedsOf(Lineage lineage) const {
   return seeds;
 }
 
+std::string PeerSurvey::SilentExample() const {
+  if (!failures_.empty()) return failures_.front();
+  return awaited_.empty() ? "" : *awaited_.begin() + ": no answer";
+}
+
 std::string PeerSurvey::ObstacleToFounding() const {
   if (own_ == 0 && has_unresolved_) return failures_.front();
-  const std::string example = !failures_.empty()  ? " (" + failures_.front() + ")"
-                              : !awaited_.empty() ? " (" + *awaited_.begin() + ": no answer)"
-                                                  : "";
+  const std::string example = CountSilent() > 0 ? " (" + SilentExample() + ")" : "";
   if (own_ == 0) {
     return absl::StrCat("no peer offers a group", example,
                         ", and the option peers does not list this node. The name must list the "

@@ -88,6 +88,8 @@ class PeerSurvey {
   // Returns why this node must not found a group (rule 2), or an empty string if it may. The result
   // assumes that this node votes for Candidate().
   std::string ObstacleToFounding() const;
+  // Returns one silent address, with the reason, or an empty string if no address is silent.
+  std::string SilentExample() const;
 
  private:
   struct Answer {
