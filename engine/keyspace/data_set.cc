@@ -99,6 +99,7 @@ void DataSet::Commit::Restore(const RecordView& entry) {
   if (entry.database == kOwnDatabase) NoteClear(entry);
   const uint64_t hash = data_.Hash(entry.database, entry.key);
   Shard& shard = at_(ShardOf(hash, data_.shards_));
+  shard.set_generation(UniqueNumber());
   tally_.Around(shard, [&] {
     shard.Restore(hash, entry.database, entry.key,
                   entry.type == RecordType::kSet ? &entry : nullptr);

@@ -33,6 +33,7 @@
 #include "absl/types/span.h"
 #include "engine/concurrency/fair_mutex.h"
 #include "engine/concurrency/mutex.h"
+#include "engine/concurrency/unique_number.h"
 #include "engine/keyspace/database_map.h"
 #include "engine/keyspace/shard.h"
 #include "engine/keyspace/shard_list.h"
@@ -268,6 +269,7 @@ class DataSet {
       used += static_cast<int64_t>(shard_set[i].bytes().used());
       flushed += static_cast<int64_t>(shard_set[i].flushed_cells());
       orphans_ += std::ssize(shard_set[i].orphans());
+      shard_set[i].set_generation(UniqueNumber());
       FairLock lock(next.shards[i].mu);
       next.shards[i].shard.emplace(std::move(shard_set[i]));
       next.shards[i].live = true;

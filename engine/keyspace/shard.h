@@ -135,6 +135,10 @@ class Shard {
     return evictor_ == nullptr ? Usage{} : evictor_->UsageOf(cell);
   }
   KeyWatches& watches() { return watches_; }
+  // As long as the generation stays the same, a key never has two values with the same version.
+  // DataSet begins a new generation whenever versions may be reused. 0 promises nothing.
+  uint64_t generation() const { return generation_; }
+  void set_generation(uint64_t generation) { generation_ = generation; }
 
   // --- Changing.
   // Applies an effect that ChangesKey(), and ignores others. Returns whether anything changed.
@@ -284,6 +288,7 @@ class Shard {
   CellHeap heap_;
   HashTable table_;
   std::unique_ptr<Evictor> evictor_;
+  uint64_t generation_ = 0;
   std::vector<Database> databases_;
   uint64_t newest_ = 0;  // highest version of an application's key
   uint64_t moves_ = 0;

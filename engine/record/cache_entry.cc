@@ -5,30 +5,21 @@
 #include "engine/base/coding.h"
 
 namespace vigil::engine {
-namespace {
-
-constexpr size_t kCacheHeaderBytes = 18;
-
-}  // namespace
 
 std::optional<std::string_view> CacheEntry::DecodeHeader(const KeyState& cell) {
-  const std::string_view bytes = cell.value;
-  if (bytes.size() < kCacheHeaderBytes) return std::nullopt;
-  kind = static_cast<Kind>(bytes[0]);
-  const size_t end = kCacheHeaderBytes + 8 * static_cast<uint8_t>(bytes[1]);
-  if (kind < Kind::kValue || kind > Kind::kTombstone || bytes.size() < end) return std::nullopt;
-  load_index = LoadLittleEndian<8>(bytes.data() + 2);
-  if (load_index == kOwnIndex) load_index = cell.version;
-  fresh_until = {static_cast<int64_t>(LoadLittleEndian<8>(bytes.data() + 10))};
+  CacheEntryView view;
+  if (!view.Decode(cell)) return std::nullopt;
+  kind = view.kind;
+  load_index = view.load_index;
+  fresh_until = view.fresh_until;
   expires_at = cell.expires_at == WallTime{} ? kNever : cell.expires_at;
   tags.clear();
-  for (size_t at = kCacheHeaderBytes; at < end; at += 8)
-    tags.push_back(LoadLittleEndian<8>(bytes.data() + at));
-  return bytes.substr(end);
+  for (size_t i = 0; i < view.tag_count; ++i) tags.push_back(view.tag(i));
+  return view.value;
 }
 
 size_t CacheEntry::encoded_bytes() const {
-  return kCacheHeaderBytes + 8 * tags.size() + value.size();
+  return CacheEntryView::kHeaderBytes + 8 * tags.size() + value.size();
 }
 
 std::string CacheEntry::Encode() const {

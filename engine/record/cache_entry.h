@@ -17,6 +17,7 @@
 #include <string_view>
 #include <vector>
 
+#include "engine/base/coding.h"
 #include "engine/concurrency/clock.h"
 #include "engine/record/entry.h"
 
@@ -26,6 +27,19 @@ namespace vigil::engine {
 // know its own index yet, so it stores the placeholder. Readers replace the placeholder by the
 // key's version, which is that index.
 inline constexpr uint64_t kOwnIndex = UINT64_MAX;
+
+// Identifies the bytes of a key's value within this process: two values of one key that have the
+// same id are equal. A version alone would not do, because a failover or a new group reuses log
+// indexes. The id is neither stored nor sent.
+struct ValueId {
+  explicit operator bool() const { return generation != 0; }
+  friend bool operator==(const ValueId&, const ValueId&) = default;
+
+  // Shard::generation() for a stored value, a UniqueNumber() for a value that is not stored yet, or
+  // 0 if the id is unknown.
+  uint64_t generation = 0;
+  uint64_t version = 0;
+};
 
 struct CacheEntry {
   // The numbers are stored on disk, and must not change.
@@ -52,6 +66,38 @@ struct CacheEntry {
   WallTime expires_at;         // Until this time, the entry may be served even if it is stale.
   std::vector<uint64_t> tags;  // The MarkId::hash of each tag. There are at most 255 tags.
   std::string value;
+  ValueId id = {};
+};
+
+// The fields of a stored CacheEntry, read in place. Decoding allocates nothing.
+struct CacheEntryView {
+  static constexpr size_t kHeaderBytes = 18;
+
+  // Returns false if the key does not exist or has an unknown format.
+  bool Decode(const KeyState& cell) {
+    const std::string_view bytes = cell.value;
+    if (bytes.size() < kHeaderBytes) return false;
+    kind = static_cast<CacheEntry::Kind>(bytes[0]);
+    tag_count = static_cast<uint8_t>(bytes[1]);
+    const size_t end = kHeaderBytes + 8 * tag_count;
+    if (kind < CacheEntry::Kind::kValue || kind > CacheEntry::Kind::kTombstone ||
+        bytes.size() < end)
+      return false;
+    load_index = LoadLittleEndian<8>(bytes.data() + 2);
+    if (load_index == kOwnIndex) load_index = cell.version;
+    fresh_until = {static_cast<int64_t>(LoadLittleEndian<8>(bytes.data() + 10))};
+    tags = bytes.data() + kHeaderBytes;
+    value = bytes.substr(end);
+    return true;
+  }
+  uint64_t tag(size_t i) const { return LoadLittleEndian<8>(tags + 8 * i); }
+
+  CacheEntry::Kind kind = CacheEntry::Kind::kValue;
+  uint64_t load_index = 0;
+  WallTime fresh_until;
+  size_t tag_count = 0;
+  const char* tags = nullptr;
+  std::string_view value;
 };
 
 }  // namespace vigil::engine

@@ -2,41 +2,76 @@
 
 #include <algorithm>
 
+#include "engine/base/small_vector.h"
 #include "engine/keyspace/data_set.h"
 
 namespace vigil::engine {
+namespace {
 
-// Everything except the lookups of invalidations (Mark) is inlined here, because function calls
-// would take a fifth of the time of a cache hit.
-[[gnu::flatten]] std::optional<CacheEntry> CacheReader::Find(std::string_view key, uint64_t cache,
-                                                             WallTime now) const {
-  std::optional<CacheEntry> entry;
+enum class WantedPart { kNothing, kHeader, kHeaderAndValue };
+
+}  // namespace
+
+// Returns true if `key` has an entry that was not invalidated, and that the caller wants.
+// choose(cell, entry, id) is called under the shard's lock, and returns a WantedPart.
+template <typename Choose>
+bool CacheReader::Read(std::string_view key, uint64_t cache, WallTime now, std::string& value,
+                       Choose choose) const {
+  uint64_t load_index = 0;
+  SmallVector<uint64_t, 64> tags;  // An application gives an entry at most 64 tags.
   CellPin large;
   std::string_view large_value;  // copied after the lock is released
   bool may_be_cleared = false;
   const uint64_t hash = data_.Hash(kCacheDatabase, key);
   const bool found = data_.ReadHash(hash, [&](Shard& shard) {
     Cell* const cell = shard.Find(hash, kCacheDatabase, key, now);
-    if (cell == nullptr) return false;
-    const auto value = entry.emplace().DecodeHeader(StateOf(cell));
-    if (!value) return false;
+    CacheEntryView entry;
+    if (cell == nullptr || !entry.Decode(StateOf(cell))) return false;
+    const WantedPart wanted = choose(*cell, entry, ValueId{shard.generation(), cell->version()});
+    if (wanted == WantedPart::kNothing) return false;
     shard.Touch(*cell);
-    may_be_cleared = data_.LastClearBound(cache) > entry->load_index;
-    if (value->size() <= kCopiedLockedMax) {
-      entry->value = std::string(*value);
+    load_index = entry.load_index;
+    for (size_t i = 0; i < entry.tag_count; ++i) tags.emplace_back(entry.tag(i));
+    may_be_cleared = data_.LastClearBound(cache) > load_index;
+    if (wanted == WantedPart::kHeader) return true;
+    if (entry.value.size() <= kCopiedLockedMax) {
+      value = std::string(entry.value);
     } else {
       large = CellPin(*cell);
-      large_value = *value;
+      large_value = entry.value;
     }
     return true;
   });
-  if (!found || (may_be_cleared && Mark({CacheScope::kCache, cache}) > entry->load_index) ||
-      MarkOfTags(entry->tags) > entry->load_index) {
-    entry.reset();
-  } else if (large.get() != nullptr) {
-    entry->value = large_value;
-  }
+  if (!found || (may_be_cleared && Mark({CacheScope::kCache, cache}) > load_index)) return false;
+  if (MarkOfTags({tags.data(), tags.size()}) > load_index) return false;
+  if (large.get() != nullptr) value = large_value;
+  return true;
+}
+
+std::optional<CacheEntry> CacheReader::Find(std::string_view key, uint64_t cache,
+                                            WallTime now) const {
+  CacheEntry entry;
+  const auto choose = [&](const Cell& cell, const CacheEntryView&, ValueId id) {
+    entry.DecodeHeader(StateOf(&cell));
+    entry.id = id;
+    return WantedPart::kHeaderAndValue;
+  };
+  if (!Read(key, cache, now, entry.value, choose)) return std::nullopt;
   return entry;
+}
+
+// Everything except the lookups of invalidations (Mark) is inlined here, because function calls
+// would take a fifth of the time of a cache hit.
+[[gnu::flatten]] ValueId CacheReader::FindFresh(std::string_view key, uint64_t cache, WallTime now,
+                                                ValueId known, std::string& value) const {
+  ValueId found;
+  const auto choose = [&](const Cell&, const CacheEntryView& entry, ValueId id) {
+    if (entry.kind != CacheEntry::Kind::kValue || entry.fresh_until <= now)
+      return WantedPart::kNothing;
+    found = id;
+    return id == known ? WantedPart::kHeader : WantedPart::kHeaderAndValue;
+  };
+  return Read(key, cache, now, value, choose) ? found : ValueId{};
 }
 
 [[gnu::noinline]] uint64_t CacheReader::Mark(const MarkId& mark) const {

@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "absl/types/span.h"
@@ -32,6 +33,11 @@ class CacheReader {
   // Returns the entry of `key`, unless it has expired, or one of its tags or its cache was
   // invalidated after its load began. `cache` is the MarkId::hash of that cache.
   std::optional<CacheEntry> Find(std::string_view key, uint64_t cache, WallTime now) const;
+  // Like Find(), for a hit: returns the id of the entry's value if the entry has a value that is
+  // fresh at `now`, and otherwise an unknown id. Copies the value to `value` unless its id is
+  // `known`. Nothing else is allocated.
+  ValueId FindFresh(std::string_view key, uint64_t cache, WallTime now, ValueId known,
+                    std::string& value) const;
   // Returns the index of the last invalidation, or 0 if there was none.
   uint64_t Mark(const MarkId& mark) const;
   // Returns the index of the last invalidation of any of `tags`, or 0 if there was none.
@@ -44,6 +50,10 @@ class CacheReader {
   bool IsMergedAfter(const MarkId& mark, uint64_t index) const;
 
  private:
+  template <typename Choose>
+  bool Read(std::string_view key, uint64_t cache, WallTime now, std::string& value,
+            Choose choose) const;
+
   const DataSet& data_;
 };
 
