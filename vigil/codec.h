@@ -1,7 +1,11 @@
 // Codecs: how a Table<T> or a Cache<T> converts its values to bytes and back.
 //
 // Protocol Buffers messages, numbers and std::string have a codec. For another type, write a struct
-// with the two functions of MessageCodec.
+// with the two functions of MessageCodec. Decode must depend only on its bytes.
+//
+// For a cache of shared objects (cache.h), a codec may also report the memory of an object, as
+// `static size_t SpaceUsed(const T&)`. Otherwise the object counts with its SpaceUsedLong() if it is
+// a message, and else with its encoded size.
 #ifndef VIGIL_CODEC_H_
 #define VIGIL_CODEC_H_
 
@@ -10,6 +14,7 @@
 #include <string>
 #include <string_view>
 #include <type_traits>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -35,8 +40,22 @@ struct MessageCodec {
   // Returns nullopt if the bytes do not parse.
   static std::optional<T> Decode(std::string_view bytes) {
     T message;
-    if (!message.ParseFromString(std::string(bytes))) return std::nullopt;
+    if (!Parse(bytes, message)) return std::nullopt;
     return message;
+  }
+
+ private:
+  // ParseFromString accepts a view only since Protocol Buffers 22. A type that merely imitates a
+  // message may lack ParseFromArray.
+  static bool Parse(std::string_view bytes, T& message) {
+    if constexpr (requires { message.ParseFromString(bytes); }) {
+      return message.ParseFromString(bytes);
+    } else if constexpr (requires { message.ParseFromArray(bytes.data(), 0); }) {
+      return std::in_range<int>(bytes.size()) &&
+             message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
+    } else {
+      return message.ParseFromString(std::string(bytes));
+    }
   }
 };
 
