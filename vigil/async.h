@@ -108,6 +108,11 @@ class [[nodiscard]] AsyncOperation {
 template <typename T>
 using Done = absl::AnyInvocable<void(absl::StatusOr<T>)>;
 
+template <typename T>
+class Awaiter;
+template <typename T, typename Codec>
+class AsyncCache;
+
 // A call that has not begun yet. The methods of async() return a Deferred<T> in place of an
 // absl::StatusOr<T>. The Deferred holds a copy of the arguments.
 // Lifetime: the call must not be begun after its store was destroyed.
@@ -116,13 +121,23 @@ class [[nodiscard]] Deferred {
  public:
   // Then(done) will call begin(done), which starts the work, usually by beginning another Deferred.
   template <std::invocable<Done<T>> Begin>
-  Deferred(Begin begin) : begin_(std::move(begin)) {}
+  Deferred(Begin begin)
+      : begin_([begin = std::move(begin)](Done<T> done, bool) mutable -> AsyncOperation {
+          return begin(std::move(done));
+        }) {}
 
   // Begins the call. Pass nullptr to ignore the result.
-  AsyncOperation Then(Done<T> done) const { return begin_(std::move(done)); }
+  AsyncOperation Then(Done<T> done) const { return begin_(std::move(done), /*at_once=*/false); }
 
  private:
-  std::function<AsyncOperation(Done<T>)> begin_;
+  friend class Awaiter<T>;
+  template <typename, typename>
+  friend class AsyncCache;
+
+  Deferred() = default;
+
+  // If `at_once` is true, a call that need not wait may call `done` on the caller's thread.
+  std::function<AsyncOperation(Done<T> done, bool at_once)> begin_;
 };
 
 class Async : public Collections<Async> {

@@ -48,17 +48,17 @@ class [[nodiscard]] Awaiter {
 
   bool await_ready() const { return false; }
   bool await_suspend(std::coroutine_handle<> coroutine) {
-    const AsyncOperation begun =
-        call_.Then([this, coroutine, resume = resume_](absl::StatusOr<T> result) {
-          result_ = std::move(result);
-          if (met_.exchange(true)) {
-            if (resume) {
-              resume(coroutine);
-            } else {
-              coroutine.resume();
-            }
-          }
-        });
+    auto done = [this, coroutine, resume = resume_](absl::StatusOr<T> result) {
+      result_ = std::move(result);
+      if (met_.exchange(true)) {
+        if (resume) {
+          resume(coroutine);
+        } else {
+          coroutine.resume();
+        }
+      }
+    };
+    const AsyncOperation begun = call_.begin_(std::move(done), /*at_once=*/!resume_);
     if (!begun.accepted()) {
       result_ = begun.status();
       return false;
@@ -80,7 +80,8 @@ class [[nodiscard]] Awaiter {
 };
 
 // Makes `call` awaitable. Without `resume`, the coroutine continues on the callback thread, and
-// must obey the rules for callbacks (node.h).
+// must obey the rules for callbacks (node.h). However, if a node's cache has a fresh value for each
+// key of the call, the coroutine continues at once, on its own thread.
 template <typename T>
 Awaiter<T> Await(Deferred<T> call, std::stop_token cancel = {}, ResumeOn resume = {}) {
   return {std::move(call), std::move(cancel), std::move(resume)};
