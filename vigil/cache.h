@@ -23,6 +23,16 @@
 // T is a Protocol Buffers message, a number or a std::string; other types need a codec (codec.h).
 // A stored value that the codec cannot parse is a miss.
 //
+// Each hit copies and decodes its value. For messages and large strings, share the objects instead:
+//
+//   vigil::Cache<std::shared_ptr<const Product>> products(*node, "products");
+//
+// A node then remembers decoded objects, within Options::max_object_memory, and a repeated hit
+// costs the same for any value. The codec is that of Product, and the stored bytes and the promise
+// are the same. Loaders and Set may pass a Product or a pointer to one; a null pointer is
+// kInvalidArgument. An object that a caller holds stays valid, even after the store is destroyed.
+// An object's destructor runs under no lock, in a read of any such cache or with that of the store.
+//
 // A Cache is a handle, which is cheap to copy. Handles with the same name on one store share their
 // entries, loads and statistics. A name has 1 to 128 bytes, and no control characters. A store has
 // at most 1,024 names in use. If the name or an option is out of range, each call is
@@ -47,6 +57,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "vigil/async.h"
+#include "vigil/cache_codec.h"
 #include "vigil/cache_node.h"
 #include "vigil/cache_options.h"
 #include "vigil/codec.h"
@@ -87,14 +98,14 @@ class CacheInTransaction {
   Ack ack_;
 };
 
-template <typename T, typename Codec>
-class AsyncCache;
-
-template <typename T, typename Codec = DefaultCodec<T>>
+template <typename T, typename Codec = DefaultCodec<typename internal::Pointee<T>::type>>
 class Cache {
   static_assert(sizeof(Codec) > 0);  // Makes a missing codec the first compiler error.
+  using Convert = internal::CacheCodec<T, Codec>;
 
  public:
+  // The type that the codec converts: T itself, or in a cache of shared objects, what T points to.
+  using Object = typename Convert::Object;
   // One value for each key of a call, in the order of the keys. A key that was not found has
   // nullopt.
   using Values = std::vector<std::optional<T>>;
@@ -105,10 +116,10 @@ class Cache {
   using EntryOptions = std::map<std::string, CacheEntryOptions>;
 
   Cache(Store& store, std::string_view name, const CacheOptions& options = {})
-      : cache_(store, name, options) {}
+      : cache_(store, name, options, Convert::object_decoder()) {}
   // All calls work on a CacheNode, except In(), because a CacheNode has no transactions.
   Cache(CacheNode& node, std::string_view name, const CacheOptions& options = {})
-      : cache_(node, name, options) {}
+      : cache_(node, name, options, Convert::object_decoder()) {}
 
   // Returns the value of `key`. After a miss it calls loader() or loader(CacheEntryOptions&), which
   // returns a T or an absl::StatusOr<T>. The loader runs on this thread, under no lock, and may
@@ -131,12 +142,12 @@ class Cache {
   absl::StatusOr<T> Get(std::string_view key, Loader&& loader) const {
     std::optional<T> value;
     absl::Status status = cache_.Get(
-        key, [&](size_t, std::string& bytes) { return Parse(bytes, value); },
+        key, [&](size_t, auto& found) { return Convert::Parse(found, value); },
         [&](CacheEntryOptions& entry) {
           if constexpr (std::invocable<Loader&, CacheEntryOptions&>) {
-            return Encode(loader(entry));
+            return Convert::Encode(loader(entry));
           } else {
-            return Encode(loader());
+            return Convert::Encode(loader());
           }
         });
     if (!status.ok()) return status;
@@ -148,7 +159,7 @@ class Cache {
   absl::StatusOr<T> GetIfPresent(std::string_view key) const {
     std::optional<T> value;
     absl::Status status =
-        cache_.GetIfPresent(key, [&](size_t, std::string& bytes) { return Parse(bytes, value); });
+        cache_.GetIfPresent(key, [&](size_t, auto& found) { return Convert::Parse(found, value); });
     if (!status.ok()) return status;
     return *std::move(value);
   }
@@ -162,13 +173,13 @@ class Cache {
   absl::StatusOr<Values> GetMany(Items<std::string_view> keys, Loader&& loader) const {
     Values values(keys.size());
     absl::Status status = cache_.GetMany(
-        keys, [&](size_t i, std::string& bytes) { return Parse(bytes, values[i]); },
+        keys, [&](size_t i, auto& found) { return Convert::Parse(found, values[i]); },
         [&](const std::vector<std::string>& missing, Done<internal::LoadedEntries> loaded) {
           EntryOptions entries;
           if constexpr (std::invocable<Loader&, decltype(missing), EntryOptions&>) {
-            loaded(EncodeMany(missing, loader(missing, entries), entries));
+            loaded(Convert::EncodeMany(missing, loader(missing, entries), entries));
           } else {
-            loaded(EncodeMany(missing, loader(missing), entries));
+            loaded(Convert::EncodeMany(missing, loader(missing), entries));
           }
         });
     if (!status.ok()) return status;
@@ -186,9 +197,13 @@ class Cache {
   // Replaces the value, and discards the loads of the key that have begun on any node. If another
   // write begins before this Set has returned OK, the two may be applied in either order. So use
   // Invalidate if the source of a key can change twice at about the same time.
-  absl::StatusOr<Receipt> Set(OneString key, const T& value,
+  absl::StatusOr<Receipt> Set(OneString key, const Object& value,
                               const CacheEntryOptions& entry = {}) const {
     return cache_.Set(key, {Codec::Encode(value), entry});
+  }
+  absl::StatusOr<Receipt> Set(OneString key, internal::PointerFor<Convert> auto value,
+                              const CacheEntryOptions& entry = {}) const {
+    return cache_.Set(key, {Convert::Encode(std::move(value)), entry});
   }
   // Invalidate, InvalidateTag and Clear discard the matching entries, and the loads of those
   // entries that have begun on any node. They succeed even when Options::max_memory is reached.
@@ -215,39 +230,6 @@ class Cache {
   AsyncCache<T, Codec> async() const { return AsyncCache<T, Codec>(cache_); }
 
  private:
-  friend class AsyncCache<T, Codec>;
-
-  static bool Parse(std::string& bytes, std::optional<T>& value) {
-    if constexpr (std::is_same_v<Codec, StringCodec>) {
-      value = std::move(bytes);
-    } else {
-      value = Codec::Decode(bytes);
-    }
-    return value.has_value();
-  }
-  static absl::StatusOr<std::string> Encode(absl::StatusOr<T> value) {
-    if (!value.ok()) return value.status();
-    if constexpr (std::is_same_v<Codec, StringCodec>) {
-      return value;
-    } else {
-      return Codec::Encode(*value);
-    }
-  }
-  static absl::StatusOr<internal::LoadedEntries> EncodeMany(const std::vector<std::string>& keys,
-                                                            absl::StatusOr<Loaded> loaded,
-                                                            EntryOptions& entries) {
-    if (!loaded.ok()) return loaded.status();
-    internal::LoadedEntries all;
-    for (const std::string& key : keys) {
-      const auto found = loaded->find(key);
-      all.push_back({found == loaded->end()
-                         ? absl::NotFoundError("the loader has not found the key")
-                         : Encode(std::move(found->second)),
-                     std::move(entries[key])});
-    }
-    return all;
-  }
-
   internal::UntypedCache cache_;
 };
 
@@ -269,29 +251,35 @@ class Cache {
 // Get waits for the reload.) So whatever the load uses later must outlive the Get. In particular,
 // the load must not refer to the loader object or to the local variables of an awaiting coroutine.
 //
+// A plain co_await of a hit on a node continues at once, on the caller's thread (coroutine.h).
+//
 // Blocking and asynchronous calls share their loads. CacheOptions::timeout and Cancel() also end
 // the wait for the call's own loader. The loaded value is still cached when it arrives.
-template <typename T, typename Codec = DefaultCodec<T>>
+template <typename T, typename Codec = DefaultCodec<typename internal::Pointee<T>::type>>
 class AsyncCache {
   using Blocking = Cache<T, Codec>;
+  using Convert = internal::CacheCodec<T, Codec>;
 
  public:
+  using Object = typename Blocking::Object;
   using Values = typename Blocking::Values;
   using Loaded = typename Blocking::Loaded;
   using EntryOptions = typename Blocking::EntryOptions;
 
-  // Calls loader(Done<T> loaded) or loader(CacheEntryOptions&, Done<T> loaded).
+  // Calls loader(Done<T> loaded) or loader(CacheEntryOptions&, Done<T> loaded). In a cache of shared
+  // objects, a loader may also take a Done<Object>, and that of GetMany a Done of a map of objects.
   template <std::copy_constructible Loader>
   Deferred<T> Get(std::string_view key, Loader loader) const {
     return Single(key, [loader = std::move(loader)](const std::vector<std::string>&,
                                                     Done<internal::LoadedEntries> loaded) mutable {
       const auto entry = std::make_shared<CacheEntryOptions>();
-      Done<T> encode = [entry, loaded = std::move(loaded)](absl::StatusOr<T> value) mutable {
-        internal::FinishLoad(loaded, [&] {
-          return internal::LoadedEntries{{Blocking::Encode(std::move(value)), *entry}};
-        });
-      };
-      if constexpr (std::invocable<Loader&, CacheEntryOptions&, Done<T>>) {
+      auto encode = Convert::template Callback<T>(
+          [entry, loaded = std::move(loaded)](auto value) mutable -> void {
+            internal::FinishLoad(loaded, [&] {
+              return internal::LoadedEntries{{Convert::Encode(std::move(value)), *entry}};
+            });
+          });
+      if constexpr (std::invocable<Loader&, CacheEntryOptions&, decltype(encode)>) {
         loader(*entry, std::move(encode));
       } else {
         loader(std::move(encode));
@@ -306,12 +294,12 @@ class AsyncCache {
     auto load = [loader = std::move(loader)](const std::vector<std::string>& missing,
                                              Done<internal::LoadedEntries> loaded) mutable {
       const auto entries = std::make_shared<EntryOptions>();
-      Done<Loaded> encode = [&missing, entries,
-                             loaded = std::move(loaded)](absl::StatusOr<Loaded> values) mutable {
-        internal::FinishLoad(
-            loaded, [&] { return Blocking::EncodeMany(missing, std::move(values), *entries); });
-      };
-      if constexpr (std::invocable<Loader&, decltype(missing), EntryOptions&, Done<Loaded>>) {
+      auto encode = Convert::template Callback<Loaded>(
+          [&missing, entries, loaded = std::move(loaded)](auto values) mutable -> void {
+            internal::FinishLoad(
+                loaded, [&] { return Convert::EncodeMany(missing, std::move(values), *entries); });
+          });
+      if constexpr (std::invocable<Loader&, decltype(missing), EntryOptions&, decltype(encode)>) {
         loader(missing, *entries, std::move(encode));
       } else {
         loader(missing, std::move(encode));
@@ -321,8 +309,13 @@ class AsyncCache {
                         [](Values& values) { return std::move(values); });
   }
 
-  Deferred<Receipt> Set(OneString key, const T& value, const CacheEntryOptions& entry = {}) const {
+  Deferred<Receipt> Set(OneString key, const Object& value,
+                        const CacheEntryOptions& entry = {}) const {
     return cache_.DeferSet(key, {Codec::Encode(value), entry});
+  }
+  Deferred<Receipt> Set(OneString key, internal::PointerFor<Convert> auto value,
+                        const CacheEntryOptions& entry = {}) const {
+    return cache_.DeferSet(key, {Convert::Encode(std::move(value)), entry});
   }
   Deferred<Receipt> Invalidate(OneString key) const {
     return cache_.DeferInvalidate(CacheKey::OfEntry(cache_.name(), key));
@@ -346,19 +339,20 @@ class AsyncCache {
   template <typename Result>
   Deferred<Result> Read(std::vector<std::string> keys, bool many, internal::CacheLoader loader,
                         Result (*convert)(Values&)) const {
-    return [cache = cache_, keys = std::move(keys), many, loader = std::move(loader),
-            convert](Done<Result> done) {
+    Deferred<Result> read;
+    read.begin_ = [cache = cache_, keys = std::move(keys), many, loader = std::move(loader),
+                   convert](Done<Result> done, bool at_once) {
       const auto values = std::make_shared<Values>(keys.size());
       return cache.BeginGet(
-          keys, many,
-          [values](size_t i, std::string& bytes) { return Blocking::Parse(bytes, (*values)[i]); },
-          loader,
+          keys, many, at_once,
+          [values](size_t i, auto& found) { return Convert::Parse(found, (*values)[i]); }, loader,
           [values, convert, done = std::move(done)](absl::Status status) mutable {
             if (!done) return;
             if (!status.ok()) return done(std::move(status));
             done(convert(*values));
           });
     };
+    return read;
   }
 
   internal::UntypedCache cache_;

@@ -64,6 +64,9 @@ struct CacheNodeOptions {
   // are evicted at the limit. A new limit applies once all voting replicas have it. See
   // Options::max_memory for the size of the process. Range: at least 1 MiB.
   size_t max_memory = 256 << 20;
+  // The memory limit for shared objects (cache.h), on top of `max_memory`. 0 means a quarter of
+  // `max_memory`. See Options::max_object_memory.
+  size_t max_object_memory = 0;
 
   // If set, all connections use TLS. Replicas dial each other by IP address. So turn
   // TlsOptions::check_host off, unless each certificate names the IP address of its replica.

@@ -334,6 +334,11 @@ struct CacheDiagnostics {
   uint64_t misses_other_tags = 0;   // Too many other tags were invalidated since the load.
   uint64_t misses_slow_load = 0;    // Too many other keys were changed during the previous load.
   uint64_t misses_no_room = 0;      // The value was pending, and was dropped for lack of memory.
+
+  // In a cache of shared objects: how often a read has had to decode its value, and the memory of the
+  // objects that the node remembers (Options::max_object_memory).
+  uint64_t decodes = 0;
+  uint64_t object_bytes = 0;
 };
 
 // One of the largest entries found by the last background scan of all keys.

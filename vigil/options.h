@@ -289,6 +289,11 @@ struct Options {
   // MemoryStatus::policy names the policy in force.
   std::optional<Eviction> eviction = {};
 
+  // The memory limit for the decoded objects of all caches of shared objects (cache.h), on top of
+  // max_memory. At the limit, the least useful objects are evicted, and a hit on such a value
+  // decodes it again. 0 means a quarter of max_memory, or 64 MiB if there is no max_memory.
+  size_t max_object_memory = 0;
+
   OnStorageFailure on_storage_failure = OnStorageFailure::kRefuseWrites;
 
   // The number of databases, not counting kProtectedDatabase. Range: 1 to 126.

@@ -45,14 +45,31 @@ using CacheLoader =
 void FinishLoad(Done<LoadedEntries>& loaded,
                 absl::FunctionRef<absl::StatusOr<LoadedEntries>()> encode);
 
+// The result of an ObjectDecoder. `object` is null if the bytes do not parse.
+struct DecodedObject {
+  std::shared_ptr<const void> object = nullptr;
+  size_t bytes = 0;  // The memory of the object.
+};
+// Decodes `bytes`, which it may consume, for a cache of shared objects. Each type and codec has its
+// own function, whose address tells its objects from other objects of the same key.
+using ObjectDecoder = DecodedObject (*)(std::string& bytes);
+
+// A value that a read has found. A cache with an ObjectDecoder sets `object`, and any other `bytes`.
+struct FoundValue {
+  std::string bytes = {};
+  std::shared_ptr<const void> object = nullptr;
+};
+
 class UntypedCache {
  public:
   // A callback that receives the value of the call's key number `index`. It returns false if the
   // bytes do not parse.
-  using Parse = bool(size_t index, std::string& bytes);
+  using Parse = bool(size_t index, FoundValue& value);
 
-  UntypedCache(Store& store, std::string_view name, const CacheOptions& options);
-  UntypedCache(CacheNode& node, std::string_view name, const CacheOptions& options);
+  UntypedCache(Store& store, std::string_view name, const CacheOptions& options,
+               ObjectDecoder decoder = nullptr);
+  UntypedCache(CacheNode& node, std::string_view name, const CacheOptions& options,
+               ObjectDecoder decoder = nullptr);
 
   absl::Status Get(std::string_view key, absl::FunctionRef<Parse> parse,
                    absl::FunctionRef<absl::StatusOr<std::string>(CacheEntryOptions&)> loader) const;
@@ -60,8 +77,9 @@ class UntypedCache {
   absl::Status GetMany(Items<std::string_view> keys, absl::FunctionRef<Parse> parse,
                        CacheLoader loader) const;
   // Begins an asynchronous Get. If `many` is true, it acts as GetMany, where a missing key is not
-  // an error. If `loader` is empty, it acts as GetIfPresent.
-  AsyncOperation BeginGet(const std::vector<std::string>& keys, bool many,
+  // an error. If `loader` is empty, it acts as GetIfPresent. If `at_once` is true and all keys are
+  // hits on a node, it calls `done` on this thread.
+  AsyncOperation BeginGet(const std::vector<std::string>& keys, bool many, bool at_once,
                           std::function<Parse> parse, CacheLoader loader,
                           absl::AnyInvocable<void(absl::Status)> done) const;
 
@@ -101,7 +119,7 @@ class UntypedCache {
  private:
   // `store` is null if `service` belongs to a CacheNode.
   UntypedCache(Store* store, const std::shared_ptr<CacheService>& service, std::string_view name,
-               const CacheOptions& options);
+               const CacheOptions& options, ObjectDecoder decoder);
 
   std::shared_ptr<const CacheHandle> handle_;
 };

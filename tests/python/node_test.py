@@ -44,7 +44,8 @@ class Python(programs.ProgramTest):
 
     def test_each_option_is_a_keyword_argument(self):
         names = re.findall(r'OptionRow\("(?:\w+\.)?(\w+)"', (ROOT / "vigil/internal/option_table.h").read_text())
-        self.assertEqual(set(names) - set(inspect.signature(vigil.Node).parameters), {"default_timeout"})
+        self.assertEqual(set(names) - set(inspect.signature(vigil.Node).parameters),
+                         {"default_timeout", "max_object_memory"})
         vigil.Node(close_timeout=1.5, max_key_bytes=100).close()
         self.assertRaises(ValueError, vigil.Node, secret=None)
 

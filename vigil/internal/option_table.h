@@ -176,6 +176,7 @@ void ForEachOption(Options& o, OptionChanges& c, auto visit, int members = 1) {
   visit(OptionRow("max_key_bytes", o.max_key_bytes).In(1, kKeyBytesMax));
   visit(OptionRow("max_value_bytes", o.max_value_bytes).In(1, kValueBytesMax)
       .InRedis("max-value-size", as::kBytes, "16777216"));
+  visit(OptionRow("max_object_memory", o.max_object_memory));
   visit(OptionRow("log_memory_bytes", o.log_memory_bytes).In(kMiB, 64 * 1024 * kMiB).OrZero());
   visit(OptionRow("log_disk_bytes", o.log_disk_bytes)
       .Where(o.log_disk_bytes >= kMiB, Format(kMiB) + " or more"));

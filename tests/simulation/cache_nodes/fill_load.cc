@@ -21,7 +21,7 @@ void LoadNewValue(Pod& pod, const std::string& key, size_t bytes) {
   const auto cache = std::make_shared<const CacheRef>(
       CacheRef{pod.service(), *pod.service()->Register("bulk"), {.ttl = absl::Hours(1)}});
   const auto call = std::make_shared<CacheCall>(
-      cache, CacheCall::Request{[](size_t, std::string&) { return true; }, load});
+      cache, CacheCall::Request{[](size_t, auto&) { return true; }, load});
   call->AddKey(0, key).IgnoreError();  // This is not inside a loader.
   call->Begin([](const absl::Status&) {});
 }

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "tests/simulation/checks/shared_strings.h"
 #include "vigil/internal/cache/invalidating_write.h"
 #include "vigil/internal/cache/stored_hit.h"
 #include "vigil/internal/write/log_position.h"
@@ -27,7 +28,8 @@ void PodClients::Start(Pod& pod) {
   const auto cache = std::make_shared<const CacheRef>(
       CacheRef{pod.service(),
                *pod.service()->Register(kPodCache),
-               {.ttl = absl::Hours(1), .timeout = absl::Hours(1), .max_staleness = kPodStaleness}});
+               {.ttl = absl::Hours(1), .timeout = absl::Hours(1), .max_staleness = kPodStaleness},
+               kSharedStrings});
   Next(applications_.emplace(&pod, Application{pod, cache}).first->second);
 }
 
@@ -47,8 +49,8 @@ void PodClients::Read(Application& application, size_t key) {
   Pod& pod = application.pod;
   Call call{key, world_.scheduler.now(), application.invalidated[key], std::nullopt};
   if (pod.inner()) call.data = pod.node().member().branch();
-  const auto parse = [this, &application, call](size_t, std::string& bytes) {
-    CheckValue(application, call, std::stoull(bytes));
+  const auto parse = [this, &application, call](size_t, internal::FoundValue& value) {
+    CheckValue(application, call, std::stoull(TextOf(value)));
     return true;
   };
   if (TryStoredHit(*application.cache, pod, absl::StrCat(key), 0, parse)) return;

@@ -10,6 +10,7 @@
 #include "engine/command/cache_update.h"
 #include "tests/engine/cache/cache_writes.h"
 #include "tests/simulation/checks/convergence.h"
+#include "tests/simulation/checks/shared_strings.h"
 #include "vigil/internal/cache/cache_call.h"
 #include "vigil/internal/cache/invalidating_write.h"
 #include "vigil/internal/cache/stored_hit.h"
@@ -20,7 +21,8 @@ namespace vigil::simulation {
 // Its keys are its name and a digit.
 struct CacheClients::CacheShape {
   static const std::vector<CacheShape>& All() {
-    static const std::vector<CacheShape> all = {{"p", 9, false}, {"o", 3, true}};
+    static const std::vector<CacheShape> all = {{"p", 9, false, kSharedStrings},
+                                                {"o", 3, true, nullptr}};
     return all;
   }
   std::string Key(uint64_t nth) const { return absl::StrCat(name, nth); }
@@ -33,6 +35,7 @@ struct CacheClients::CacheShape {
   std::string name;
   uint64_t keys;
   bool once_per_group;
+  internal::ObjectDecoder decoder;
 };
 
 struct CacheClients::Call {
@@ -130,7 +133,8 @@ CacheClients::Application& CacheClients::ApplicationIn(Process& process) {
                   .timeout = kCacheTimeout,
                   .abandon_load_after = 2 * kCacheTimeout,
                   .once_per_group = cache.once_per_group,
-                  .max_staleness = kCacheStaleness}});
+                  .max_staleness = kCacheStaleness},
+                 cache.decoder});
   }
   process.caches().on_begin = [this, &application](const Command& command) {
     return OnSent(application, command);
@@ -165,8 +169,8 @@ void CacheClients::Read(Application& application, const CacheShape& cache,
            world_.scheduler.now()});
   call->values.resize(call->keys.size());
   last_calls_ += has_healed_;
-  const auto parse = [call](size_t index, std::string& bytes) {
-    call->values[index] = bytes;
+  const auto parse = [call](size_t index, internal::FoundValue& value) {
+    call->values[index] = TextOf(value);
     return true;
   };
   const auto misses = std::make_shared<CacheCall>(

@@ -41,7 +41,7 @@ void ReadQuietCache(Process& process) {
       loaded(std::move(entries));
     };
     const auto call = std::make_shared<CacheCall>(
-        QuietCacheOf(process), CacheCall::Request{[](size_t, std::string&) { return true; }, load});
+        QuietCacheOf(process), CacheCall::Request{[](size_t, auto&) { return true; }, load});
     call->AddKey(0, has_tag ? "tagged" : "plain").IgnoreError();  // This is not inside a loader.
     call->Begin([](const absl::Status&) {});
   }

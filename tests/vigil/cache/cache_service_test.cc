@@ -160,9 +160,9 @@ class CacheInVirtualTime : public testing::Test {
     const auto result = std::make_shared<std::string>("(waiting)");
     const auto call = std::make_shared<CacheCall>(
         std::make_shared<CacheRef>(Ref()),
-        CacheCall::Request{[this, result](size_t, std::string& bytes) {
-                             if (parses_ && !parses_(bytes)) return false;
-                             *result = bytes;
+        CacheCall::Request{[this, result](size_t, internal::FoundValue& value) {
+                             if (parses_ && !parses_(value.bytes)) return false;
+                             *result = value.bytes;
                              return true;
                            },
                            [this](const auto&, Done<internal::LoadedEntries> loaded) {

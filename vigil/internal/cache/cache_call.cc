@@ -27,14 +27,50 @@ bool HasGivenUp(const absl::Status& error) {
 }  // namespace
 
 bool ParsesAsValue(absl::FunctionRef<internal::UntypedCache::Parse> parse, size_t index,
-                   std::string& bytes) {
+                   internal::FoundValue& value) {
   try {
-    return parse(index, bytes);
+    return parse(index, value);
   } catch (const std::bad_alloc&) {
     throw;
   } catch (const std::exception&) {
     return false;
   }
+}
+
+[[gnu::noinline]] internal::DecodedObject DecodeObject(const CacheRef& ref, std::string bytes) {
+  ref.cache->answers.Add(NamedCache::kDecode);
+  internal::DecodedObject decoded;
+  const auto decode = [&](size_t, internal::FoundValue& value) {
+    decoded = ref.decoder(value.bytes);
+    return true;
+  };
+  internal::FoundValue encoded{std::move(bytes)};
+  ParsesAsValue(decode, 0, encoded);
+  return decoded;
+}
+
+[[gnu::noinline]] void RememberObject(const CacheRef& ref, std::string_view key, engine::ValueId id,
+                                      const internal::DecodedObject& decoded) {
+  ref.service->objects().Remember(key, ref.decoder, id, decoded, ref.cache->object_bytes,
+                                  ref.service->backend().limits().object_bytes_max);
+}
+
+bool ParseEntry(const CacheRef& ref, std::string_view key, const engine::CacheEntry& entry,
+                absl::FunctionRef<internal::UntypedCache::Parse> parse, size_t index) {
+  internal::FoundValue value;
+  if (ref.decoder == nullptr) {
+    value.bytes = entry.value;
+  } else if (ObjectTable::Found known = ref.service->objects().Find(key, ref.decoder);
+             entry.id && entry.id == known.id) {
+    value.object = std::move(known.object);
+  } else {
+    internal::DecodedObject decoded = DecodeObject(ref, entry.value);
+    if (decoded.object == nullptr) return false;
+    // A blocking call may get the value of its own loader after the store has closed.
+    ref.service->WithBackend([&](CacheBackend&) { RememberObject(ref, key, entry.id, decoded); });
+    value.object = std::move(decoded.object);
+  }
+  return ParsesAsValue(parse, index, value);
 }
 
 absl::Status CacheCall::AddKey(size_t index, std::string_view key) {
@@ -323,8 +359,7 @@ bool CacheCall::Serve(Key& key, const engine::CacheEntry& entry, NamedCache::Ans
     Conclude(key, absl::NotFoundError(entry.value), counted_as);
     return true;
   }
-  std::string bytes = entry.value;
-  if (!ParsesAsValue(request_.parse, key.index, bytes)) return false;
+  if (!ParseEntry(*ref_, key.read.query.key, entry, request_.parse, key.index)) return false;
   Conclude(key, absl::OkStatus(), counted_as);
   return true;
 }

@@ -146,7 +146,17 @@ class CacheCall final : public Cancellable, public std::enable_shared_from_this<
 
 // Returns the result of `parse`, or false if the codec throws. std::bad_alloc is rethrown.
 bool ParsesAsValue(absl::FunctionRef<internal::UntypedCache::Parse> parse, size_t index,
-                   std::string& bytes);
+                   internal::FoundValue& value);
+// Decodes `bytes` for a cache of shared objects. The result has no object where ParsesAsValue()
+// would return false.
+internal::DecodedObject DecodeObject(const CacheRef& ref, std::string bytes);
+// Remembers the object of the bytes that `id` identifies. `key` is a full key in kCacheDatabase.
+// REQUIRES: the store is still alive.
+void RememberObject(const CacheRef& ref, std::string_view key, engine::ValueId id,
+                    const internal::DecodedObject& decoded);
+// Returns ParsesAsValue() for the value of `entry`, which is the entry of `key`.
+bool ParseEntry(const CacheRef& ref, std::string_view key, const engine::CacheEntry& entry,
+                absl::FunctionRef<internal::UntypedCache::Parse> parse, size_t index);
 
 }  // namespace vigil
 

@@ -48,13 +48,14 @@ struct CacheLimits {
   static constexpr size_t kBatchBytesMax = 256 << 10;
 
   static CacheLimits OfNode(const engine::WriteLimits& limits, size_t max_memory,
-                            size_t free_memory);
+                            size_t free_memory, size_t max_object_memory = 0);
   // Returns an error if `key`, a full key in kCacheDatabase, is too long.
   absl::Status CheckKey(std::string_view key) const;
 
   size_t pending_bytes_max = 16 << 20;
   size_t invalidation_bytes_max = 16 << 20;  // For invalidations that have outlived their calls.
   size_t batch_bytes_max = kBatchBytesMax;   // A larger fill is sent in a batch of its own.
+  size_t object_bytes_max = 0;               // For decoded objects. A client keeps none.
   size_t max_key_bytes = engine::WriteLimits().max_key_bytes;
   size_t max_value_bytes = engine::WriteLimits().max_value_bytes;
 };

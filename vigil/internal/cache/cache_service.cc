@@ -6,6 +6,7 @@
 #include "absl/time/clock.h"
 #include "engine/base/out_of_memory.h"
 #include "engine/base/reason.h"
+#include "engine/concurrency/unique_number.h"
 #include "vigil/internal/write/log_position.h"
 #include "vigil/store.h"
 
@@ -116,6 +117,8 @@ CacheStatus CacheService::StatusOf(const NamedCache& cache) const {
   status.misses_other_tags = misses(MissCause::kOtherTags);
   status.misses_slow_load = misses(MissCause::kSlowLoad);
   status.misses_no_room = misses(MissCause::kNoRoom);
+  status.decodes = cache.answers.Sum(NamedCache::kDecode);
+  status.object_bytes = *cache.object_bytes;
   return status;
 }
 
@@ -210,7 +213,10 @@ absl::StatusOr<engine::CacheEntry> CacheService::MakeEntry(const NamedCache& cac
     const MutexLock lock(mu_);
     random = static_cast<double>(random_.Uniform(1 << 30)) / (1 << 30);
   }
-  return vigil::MakeEntry(cache, options, std::move(loaded), now, random);
+  absl::StatusOr<engine::CacheEntry> entry =
+      vigil::MakeEntry(cache, options, std::move(loaded), now, random);
+  if (entry.ok()) entry->id = {.generation = UniqueNumber()};
+  return entry;
 }
 
 void CacheService::Finish(absl::Span<const std::shared_ptr<Load>> loads,

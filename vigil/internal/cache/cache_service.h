@@ -30,6 +30,7 @@
 #include "engine/concurrency/mutex.h"
 #include "vigil/internal/cache/cache_backend.h"
 #include "vigil/internal/cache/cache_core.h"
+#include "vigil/internal/cache/object_table.h"
 #include "vigil/internal/tasks/callback_gate.h"
 #include "vigil/internal/write/transaction_impl.h"
 
@@ -43,7 +44,7 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
 
   // `seed` must be secret, because it seeds the hash of keys that an attacker may choose.
   CacheService(CacheBackend& backend, uint64_t seed)
-      : backend_(backend), core_(seed), random_(seed) {}
+      : backend_(backend), objects_(seed), core_(seed), random_(seed) {}
 
   // Waits until the group has acknowledged the invalidations that were made before this call. Gives
   // up after `timeout`, or as soon as waiting is futile, and then logs a warning and returns
@@ -66,6 +67,9 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
   const CallGuard& guard() const { return guard_; }
   // REQUIRES: the store is still alive. Use WithBackend() if that is not certain.
   CacheBackend& backend() const { return backend_; }
+  // The store clears the table when it is destroyed. Stop() does not, because it also runs during
+  // exit(), when the objects' destructors may depend on static objects that are gone.
+  ObjectTable& objects() { return objects_; }
 
   // Returns the cache called `name`, creating it if necessary. If there are already kCachesMax
   // caches, first drops the unused caches and their statistics. Returns kInvalidArgument if the
@@ -135,6 +139,7 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
   void Sweep(MonoTime now);
 
   CacheBackend& backend_;
+  ObjectTable objects_;
   const CallGuard guard_;
   CallbackGate gate_;  // Prevents the use of backend_ after Stop().
   std::atomic<uint64_t> last_call_{0};

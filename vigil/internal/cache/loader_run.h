@@ -23,6 +23,7 @@ struct CacheRef {
   std::shared_ptr<CacheService> service;
   std::shared_ptr<NamedCache> cache;
   CacheOptions options;
+  internal::ObjectDecoder decoder = nullptr;  // Null unless the callers share objects.
   // Use this in place of options.timeout, which may be unset.
   absl::Duration timeout = internal::Resolve(options.timeout, internal::kFallbackTimeout);
 };

@@ -5,6 +5,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -21,6 +22,8 @@ struct NamedCache {
   enum Answer : size_t { kHit, kStaleHit, kMiss };
   // Returns the counter of `answers` for the misses with this cause. They also count as kMiss.
   static size_t CounterOf(MissCause cause) { return kMiss + 1 + static_cast<size_t>(cause); }
+  // The counter of `answers` for CacheStatus::decodes.
+  static constexpr size_t kDecode = kMiss + 1 + kMissCauses;
 
   explicit NamedCache(std::string_view name)
       : entry_prefix(engine::CacheKeyOf(name, engine::CacheScope::kEntry)),
@@ -36,8 +39,10 @@ struct NamedCache {
   // The number of this cache's items in LocalInvalidations. While the number is zero, a hit does
   // not need CacheCore's lock.
   std::atomic<size_t> local_invalidations{0};
-  CacheStatus status;  // Excludes hits, stale hits and misses, which `answers` counts.
-  StripedCounters<kMiss + 1 + kMissCauses> answers;
+  // The size of this cache's objects in the ObjectTable, which may outlive this struct.
+  const std::shared_ptr<std::atomic<size_t>> object_bytes = std::make_shared<std::atomic<size_t>>();
+  CacheStatus status;  // Excludes `object_bytes`, and what `answers` counts.
+  StripedCounters<kDecode + 1> answers;
 };
 
 }  // namespace vigil

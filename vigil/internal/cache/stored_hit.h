@@ -6,8 +6,9 @@
 #define VIGIL_INTERNAL_CACHE_STORED_HIT_H_
 
 #include <cstddef>
-#include <optional>
+#include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/functional/function_ref.h"
 #include "vigil/internal/cache/cache_call.h"
@@ -15,39 +16,76 @@
 
 namespace vigil {
 
+// Like CacheReader::FindFresh(), but only finds a value that this node may serve. `data` is
+// backend.data(), and `key` is a full key in kCacheDatabase.
+[[gnu::always_inline]] inline engine::ValueId FindStoredValue(
+    const CacheRef& ref, CacheBackend& backend, const engine::CacheReader* data,
+    std::string_view key, engine::ValueId known, std::string& bytes) {
+  // Skip the fast path while this process has invalidations that may not have reached the stored
+  // data. Checking this before reading the data cannot miss an invalidation, because CacheCore
+  // stops counting one only after the data reflect it.
+  if (data == nullptr || ref.cache->local_invalidations != 0) return {};
+  const Clock& clock = backend.clock();
+  const MonoTime confirmed_at = backend.confirmed_at();
+  if (confirmed_at != MonoTime::InfiniteFuture() &&
+      clock.Mono() >= TrustedUntil(confirmed_at, ref.options.max_staleness))
+    return {};
+  const engine::ValueId id = data->FindFresh(key, ref.cache->hash, clock.Wall(), known, bytes);
+  if (id) backend.NoteHit(key);
+  return id;
+}
+
+// Returns true if find(key, known, bytes), which acts like FindStoredValue(), finds a value, and
+// parse(index, value) succeeds.
+[[gnu::always_inline]] inline bool TryHitBy(
+    const auto& find, const CacheRef& ref, std::string_view key, size_t index,
+    absl::FunctionRef<internal::UntypedCache::Parse> parse) {
+  internal::SmallBuffer<128> stored_key(ref.cache->entry_prefix);
+  stored_key.append(key);
+  internal::FoundValue value;
+  if (ref.decoder == nullptr) {
+    if (!find(stored_key.view(), engine::ValueId{}, value.bytes)) return false;
+  } else {
+    // The object is looked up first, so that the bytes are copied only if they are other ones.
+    ObjectTable::Found known = ref.service->objects().Find(stored_key.view(), ref.decoder);
+    const engine::ValueId id = find(stored_key.view(), known.id, value.bytes);
+    if (!id) return false;
+    if (id == known.id) {
+      value.object = std::move(known.object);
+    } else {
+      internal::DecodedObject decoded = DecodeObject(ref, std::move(value.bytes));
+      if (decoded.object == nullptr) return false;
+      RememberObject(ref, stored_key.view(), id, decoded);
+      value.object = std::move(decoded.object);
+    }
+  }
+  if (!ParsesAsValue(parse, index, value)) return false;
+  ref.cache->answers.Add(NamedCache::kHit);
+  return true;
+}
+
 // Returns true if `key` has a fresh value in `data` and parse(index, value) succeeds. `data` is
 // backend.data().
 [[gnu::always_inline]] inline bool TryStoredHit(
     const CacheRef& ref, CacheBackend& backend, const engine::CacheReader* data,
     std::string_view key, size_t index, absl::FunctionRef<internal::UntypedCache::Parse> parse) {
-  NamedCache& cache = *ref.cache;
-  // Skip the fast path while this process has invalidations that may not have reached the stored
-  // data. Checking this before reading the data cannot miss an invalidation, because CacheCore
-  // stops counting one only after the data reflect it.
-  if (data == nullptr || cache.local_invalidations != 0) return false;
-  internal::SmallBuffer<128> stored_key(cache.entry_prefix);
-  stored_key.append(key);
-  const Clock& clock = backend.clock();
-  const MonoTime confirmed_at = backend.confirmed_at();
-  if (confirmed_at != MonoTime::InfiniteFuture() &&
-      clock.Mono() >= TrustedUntil(confirmed_at, ref.options.max_staleness))
-    return false;
-  const WallTime now = clock.Wall();
-  std::optional<engine::CacheEntry> entry = data->Find(stored_key.view(), cache.hash, now);
-  if (!entry || entry->kind != engine::CacheEntry::Kind::kValue || entry->fresh_until <= now ||
-      !ParsesAsValue(parse, index, entry->value))
-    return false;
-  cache.answers.Add(NamedCache::kHit);
-  backend.NoteHit(stored_key.view());
-  return true;
+  const auto find = [&](std::string_view stored_key, engine::ValueId known, std::string& bytes) {
+    return FindStoredValue(ref, backend, data, stored_key, known, bytes);
+  };
+  return TryHitBy(find, ref, key, index, parse);
 }
 
-// The same for a CacheNode, whose inner node cannot be replaced during the call.
+// The same for a CacheNode. Its inner node cannot be replaced during the lookup, but the
+// replacement does not wait for the codec.
 [[gnu::always_inline]] inline bool TryStoredHit(
     const CacheRef& ref, const ReplaceableBackend& backend, std::string_view key, size_t index,
     absl::FunctionRef<internal::UntypedCache::Parse> parse) {
-  const auto inner = backend.inner();
-  return inner && TryStoredHit(ref, *inner, inner->data(), key, index, parse);
+  const auto find = [&](std::string_view stored_key, engine::ValueId known, std::string& bytes) {
+    const auto inner = backend.inner();
+    return inner ? FindStoredValue(ref, *inner, inner->data(), stored_key, known, bytes)
+                 : engine::ValueId{};
+  };
+  return TryHitBy(find, ref, key, index, parse);
 }
 
 }  // namespace vigil

@@ -16,10 +16,18 @@ struct CacheHandle {
   absl::Status Check() const { return guard.refuses() ? guard.Refusal() : valid; }
   bool TryHit(std::string_view key, size_t index,
               absl::FunctionRef<internal::UntypedCache::Parse> parse) const;
-  // Tries TryHit() on each key, and returns a call for the keys that missed. Returns null if every
-  // key was a hit.
+  // Like TryHit(), but takes CacheCore's lock, and so also finds a pending fill, or a stored value
+  // while this process invalidates other keys. Returns false on a client.
+  bool TryHitInCore(std::string_view key, size_t index,
+                    absl::FunctionRef<internal::UntypedCache::Parse> parse) const;
+  // Returns what a read that may not load would serve. `key` is a full key in kCacheDatabase. On a
+  // client this waits for the master.
+  CacheDecision Look(std::string key, WallTime now, MonoTime mono) const;
+  // Tries TryHit() on each key, and then TryHitInCore() if `at_once` is true. Returns a call for the
+  // keys that missed, or null if every key was a hit.
   absl::StatusOr<std::shared_ptr<CacheCall>> CallFor(absl::Span<const std::string_view> keys,
-                                                     CacheCall::Request request) const;
+                                                     CacheCall::Request request,
+                                                     bool at_once = false) const;
   absl::Status Miss(std::string_view key, CacheCall::Request request) const;
 
   Ack ResolveAck() const;
@@ -52,6 +60,11 @@ struct CacheHandle {
 
 namespace {
 
+bool IsFreshValue(const CacheDecision& found) {
+  return found.kind == CacheDecision::kFresh &&
+         found.entry->kind == engine::CacheEntry::Kind::kValue;
+}
+
 absl::Status InvalidateIn(Transaction& transaction, std::string_view name, const CacheKey& key,
                           Ack ack) {
   if (absl::Status s = CheckCacheName(name); !s.ok()) return s;
@@ -76,11 +89,41 @@ bool CacheHandle::TryHit(std::string_view key, size_t index,
   return store == nullptr && TryStoredHit(*ref, cache_node(), key, index, parse);
 }
 
+CacheDecision CacheHandle::Look(std::string key, WallTime now, MonoTime mono) const {
+  CacheService& service = *ref->service;
+  KeyRead read{
+      .cache = *ref->cache, .options = ref->options, .query = {std::move(key)}, .may_load = false};
+  CacheDecision found{CacheDecision::kObserveAgain};
+  while (found.kind == CacheDecision::kObserveAgain) {
+    service.WithCore([&](CacheCore& core) { core.Prepare(read); });
+    Observation seen;
+    service.backend().Observe({&read.query, 1}, /*may_block=*/true,
+                              [&](std::vector<Observation> one) { seen = std::move(one.front()); });
+    seen.confirmed_at = std::min(seen.confirmed_at, mono);
+    found = service.WithCore(
+        [&](CacheCore& core) { return core.Decide(read, std::move(seen), now, mono); });
+  }
+  return found;
+}
+
+bool CacheHandle::TryHitInCore(std::string_view key, size_t index,
+                               absl::FunctionRef<internal::UntypedCache::Parse> parse) const {
+  if (store != nullptr && data == nullptr) return false;
+  const Clock& clock = ref->service->backend().clock();
+  const std::string stored_key = std::string(ref->cache->entry_prefix).append(key);
+  const CacheDecision found = Look(stored_key, clock.Wall(), clock.Mono());
+  if (!IsFreshValue(found) || !ParseEntry(*ref, stored_key, *found.entry, parse, index))
+    return false;
+  ref->cache->answers.Add(NamedCache::kHit);
+  return true;
+}
+
 absl::StatusOr<std::shared_ptr<CacheCall>> CacheHandle::CallFor(
-    absl::Span<const std::string_view> keys, CacheCall::Request request) const {
+    absl::Span<const std::string_view> keys, CacheCall::Request request, bool at_once) const {
   std::vector<size_t> missed;
   for (size_t i = 0; i < keys.size(); ++i) {
-    if (!TryHit(keys[i], i, request.parse)) missed.push_back(i);
+    if (!TryHit(keys[i], i, request.parse) && !(at_once && TryHitInCore(keys[i], i, request.parse)))
+      missed.push_back(i);
   }
   if (missed.empty()) return nullptr;
   auto call = std::make_shared<CacheCall>(ref, std::move(request));
@@ -195,11 +238,13 @@ absl::Status CacheInTransaction::Clear() const {
 
 namespace internal {
 
-UntypedCache::UntypedCache(Store& store, std::string_view name, const CacheOptions& options)
-    : UntypedCache(&store, Hooks(store.async()).caches(), name, options) {}
+UntypedCache::UntypedCache(Store& store, std::string_view name, const CacheOptions& options,
+                           ObjectDecoder decoder)
+    : UntypedCache(&store, Hooks(store.async()).caches(), name, options, decoder) {}
 
 UntypedCache::UntypedCache(Store* store, const std::shared_ptr<CacheService>& service,
-                           std::string_view name, const CacheOptions& options) {
+                           std::string_view name, const CacheOptions& options,
+                           ObjectDecoder decoder) {
   const auto handle =
       std::make_shared<CacheHandle>(CacheHandle{store, std::string(name), service->guard()});
   handle_ = handle;
@@ -209,7 +254,7 @@ UntypedCache::UntypedCache(Store* store, const std::shared_ptr<CacheService>& se
   const absl::StatusOr<std::shared_ptr<NamedCache>> cache = service->Register(name);
   handle->valid = cache.status();
   if (!cache.ok()) return;
-  CacheRef ref{service, *cache, options};
+  CacheRef ref{service, *cache, options, decoder};
   // A CacheNode has no store, and no default_timeout of its own.
   if (store != nullptr) ref.timeout = Access::Resolve(*store, options.timeout);
   handle->ref = std::make_shared<const CacheRef>(std::move(ref));
@@ -242,12 +287,18 @@ absl::Status UntypedCache::GetMany(Items<std::string_view> keys, absl::FunctionR
   return call.ok() && *call != nullptr ? (*call)->Run() : call.status();
 }
 
-AsyncOperation UntypedCache::BeginGet(const std::vector<std::string>& keys, bool many,
+AsyncOperation UntypedCache::BeginGet(const std::vector<std::string>& keys, bool many, bool at_once,
                                       std::function<Parse> parse, CacheLoader loader,
                                       absl::AnyInvocable<void(absl::Status)> done) const {
   if (absl::Status s = handle_->Check(); !s.ok()) return OperationOf(s);
   const std::vector<std::string_view> views(keys.begin(), keys.end());
-  const auto call = handle_->CallFor(views, {std::move(parse), std::move(loader), many});
+  // A closing store must refuse the call, or a coroutine that loops over hits would never end.
+  at_once = at_once && !handle_->ref->service->stopped();
+  const auto call = handle_->CallFor(views, {std::move(parse), std::move(loader), many}, at_once);
+  if (at_once && call.ok() && *call == nullptr) {
+    done(absl::OkStatus());
+    return {};
+  }
   absl::StatusOr<HookedAsync::Answer> answer = handle_->Accept(std::move(done));
   if (!answer.ok()) return OperationOf(answer.status());
   if (!call.ok() || *call == nullptr) {
@@ -290,23 +341,10 @@ absl::StatusOr<UntypedCache::Peeked> UntypedCache::Peek(std::string_view key) co
   CacheBackend& backend = ref.service->backend();
   const WallTime now = backend.clock().Wall();
   const MonoTime mono = backend.clock().Mono();
-  KeyRead read{.cache = *ref.cache,
-               .options = ref.options,
-               .query = {std::string(ref.cache->entry_prefix).append(key)},
-               .may_load = false};
-  CacheDecision found{CacheDecision::kObserveAgain};
-  while (found.kind == CacheDecision::kObserveAgain) {
-    ref.service->WithCore([&](CacheCore& core) { core.Prepare(read); });
-    Observation seen;
-    backend.Observe({&read.query, 1}, /*may_block=*/true,
-                    [&](std::vector<Observation> one) { seen = std::move(one.front()); });
-    seen.confirmed_at = std::min(seen.confirmed_at, mono);
-    found = ref.service->WithCore(
-        [&](CacheCore& core) { return core.Decide(read, std::move(seen), now, mono); });
-  }
-  if (found.kind != CacheDecision::kFresh || found.entry->kind != engine::CacheEntry::Kind::kValue)
-    return absl::NotFoundError("");
-  backend.NoteHit(read.query.key);
+  const std::string stored_key = std::string(ref.cache->entry_prefix).append(key);
+  const CacheDecision found = handle_->Look(stored_key, now, mono);
+  if (!IsFreshValue(found)) return absl::NotFoundError("");
+  backend.NoteHit(stored_key);
   // Report a TTL of zero for a value that this process has loaded but the group has not stored yet,
   // so that the caller does not keep the value. Such a value can become invalid without any change
   // to a stored entry, which the caller would not notice.

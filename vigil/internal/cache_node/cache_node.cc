@@ -65,8 +65,8 @@ NodeStatus CacheNode::status() const {
 }
 
 internal::UntypedCache::UntypedCache(CacheNode& node, std::string_view name,
-                                     const CacheOptions& options)
-    : UntypedCache(nullptr, CachesOf(node), name, options) {}
+                                     const CacheOptions& options, ObjectDecoder decoder)
+    : UntypedCache(nullptr, CachesOf(node), name, options, decoder) {}
 
 std::shared_ptr<CacheService> CachesOf(CacheNode& node) {
   return CacheNodeParts::Of(node).backend.caches();

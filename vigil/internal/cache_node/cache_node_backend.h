@@ -23,8 +23,13 @@ namespace vigil {
 class CacheNodeBackend final : public ReplaceableBackend {
  public:
   explicit CacheNodeBackend(const CacheNodeOptions& options)
-      : max_memory_(options.max_memory), reporter_(Options{.logger = options.logger}) {}
-  ~CacheNodeBackend() override { EndCallbacks(); }
+      : max_memory_(options.max_memory),
+        max_object_memory_(options.max_object_memory),
+        reporter_(Options{.logger = options.logger}) {}
+  ~CacheNodeBackend() override {
+    EndCallbacks();
+    caches_->objects().Clear();
+  }
 
   const std::shared_ptr<CacheService>& caches() const { return caches_; }
   const Reporter& reporter() const { return reporter_; }
@@ -61,10 +66,11 @@ class CacheNodeBackend final : public ReplaceableBackend {
  private:
   bool closed() const override { return caches_->stopped(); }
   CacheLimits LocalLimits() const override {
-    return CacheLimits::OfNode({}, max_memory_, free_memory_);
+    return CacheLimits::OfNode({}, max_memory_, free_memory_, max_object_memory_);
   }
 
   const size_t max_memory_;
+  const size_t max_object_memory_;
   std::atomic<size_t> free_memory_{max_memory_};
   const SystemClock clock_{};
   const Reporter reporter_;

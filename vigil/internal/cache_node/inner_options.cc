@@ -62,6 +62,7 @@ Options InnerOptionsOf(const CacheNodeOptions& options, const MemberAddress& sel
                        const Formation::ReplaceNode& plan) {
   Options inner;
   inner.max_memory = options.max_memory;
+  inner.max_object_memory = options.max_object_memory;
   inner.close_timeout = options.close_timeout;
   inner.security = {.tls = options.tls, .protected_mode = options.protected_mode};
   if (!options.secret.empty()) inner.security.secrets.push_back(options.secret);

@@ -307,7 +307,8 @@ void Caches(const NodeStatus& s, Lines& lines) {
               ",misses_cleared=", cache.misses_cleared,
               ",misses_other_tags=", cache.misses_other_tags,
               ",misses_slow_load=", cache.misses_slow_load,
-              ",misses_no_room=", cache.misses_no_room, ",name=", Quoted(cache.name));
+              ",misses_no_room=", cache.misses_no_room, ",decodes=", cache.decodes,
+              ",object_bytes=", cache.object_bytes, ",name=", Quoted(cache.name));
   }
 }
 

@@ -198,6 +198,10 @@ void ExposeCaches(const NodeStatus& s, Exposition& out) {
           &CacheStatus::pending_fills);
   of_each(Gauge("cache_pending_bytes", "The memory of the pending fills."),
           &CacheStatus::pending_bytes);
+  of_each(Counter("cache_decodes_total", "Values that a cache of shared objects has decoded."),
+          &CacheStatus::decodes);
+  of_each(Gauge("cache_object_bytes", "The memory of the shared objects."),
+          &CacheStatus::object_bytes);
   of_each(
       Gauge("cache_undelivered_invalidations", "Invalidations that the group has not taken yet."),
       &CacheStatus::undelivered_invalidations);

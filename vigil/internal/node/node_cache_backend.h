@@ -29,13 +29,14 @@ class NodeCacheBackend final : public CacheBackend {
     // Returns the status of this node's sentinel, or an empty status in a private store.
     std::function<sentinel::Status()> sentinel_status;
     AckDelivery delivery = AckDelivery::kPosted;  // Applies to Begin().
+    size_t max_object_memory = 0;                 // See Options.
   };
   explicit NodeCacheBackend(Ports ports) : ports_(std::move(ports)) {}
 
   const Clock& clock() const override { return ports_.clock; }
   CacheLimits limits() const override {
     return CacheLimits::OfNode(ports_.engine.limits(), ports_.engine.max_memory(),
-                               ports_.engine.free_memory());
+                               ports_.engine.free_memory(), ports_.max_object_memory);
   }
   void Warn(const std::string& text) override {
     LogMessage(ports_.logger, LogSeverity::kWarning, text);

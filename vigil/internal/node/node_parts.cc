@@ -207,7 +207,8 @@ void NodeParts::EndCallbacks() {
 
 NodeParts::~NodeParts() {
   EndCallbacks();
-  Stop().IgnoreError();  // Stop() logs its error.
+  if (caches) caches->objects().Clear();  // A Cache handle may keep the service alive.
+  Stop().IgnoreError();                   // Stop() logs its error.
   // 8. Wait for the tasks that may be blocked on the disk, because they use the parts. The parts
   //    are then destroyed in reverse order. (Steps 3 to 7 are in StopOnce().)
   backups.StopAndAwait();
@@ -468,10 +469,10 @@ void NodeParts::OpenOperations() {
       command_options);
   reader = std::make_shared<FreshReader>(*engine, *replicator, executor, clock);
   transactions.emplace(Transactions::Ports{*engine, *commands, *reader, clock, *presence});
-  cache_backend.emplace(
-      NodeCacheBackend::Ports{*engine, *replicator, *commands, executor, clock, callbacks.logger,
-                              [this] { return monitor ? monitor->status() : sentinel::Status{}; },
-                              owner ? AckDelivery::kInline : AckDelivery::kPosted});
+  cache_backend.emplace(NodeCacheBackend::Ports{
+      *engine, *replicator, *commands, executor, clock, callbacks.logger,
+      [this] { return monitor ? monitor->status() : sentinel::Status{}; },
+      owner ? AckDelivery::kInline : AckDelivery::kPosted, options.max_object_memory});
   caches = std::make_shared<CacheService>(*cache_backend, RandomFromSystem());
   async.emplace(*commands, reader, *transactions, caches,
                 options.is_private() ? "" : options.node_id);
