@@ -168,6 +168,10 @@ TEST(Simulation, LoadsAndInvalidationsMayOutliveTheirEpoch) {
   EXPECT_GT(seals, 0u);
 }
 
+TEST(Simulation, ASharedObjectEndsWithItsBytesThoughTheirIndexIsReused) {
+  RunSeeds(1, {"reused_index"}, [](const Outcome& outcome) { EXPECT_GT(outcome.rewinds, 0u); });
+}
+
 TEST(Simulation, CachesWorkDuringAnUpgrade) {
   RunSeeds(2, {"rolling_upgrade", "caches"}, [](const Outcome&) {});
 }

@@ -135,6 +135,30 @@ TEST_F(EngineCacheAfterAClear, ARewindFetchesTheClear) {
   ExpectOnlyTheNewEntry();
 }
 
+TEST_F(EngineCacheAfterAClear, AnotherValueWithTheSameVersionHasAnotherId) {
+  const ValueId on_master = Find("new").value().id;
+  const auto master = Replace();
+  for (const bool rewinds : {true, false}) {
+    Replace();
+    engine_->OpenGate({});
+    Fill("old", "v");
+    Invalidate({ClearKey()});
+    Fill("new", "lost");
+    const ValueId lost = Find("new").value().id;
+    EXPECT_NE(lost, on_master);
+    if (rewinds) {
+      RewindTo(*master, /*common=*/2);
+    } else {
+      engine_->CloseGate();
+      StageSnapshotOf(*master);
+      ASSERT_TRUE(engine_->CommitStaging({}).ok());
+    }
+    EXPECT_EQ(Cached("new"), "v");
+    EXPECT_EQ(Find("new").value().id.version, lost.version);
+    EXPECT_NE(Find("new").value().id, lost);
+  }
+}
+
 // The bucket then comes with the keys of the tail, not with the log.
 TEST_F(EngineCacheAfterAClear, ARewindReplacesAnEarlierClear) {
   Invalidate({ClearKey()});

@@ -1,11 +1,16 @@
 // The script "caches_over_failovers": loads and invalidations begin in one epoch, and end in the
 // next. The script "caches_beside_a_fault": a fault of one replica makes no other node reload.
+// The script "reused_index": two masters store different values of a key at the same log index.
 #include <algorithm>
 #include <functional>
 #include <memory>
+#include <string>
 
+#include "tests/engine/cache/cache_writes.h"
+#include "tests/simulation/checks/shared_strings.h"
 #include "tests/simulation/world/scripts.h"
 #include "vigil/internal/cache/cache_call.h"
+#include "vigil/internal/cache/stored_hit.h"
 
 namespace vigil::simulation {
 namespace {
@@ -49,6 +54,32 @@ void ReadQuietCache(Process& process) {
 
 CacheStatus QuietStatusOf(Process& process) {
   return process.caches().service()->StatusOf(*QuietCacheOf(process)->cache);
+}
+
+// Returns the log index of the write.
+uint64_t SetSharedEntry(Process& master, const std::string& value) {
+  const auto set = engine::CacheWrite::Set("shared", {.fresh_until = engine::CacheEntry::kNever,
+                                                      .expires_at = engine::CacheEntry::kNever,
+                                                      .value = value});
+  Command command = set.command();
+  command.ack = Ack::kMemory;
+  master.caches().Send(command, [](const auto&) {});
+  return master.engine().last_index();
+}
+
+std::string ReadSharedEntry(Process& process) {
+  const std::shared_ptr<CacheService>& service = process.caches().service();
+  const CacheRef ref{service,
+                     *service->Register(engine::kCacheName),
+                     {.max_staleness = absl::InfiniteDuration()},
+                     kSharedStrings};
+  std::string text = "nothing";
+  TryStoredHit(ref, service->backend(), process.caches().data(), "shared", 0,
+               [&](size_t, internal::FoundValue& value) {
+                 text = TextOf(value);
+                 return true;
+               });
+  return text;
 }
 
 }  // namespace
@@ -101,6 +132,24 @@ void Scripts::BreakReplica(Process& replica, Process& master) {
       [&] { replica.FailDisk(absl::InternalError("input/output error"), /*only_syncs=*/false); },
   };
   faults[world_.random.Uniform(std::size(faults))]();
+}
+
+// A master that is cut off runs ahead, sets an entry, and remembers its object. Its successor sets
+// the key at the same index. The former master must then serve the successor's value.
+void Scripts::ReuseIndexOfEntry(Process& master) {
+  clients_.Stop();  // or their writes would take the index
+  Isolate({&master});
+  for (int i = 0; i < 200; ++i) clients_.Fill(master, 1);
+  const uint64_t index = SetSharedEntry(master, "lost");
+  const std::string lost = ReadSharedEntry(master);
+  Process* const next = AwaitWrite({&After(master, 1), &After(master, 2)});
+  if (next == nullptr) return;
+  while (next->engine().last_index() + 1 < index && clients_.Fill(*next, 1)) continue;
+  if (lost != "lost" || SetSharedEntry(*next, "kept") != index)
+    return world_.checks.Fail("script: the index is not reused");
+  if (Merge({}) == nullptr) return;
+  if (const std::string served = ReadSharedEntry(master); served != "kept")
+    world_.checks.Fail("cache: " + master.name() + " serves '" + served + "' after the failover");
 }
 
 // One master after the other is cut off, and runs ahead. So its loads have later positions than the

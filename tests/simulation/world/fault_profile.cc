@@ -164,6 +164,7 @@ std::optional<FaultProfile> Scripted(std::string_view name, const FaultProfile& 
   }
   if (name == "caches_beside_a_fault")
     return FaultProfile{.script = Script::kCachesBesideAFault, .caches = true};
+  if (name == "reused_index") return FaultProfile{.script = Script::kReusedIndex, .caches = true};
   if (name == "caches_over_failovers")
     return FaultProfile{.script = Script::kCachesOverFailovers, .caches = true};
   if (name == "cache_nodes") {

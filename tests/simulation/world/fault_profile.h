@@ -44,6 +44,7 @@ enum class Script {
   kMasterReturns,
   kCachesOverFailovers,
   kCachesBesideAFault,
+  kReusedIndex,
   kDamage,
   kCacheNodes,   // see cache_nodes/orchestrator.h
   kNarrowLinks,  // see cache_nodes/fill_load.h

@@ -69,6 +69,8 @@ void Scripts::Play() {
       return FailOverUnderCaches(*master);
     case Script::kCachesBesideAFault:
       return ReadCachesBesideAFault(*master);
+    case Script::kReusedIndex:
+      return ReuseIndexOfEntry(*master);
     case Script::kDamage:
       return Damage(*master);
   }

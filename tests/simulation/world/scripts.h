@@ -57,6 +57,7 @@ class Scripts {
   void FollowOverFailovers(Process& first);
   void FailOverUnderCaches(Process& first);
   void ReadCachesBesideAFault(Process& master);
+  void ReuseIndexOfEntry(Process& master);
   void BreakReplica(Process& replica, Process& master);
   void FailPromotion();
   void ChangeMode(Process& master);
