@@ -14,10 +14,12 @@ namespace {
 std::atomic<size_t> counted_bytes_min = SIZE_MAX;
 std::atomic<int64_t> successes_left = 0;
 std::atomic<bool> failure_persists = false;
+std::atomic<bool> spares_others = false;
 thread_local bool is_spared = false;
+thread_local bool is_owner = false;  // True in the thread that has made the FailingAllocations.
 
 bool MustFail(size_t bytes) {
-  if (bytes < counted_bytes_min || is_spared) return false;
+  if (bytes < counted_bytes_min || is_spared || (spares_others && !is_owner)) return false;
   const int64_t left = successes_left--;
   return left == 0 || (left < 0 && failure_persists);
 }
@@ -28,10 +30,15 @@ FailingAllocations::FailingAllocations(const Which& which) {
   successes_left = which.after;
   failure_persists = which.persistent;
   is_spared = which.spares_this_thread;
+  spares_others = which.spares_other_threads;
+  is_owner = true;
   counted_bytes_min = which.bytes_min;
 }
 
-FailingAllocations::~FailingAllocations() { counted_bytes_min = SIZE_MAX; }
+FailingAllocations::~FailingAllocations() {
+  counted_bytes_min = SIZE_MAX;
+  is_owner = false;
+}
 
 bool FailingAllocations::happened() { return successes_left < 0; }
 

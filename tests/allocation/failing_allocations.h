@@ -18,6 +18,7 @@ class FailingAllocations {
     bool persistent = false;  // all later ones fail, too
     size_t bytes_min = 0;     // smaller ones do not count
     bool spares_this_thread = false;
+    bool spares_other_threads = false;
   };
 
   explicit FailingAllocations(const Which& which);
