@@ -152,6 +152,49 @@ class Installed(PackageTest):
         self.expect_hello_builds_with_pkg_config(self.prefix.rename(self.directory / "moved"))
 
 
+class SanitizedTest(PackageTest):
+    """sanitized_main.cc with ThreadSanitizer, against the installed library, which is built without."""
+
+    # The sanitizer of g++ 12 fails with the address randomization of newer kernels.
+    FIXED_ADDRESSES = ["setarch", "-R"]
+
+    def setUp(self):
+        super().setUp()
+        self.program = self.directory / "sanitized"
+        build = [COMPILER, "-std=c++20", "-fsanitize=thread", "-o", self.program]
+        probe = subprocess.run([*build, "-x", "c++", "-"], input=b"int main() {}", check=False)
+        if probe.returncode or subprocess.run([*self.FIXED_ADDRESSES, self.program], check=False).returncode:
+            self.skipTest("ThreadSanitizer does not run on this machine")
+        prefix = self.directory / "prefix"
+        run(CMAKE, "--install", BUILD, "--prefix", prefix)
+        [package] = prefix.rglob("vigil.pc")
+        flags = run("pkg-config", "--cflags", "--libs", "vigil",
+                    env={**os.environ, "PKG_CONFIG_PATH": f"{package.parent}:{LIBRARIES}/lib/pkgconfig"})
+        run(*build, ROOT / "tests/install/sanitized_main.cc", *shlex.split(flags),
+            f"-Wl,-rpath,{package.parents[1]}")
+        self.suppressions = prefix / "share/vigil/tsan.supp"
+
+    def reports(self, *arguments, suppressed=True):
+        options = f"exitcode=0:suppressions={self.suppressions}" if suppressed else "exitcode=0"
+        return run(*self.FIXED_ADDRESSES, self.program, *arguments, stderr=subprocess.STDOUT,
+                   env={**os.environ, "TSAN_OPTIONS": options})
+
+
+class Suppressions(SanitizedTest):
+    def test_they_hide_the_false_races_of_the_engine_but_not_the_races_of_the_application(self):
+        in_the_engine = r"#\d+ vigil::engine::"
+        self.assertRegex(self.reports(suppressed=False), in_the_engine)
+        self.assertNotRegex(self.reports(), in_the_engine)
+        self.assertCountEqual(set(re.findall(r"Location is global '(in_\w+)'", self.reports("races"))),
+                              ["in_loader", "in_async_loader", "in_callback", "in_codec", "in_transaction"])
+
+
+class NoFalseRaces(SanitizedTest):
+    def test_a_program_without_races_gets_no_report(self):
+        self.assertEqual(self.reports(), "")
+        self.assertNotIn("ThreadSanitizer", self.reports(*programs.free_addresses(3)))
+
+
 class DebianTest(PackageTest):
     COMPRESSION = "none"  # gzip takes long
 

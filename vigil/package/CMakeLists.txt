@@ -67,6 +67,8 @@ endforeach()
 install(TARGETS vigil vigil_rdb vigil_testing EXPORT vigilTargets
   INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
 
+install(FILES tsan.supp DESTINATION ${CMAKE_INSTALL_DATADIR}/vigil)
+
 # find_package(vigil CONFIG)
 include(CMakePackageConfigHelpers)
 set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/vigil)
