@@ -32,13 +32,9 @@ class CallbackGate {
   // Calls `call` if the gate is open.
   template <typename Call>
   void Pass(Call call) {
-    if (!Enter()) return;
-    const Passage passage{this, innermost_};
-    innermost_ = &passage;
-    const absl::Cleanup leave = [&] {
-      innermost_ = passage.outer;
-      Leave();
-    };
+    Passage passage{this};
+    if (!Enter(passage)) return;
+    const absl::Cleanup leave = [&] { Leave(passage); };
     call();
   }
 
@@ -63,16 +59,21 @@ class CallbackGate {
   // enter other gates, and close an outer gate from there.
   struct Passage {
     const CallbackGate* gate;
-    const Passage* outer;
+    const Passage* outer = nullptr;
   };
   static inline constinit thread_local const Passage* innermost_ = nullptr;
 
-  bool Enter() {
+  // These two are never inlined. A compiler may compute the address of a thread_local variable once
+  // for a whole function, but a fiber may move to another thread between two passages.
+  [[gnu::noinline]] bool Enter(Passage& passage) {
     MutexLock lock(mu_);
-    if (!closed_) ++calls_;
-    return !closed_;
+    if (closed_) return false;
+    ++calls_;
+    passage.outer = std::exchange(innermost_, &passage);
+    return true;
   }
-  void Leave() {
+  [[gnu::noinline]] void Leave(const Passage& passage) {
+    innermost_ = passage.outer;
     MutexLock lock(mu_);
     if (--calls_ == 0) left_.NotifyAll();
   }
