@@ -34,6 +34,11 @@ concept ContainerOf = requires(const Container& container) {
   requires std::is_lvalue_reference_v<decltype(*std::begin(container))>;
 };
 
+// What {"41", "42"} converts to besides a std::string_view. See OneString.
+struct TwoStrings {
+  TwoStrings(const char*, const char*) {}
+};
+
 }  // namespace internal
 
 template <typename T>
@@ -42,6 +47,9 @@ class Items : public absl::Span<const T> {
   Items() = default;
   Items(const T* items, size_t count) : View(items, count) {}
   Items(std::initializer_list<T> items) : View(items.begin(), items.size()) {}
+  // Refuses {{"41", "42"}}, which would be one item. Write {"41", "42"}.
+  Items(std::initializer_list<internal::TwoStrings>) requires std::same_as<T, std::string_view>
+  = delete;
   template <internal::ContainerOf<T> Container>
   Items(const Container& items) {  // Intentionally implicit.
     if constexpr (std::is_convertible_v<const Container&, View>) {

@@ -204,6 +204,16 @@ TEST_F(Api, AWriteGetsTheDefaultTimeoutUnlessItNamesOne) {
   EXPECT_EQ(t.TimeoutOf(t.Set("k", "v", {.timeout = -absl::Seconds(1)})), -absl::Seconds(1));
 }
 
+template <typename Target>
+concept DeletesTwoKeys = requires(Target& target) {
+  target.DeleteMany({"41", "42"});
+};
+template <typename Target>
+concept DeletesTwoKeysInDoubleBraces = requires(Target& target) {
+  target.DeleteMany({{"41", "42"}});
+};
+static_assert(DeletesTwoKeys<Node> && !DeletesTwoKeysInDoubleBraces<Node>);
+
 TEST_F(Api, AQueueWorksInATransactionThatDoesNotWait) {
   const Queue queue(*node_, "q", {.timeout = absl::Minutes(1)});
   const auto push = [&](Transaction& t) { return queue.In(t).Push("job").status(); };
