@@ -29,7 +29,7 @@
 //
 // A node then remembers decoded objects, within Options::max_object_memory, and a repeated hit
 // costs the same for any value. The codec is that of Product, and the stored bytes and the promise
-// are the same. Loaders and Set may pass a Product or a pointer to one; a null pointer is
+// are the same. Loaders and Set may pass a Product or a smart pointer to one; a null pointer is
 // kInvalidArgument. An object that a caller holds stays valid, even after the store is destroyed.
 // An object's destructor runs under no lock, in a read of any such cache or with that of the store.
 //
@@ -125,11 +125,11 @@ class Cache {
   // returns a T or an absl::StatusOr<T>. The loader runs on this thread, under no lock, and may
   // call the store and the cache. Callers of this process that miss the key meanwhile wait for that
   // load, and share its value or its error. If that error is kCancelled or kDeadlineExceeded, they
-  // share a new load instead, within their own time-outs. An error is not cached, except for
-  // kNotFound with CacheOptions::not_found_ttl. A value above Options::max_value_bytes is returned,
-  // but it is not cached. An exception from the loader propagates to this caller, unless a stale
-  // value covers the failure. This call waits for its own loader even within
-  // stale_while_revalidate.
+  // share a new load instead: one runs its loader, and the others wait within their time-outs. An
+  // error is not cached, except for kNotFound with CacheOptions::not_found_ttl. A value above
+  // Options::max_value_bytes is returned, but it is not cached. An exception from the loader
+  // propagates to this caller, unless a stale value covers the failure. This call waits for its own
+  // loader even within stale_while_revalidate.
   //   kDeadlineExceeded    the load of another caller did not end within CacheOptions::timeout
   //   kUnknown             the loader of another caller threw an exception
   //   kFailedPrecondition  this thread is in the loader of this key, even in another fiber; or in

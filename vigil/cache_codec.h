@@ -32,6 +32,18 @@ concept DecodesTo = requires(std::string& bytes) {
   { Codec::Decode(bytes) } -> std::convertible_to<std::optional<T>>;
 };
 
+// A callback that converts to a Done of objects as well as to a Done of pointers. An argument in
+// braces is a Result.
+template <typename Result, typename Generic>
+struct GenericDone {
+  template <typename Argument = Result>
+  void operator()(Argument result) {
+    callback(std::move(result));
+  }
+
+  Generic callback;
+};
+
 template <typename T, typename Codec>
 struct CacheCodec {
   // True if the callers share decoded objects. A codec of the pointer type itself treats the
@@ -101,11 +113,14 @@ struct CacheCodec {
     }
   }
 
-  // Returns the callback for an asynchronous loader. Where objects are shared, the callback stays
-  // generic, so that it converts to a Done of objects as well as to a Done of pointers.
+  // Returns the callback for an asynchronous loader.
   template <typename Result, typename Generic>
-  static std::conditional_t<kShares, Generic, Done<Result>> Callback(Generic callback) {
-    return callback;
+  static auto Callback(Generic callback) {
+    if constexpr (kShares) {
+      return GenericDone<Result, Generic>{std::move(callback)};
+    } else {
+      return Done<Result>(std::move(callback));
+    }
   }
 
  private:

@@ -156,6 +156,8 @@ TEST_F(SharedObjects, AnAsynchronousLoaderPassesAnObjectOrAPointer) {
   using Objects = std::map<std::string, std::string>;
   const auto many = [](const Keys&, Done<Objects> loaded) { loaded(Objects{{"a", "v"}}); };
   EXPECT_EQ(*ResultOf(texts_.async().GetMany({"a"}, many)).value()[0].value(), "v");
+  const auto in_braces = [](const Keys&, auto loaded) { loaded({}); };
+  EXPECT_FALSE(ResultOf(texts_.async().GetMany({"b"}, in_braces)).value()[0].has_value());
 }
 
 TEST_F(SharedObjects, ACodecOfThePointerTypeStillWorks) {

@@ -317,7 +317,7 @@ void CacheCall::LoadAll() {
   for (Key& key : keys_) {
     if (key.state == State::kToLoad) key.state = State::kWaiting;
   }
-  if (!time_.is_final) time_.deadline.reset();
+  if (!time_.keeps_deadline) time_.deadline.reset();
 }
 
 void CacheCall::TakeResult(Key& key) {
@@ -339,7 +339,7 @@ void CacheCall::TakeResult(Key& key) {
     if (load->owner == number_ || !HasGivenUp(load->result->status()))
       return Fail(key, load->result->status());
     key.state = State::kToObserve;
-    time_.is_final = true;
+    time_.keeps_deadline = true;
   } else if (!Serve(key, ***load->result, NamedCache::kMiss)) {
     Fail(key, absl::DataLossError("the codec cannot parse the value that was loaded"));
   }

@@ -138,7 +138,7 @@ class CacheCall final : public Cancellable, public std::enable_shared_from_this<
     std::optional<MonoTime> deadline;
     // True once another caller has given up a load that this call has waited for. Running its own
     // loader then no longer restarts the call's deadline.
-    bool is_final = false;
+    bool keeps_deadline = false;
     MonoTime wake_at;
     MonoTime observe_until;  // The call continues without the lookup's answer at this time.
   } time_;

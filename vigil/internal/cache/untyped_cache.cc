@@ -22,7 +22,7 @@ struct CacheHandle {
                     absl::FunctionRef<internal::UntypedCache::Parse> parse) const;
   // Returns what a read that may not load would serve. `key` is a full key in kCacheDatabase. On a
   // client this waits for the master.
-  CacheDecision Look(std::string key, WallTime now, MonoTime mono) const;
+  CacheDecision LookUp(std::string key, WallTime now, MonoTime mono) const;
   // Tries TryHit() on each key, and then TryHitInCore() if `at_once` is true. Returns a call for the
   // keys that missed, or null if every key was a hit.
   absl::StatusOr<std::shared_ptr<CacheCall>> CallFor(absl::Span<const std::string_view> keys,
@@ -89,7 +89,7 @@ bool CacheHandle::TryHit(std::string_view key, size_t index,
   return store == nullptr && TryStoredHit(*ref, cache_node(), key, index, parse);
 }
 
-CacheDecision CacheHandle::Look(std::string key, WallTime now, MonoTime mono) const {
+CacheDecision CacheHandle::LookUp(std::string key, WallTime now, MonoTime mono) const {
   CacheService& service = *ref->service;
   KeyRead read{
       .cache = *ref->cache, .options = ref->options, .query = {std::move(key)}, .may_load = false};
@@ -111,7 +111,7 @@ bool CacheHandle::TryHitInCore(std::string_view key, size_t index,
   if (store != nullptr && data == nullptr) return false;
   const Clock& clock = ref->service->backend().clock();
   const std::string stored_key = std::string(ref->cache->entry_prefix).append(key);
-  const CacheDecision found = Look(stored_key, clock.Wall(), clock.Mono());
+  const CacheDecision found = LookUp(stored_key, clock.Wall(), clock.Mono());
   if (!IsFreshValue(found) || !ParseEntry(*ref, stored_key, *found.entry, parse, index))
     return false;
   ref->cache->answers.Add(NamedCache::kHit);
@@ -342,7 +342,7 @@ absl::StatusOr<UntypedCache::Peeked> UntypedCache::Peek(std::string_view key) co
   const WallTime now = backend.clock().Wall();
   const MonoTime mono = backend.clock().Mono();
   const std::string stored_key = std::string(ref.cache->entry_prefix).append(key);
-  const CacheDecision found = handle_->Look(stored_key, now, mono);
+  const CacheDecision found = handle_->LookUp(stored_key, now, mono);
   if (!IsFreshValue(found)) return absl::NotFoundError("");
   backend.NoteHit(stored_key);
   // Report a TTL of zero for a value that this process has loaded but the group has not stored yet,

@@ -165,6 +165,7 @@ NodeImpl::~NodeImpl() {
   const auto gate = parts_->callbacks.gate;
   const Logger logger = parts_->callbacks.logger;
   const Reporter reporter = parts_->callbacks.reporter;
+  const std::shared_ptr<CacheService> caches = parts_->caches;
   const absl::Duration timeout = close_timeout() - parts_->DrainWrites();
   parts_->EndCallbacks();
   const MonoTime deadline = SystemClock().Mono() + timeout;
@@ -174,6 +175,9 @@ NodeImpl::~NodeImpl() {
   });
   gate->Close();
   reporter.Close(std::max(deadline - SystemClock().Mono(), kReportGrace));
+  // A Cache handle may keep the service alive. The objects' destructors run last and on this thread,
+  // so that they neither delay the final sync nor outlast this call.
+  if (caches) caches->objects().Clear();  // `caches` is null if Open() has failed.
 }
 
 absl::Status Node::Close() { return NodeImpl::Of(*this).Stop(); }

@@ -207,8 +207,7 @@ void NodeParts::EndCallbacks() {
 
 NodeParts::~NodeParts() {
   EndCallbacks();
-  if (caches) caches->objects().Clear();  // A Cache handle may keep the service alive.
-  Stop().IgnoreError();                   // Stop() logs its error.
+  Stop().IgnoreError();  // Stop() logs its error.
   // 8. Wait for the tasks that may be blocked on the disk, because they use the parts. The parts
   //    are then destroyed in reverse order. (Steps 3 to 7 are in StopOnce().)
   backups.StopAndAwait();
