@@ -385,6 +385,21 @@ TEST(Formation, InAFleetOfAHundredANodeJoinsAfterTwoProbes) {
   EXPECT_EQ(replica.probes, 2);
 }
 
+TEST(Formation, InAFleetOfAHundredANodeThatHasAwaitedTheNameServerJoinsAfterTwoProbes) {
+  Replica replica{{}, {.failures = {"no answer yet"}, .is_resolving = true}};
+  replica.Pass(1);
+  replica.peers = NinetyNine(InLineage(7));
+  replica.listing = {.own = 1};
+  EXPECT_THAT(replica.Pass(0.4), HasSubstr("join"));
+  EXPECT_EQ(replica.probes, 2);
+}
+
+TEST(Formation, InAFleetOfAHundredAddressesThatKeepRefusingBecomeVacant) {
+  Replica replica{NinetyNine(Refuses())};
+  EXPECT_EQ(replica.Pass(30), "");
+  EXPECT_EQ(replica.Pass(12), "found");
+}
+
 TEST(Formation, InAFleetOfAHundredANodeVotesOnlyAfterItHasAskedAll) {
   for (int member = 0; member < 99; ++member) {
     Replica replica{NinetyNine(Says({49}))};

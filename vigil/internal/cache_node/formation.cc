@@ -17,7 +17,6 @@ constexpr absl::Duration kSearchTimePerAddress = absl::Milliseconds(30);
 // A probe of a new address costs a connection and a login. So a large fleet takes samples, which
 // add up to this many probes. Up to 17 nodes always ask each other.
 constexpr size_t kFleetProbesMax = 256;
-constexpr size_t kSampleMax = 1 << 16;  // Ends the doubling, far beyond any list.
 // A quorum confirms each node once a second.
 constexpr absl::Duration kQuorumValidity = absl::Seconds(2);
 // A node that joins a group without a quorum loses kOutageMax, so an invitation expires sooner.
@@ -189,18 +188,18 @@ void Formation::BeginSurvey(const InnerNodeFacts& node, PeerListing listing, Mon
 bool Formation::KeepSample(std::set<std::string>& addresses) {
   const size_t least = std::max<size_t>(1, kFleetProbesMax / std::max<size_t>(1, inner_.listed));
   const bool is_local = state_ == State::kLocal;
-  const size_t size = is_local ? std::max(least, std::min(2 * inner_.sample, kSampleMax)) : least;
+  const size_t size = is_local ? std::max(least, 2 * inner_.sample) : least;
   const std::vector<std::string> all(addresses.begin(), addresses.end());
   const uint64_t first = id_ + (is_local ? 0 : inner_.survey_request * size);
   for (size_t i = size; i < all.size(); ++i) addresses.erase(all[(first + i) % all.size()]);
-  inner_.sample = size;
+  // A survey that had few addresses, as before the name server's first answer, doubles only these.
+  inner_.sample = std::min(size, all.size());
   return size >= all.size();
 }
 
 absl::Duration Formation::SurveyPeriod() const {
   if (HasQuorum()) return kSettledSurveyPeriod;
-  const size_t count =
-      state_ == State::kLocal ? std::min(inner_.sample, inner_.listed) : inner_.listed;
+  const size_t count = state_ == State::kLocal ? inner_.sample : inner_.listed;
   return std::clamp(kSearchTimePerAddress * count, kSearchPeriod, kSettledSurveyPeriod);
 }
 

@@ -160,7 +160,7 @@ class Formation {
     uint64_t survey_request = 0;
     bool is_resolving = false;  // PeerListing::is_resolving of the last survey.
     size_t listed = 0;          // How many other addresses were listed for the last survey.
-    size_t sample = 0;          // How many addresses that survey was allowed to ask.
+    size_t sample = 0;          // How many addresses that survey has asked.
     bool is_complete = false;   // False if that survey has left out an address.
     std::optional<MonoTime> surveyed_at;  // The beginning of the last survey.
     bool is_founder = false;
