@@ -62,6 +62,7 @@ struct ChangeKinds {
   constexpr ChangeKinds(ChangeKind kind) : bits(static_cast<uint32_t>(kind)) {}
   constexpr ChangeKinds(uint32_t joined) : bits(joined) {}
   constexpr operator uint32_t() const { return bits; }
+  constexpr ChangeKinds& operator|=(ChangeKinds more) { return *this = bits | more.bits; }
 
   uint32_t bits;
 };

@@ -104,7 +104,7 @@ struct Options {
 
   // The address to listen on: "host:port", for example "127.0.0.1:7001", or "unix:/path". If empty,
   // the node listens on its address in `members`. A socket file left behind by a killed process is
-  // replaced. Port 0 picks a free port, which ServerStatus::port reports.
+  // replaced. Port 0 picks a free port, which the diagnostic ServerStatus::port reports.
   std::string listen = {};
 
   // The 1 to 7 voting members of the group, including this node. Use the same list on all nodes.

@@ -51,6 +51,6 @@ vigil::LogPosition LoadPosition();
 void SavePosition(const vigil::LogPosition& position);
 void ReloadWithScan();
 void Apply(const vigil::Change& change);
-std::string& CopyOf(const std::string& key);
+std::string* FindCopy(const std::string& key);
 
 #endif  // VIGIL_TESTS_INSTALL_CONSUMER_APPLICATION_H_

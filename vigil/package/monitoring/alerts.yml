@@ -1,6 +1,7 @@
 # Prometheus' alert rules for Vigil. Add a rule on `up` for your scrape job, because a dead
 # process reports nothing. The label group_id tells apart groups of the same name. But give the groups
 # of one job and namespace different names (group-name in vigil-server), or VigilTwoMasters fires.
+# Some rules use metrics that a minor version may change, so take this file anew when you upgrade.
 groups:
   - name: vigil
     rules:
