@@ -398,6 +398,70 @@ TEST_F(CacheInVirtualTime, RefusedFillsAreServedAndBackOffInSmallBatches) {
   EXPECT_EQ(status().pending_fills, 17u);
 }
 
+class BackedOffFills : public CacheInVirtualTime {
+ protected:
+  // Ends 100 ms into a pause of 1,280 ms, with three large fills that are unsent.
+  void SetUp() override {
+    node_.is_connected = false;
+    for (; load_ < 3; ++load_) {
+      BeginGet(absl::StrCat(load_));
+      EndLoad(load_, std::string(40'000, 'v'));
+    }
+    node_.is_connected = true;
+    service_->FlushFills();
+    for (const int pause_ms : {20, 40, 80, 160, 320, 640}) {
+      Refuse();
+      node_.Pass(absl::Milliseconds(pause_ms));
+    }
+    Refuse();
+    node_.Pass(absl::Milliseconds(100));
+  }
+  void Refuse() {
+    ASSERT_EQ(node_.messages.size(), 1u);
+    auto batch = std::move(node_.messages.front());
+    node_.messages.pop_front();
+    batch.done(absl::UnavailableError("the group is behind"));
+  }
+  void LoadWithClaim(const std::string& value) {
+    options_.once_per_group = true;
+    BeginGet(absl::StrCat(load_));
+    node_.AnswerAll();
+    EndLoad(load_++, value);
+  }
+
+  size_t load_ = 0;
+};
+
+TEST_F(BackedOffFills, AFillThatEndsAClaimLeavesAtOnceAndDoesNotEndThePause) {
+  LoadWithClaim("claimed");
+  Refuse();
+  node_.Pass(absl::Milliseconds(99));
+  EXPECT_TRUE(node_.messages.empty());
+  node_.Pass(absl::Milliseconds(1));
+  node_.AnswerAll();
+  EXPECT_EQ(status().pending_fills, 3u);
+  node_.Pass(absl::Milliseconds(1079));
+  EXPECT_TRUE(node_.messages.empty());
+  node_.Pass(absl::Milliseconds(1));
+  EXPECT_EQ(node_.messages.size(), 1u);
+}
+
+TEST_F(BackedOffFills, FillsThatEndClaimsCannotFloodTheLink) {
+  for (int i = 0; i < 5; ++i) LoadWithClaim(std::string(40'000, 'v'));
+  node_.Pass(absl::Seconds(1));
+  node_.AnswerAll();
+  EXPECT_EQ(status().pending_fills, 6u);
+}
+
+TEST_F(BackedOffFills, AnUpdateSendsOnlyTheFillOfItsKeyAndCloseSendsABatch) {
+  service_->FlushFill(cache_->entry_prefix + "2");
+  node_.AnswerAll();
+  EXPECT_EQ(status().pending_fills, 2u);
+  service_->FlushFills();
+  node_.AnswerAll();
+  EXPECT_EQ(status().pending_fills, 1u);
+}
+
 TEST_F(CacheInVirtualTime, AValueThatIsTooLargeCountsAsDroppedOnce) {
   options_.once_per_group = true;
   node_.allowed.max_value_bytes = 100;

@@ -28,6 +28,8 @@ constexpr absl::Duration kFillPauseMin = absl::Milliseconds(20);
 constexpr absl::Duration kFillPauseMax = absl::Seconds(2);
 // The size of a batch meanwhile. Even a batch that the master refuses takes bandwidth.
 constexpr size_t kBackedOffBatchBytesMax = 64 << 10;
+// The pause before a fill that somebody waits for is sent again.
+constexpr absl::Duration kUrgentFillPause = absl::Milliseconds(100);
 
 uint64_t HashOfCacheKey(std::string_view key) { return engine::MarkId::Of(key).hash; }
 
@@ -251,7 +253,7 @@ void CacheCore::AddFill(const Load& load, SharedEntry entry, const CacheLimits& 
                    .expires_at = std::max(load.stale_until, After(now, absl::Seconds(1)))});
   }
   next_batch_.bytes += kEncodedFillOverheadBytes + load.key.size() + entry->encoded_bytes();
-  if (load.claim != 0 || next_batch_.bytes >= limits.batch_bytes_max) ExpediteFills();
+  if (next_batch_.bytes >= limits.batch_bytes_max) next_batch_.due_at = {};
   pending_.Add(
       {&load.cache, load.key, load.stamp, std::move(entry), load.claim != 0, mono, load.is_stopgap},
       /*is_local=*/load.is_stopgap || !load.stamp.end.epoch, limits.pending_bytes_max);
@@ -294,7 +296,11 @@ std::vector<std::shared_ptr<Load>> CacheCore::ClaimedLoads(MonoTime mono) const 
 
 MonoTime CacheCore::FillsDueAt() const {
   if (!pending_.has_unsent() || pending_.in_flight() > 0) return MonoTime::InfiniteFuture();
-  return std::max(fills_paused_until_, next_batch_.due_at);
+  if (!pending_.has_urgent()) return std::max(pause_.until, next_batch_.due_at);
+  // Urgent fills may at most add a batch to each pause. All fills of a cache may end claims, and
+  // would otherwise flood the link.
+  if (pause_.urgent_bytes >= kBackedOffBatchBytesMax) return pause_.until;
+  return std::min(pause_.until, pause_.urgent_at);
 }
 
 std::vector<Fill> CacheCore::TakeFills(size_t bytes_max, absl::Duration period,
@@ -302,10 +308,12 @@ std::vector<Fill> CacheCore::TakeFills(size_t bytes_max, absl::Duration period,
   using Visit = PendingFills::Visit;
   std::vector<Fill> batch;
   if (mono < FillsDueAt()) return batch;
-  if (fill_pause_ > absl::ZeroDuration()) bytes_max = std::min(bytes_max, kBackedOffBatchBytesMax);
+  const bool backs_off = pause_.length > absl::ZeroDuration();
+  if (backs_off) bytes_max = std::min(bytes_max, kBackedOffBatchBytesMax);
+  const bool only_urgent = backs_off && pending_.has_urgent();
   size_t bytes = 0;
   bool has_more = false;
-  pending_.VisitUnsent([&](const Fill& fill) {
+  pending_.VisitUnsent(only_urgent, [&](const Fill& fill) {
     // Do not send a fill that an outstanding invalidation covers. The invalidation would remove the
     // stored entry again, and would hide the entry from this node in the meantime.
     const auto is_invalidated = [&](uint64_t hash) {
@@ -314,16 +322,20 @@ std::vector<Fill> CacheCore::TakeFills(size_t bytes_max, absl::Duration period,
     if (!invalidations_.empty() &&
         Marks{HashOfCacheKey(fill.key), fill.cache->hash, fill.entry->tags}.AnyOf(is_invalidated))
       return Visit::kKeepLocal;
-    bytes += kEncodedFillOverheadBytes + fill.key.size() + fill.entry->encoded_bytes();
-    has_more =
-        !batch.empty() && (bytes > bytes_max || !fill.stamp.end.SameEpochAs(batch[0].stamp.end));
+    const size_t size = kEncodedFillOverheadBytes + fill.key.size() + fill.entry->encoded_bytes();
+    has_more = !batch.empty() &&
+               (bytes + size > bytes_max || !fill.stamp.end.SameEpochAs(batch[0].stamp.end));
     if (has_more) return Visit::kStop;
     assert(fill.stamp.end.epoch && fill.entry->load_index == fill.stamp.end.index);
     batch.push_back(fill);
+    bytes += size;
     return Visit::kNext;
   });
   pending_.BeginBatch(batch);
-  next_batch_ = {.due_at = batch.empty() || has_more ? MonoTime{} : mono + period};
+  pause_.is_bypassed = mono < pause_.until;
+  if (pause_.is_bypassed) pause_.urgent_bytes += bytes;
+  if (!only_urgent)
+    next_batch_ = {.due_at = batch.empty() || has_more ? MonoTime{} : mono + period};
   return batch;
 }
 
@@ -335,10 +347,14 @@ void CacheCore::OnFillsAnswered(absl::Span<const FillResult> results, uint64_t r
 
 // The pause also follows a success, so that the senders together stay below the group's capacity.
 void CacheCore::PauseFills(bool has_failed, MonoTime mono) {
-  fill_pause_ =
-      has_failed ? std::clamp(2 * fill_pause_, kFillPauseMin, kFillPauseMax) : fill_pause_ / 2;
-  if (fill_pause_ < kFillPauseMin) fill_pause_ = absl::ZeroDuration();
-  fills_paused_until_ = mono + fill_pause_;
+  pause_.urgent_at = has_failed ? mono + kUrgentFillPause : mono;
+  // The success of a few urgent fills does not show that there is room for the others.
+  if (pause_.is_bypassed) return;
+  absl::Duration& length = pause_.length;
+  length = has_failed ? std::clamp(2 * length, kFillPauseMin, kFillPauseMax) : length / 2;
+  if (length < kFillPauseMin) length = absl::ZeroDuration();
+  pause_.until = mono + length;
+  pause_.urgent_bytes = 0;
 }
 
 // Drops the in-memory fills that the master has answered, once this node's log has reached the

@@ -127,7 +127,7 @@ class CacheCore {
   std::vector<std::shared_ptr<Load>> ClaimedLoads(MonoTime mono) const;
 
   // --- Fills. One batch is in flight at a time. The next batch is due `period` after this one, or as
-  // soon as it is full or another process waits for one of its fills.
+  // soon as it is full or somebody waits for one of its fills. README.md describes the back-off.
   // Returns the next batch. All its loads began in the same epoch. If the batch is not empty, the
   // caller must later call OnFillsAnswered().
   std::vector<Fill> TakeFills(size_t bytes_max, absl::Duration period,
@@ -135,8 +135,10 @@ class CacheCore {
   // Returns when the next batch is due. Returns the infinite future if there is nothing to send, or
   // while a batch is in flight.
   MonoTime FillsDueAt() const;
-  // Makes the next batch due without waiting for the end of the period.
-  void ExpediteFills() { next_batch_.due_at = {}; }
+  // Notes that a caller waits until the master has the fill of `key`, if there is one.
+  void ExpediteFill(std::string_view key) { pending_.MakeUrgent(key); }
+  // Makes the next batch due at once, even during a back-off.
+  void ExpediteFills() { next_batch_.due_at = pause_.until = pause_.urgent_at = {}; }
   // Records the master's answer to the batch in flight. `record` is the log index in that answer.
   // `results` may be shorter than the batch. Fills without a result are resent after a pause.
   // `is_in_doubt` is true if the master may have stored those fills nevertheless.
@@ -225,8 +227,13 @@ class CacheCore {
   // Each element holds the sequence number of the latest such change in its hash bucket. Decide()
   // makes the read start again if that change came after Prepare().
   std::array<uint64_t, 1024> changed_at_ = {};
-  MonoTime fills_paused_until_;
-  absl::Duration fill_pause_;  // Doubles after each failed batch, and halves after each other.
+  struct {
+    absl::Duration length;  // Doubles after each failed batch, and halves after each other.
+    MonoTime until;
+    MonoTime urgent_at;        // When the next urgent fills may leave.
+    size_t urgent_bytes = 0;   // The size of the urgent fills that have left during this pause.
+    bool is_bypassed = false;  // True if the last batch has left during this pause.
+  } pause_;
   struct {
     MonoTime due_at;
     size_t bytes = 0;  // The size of the fills that were added since the last batch.

@@ -370,6 +370,11 @@ void CacheService::FlushFills() {
   WithBackend([&](CacheBackend&) { SendFills(); });
 }
 
+void CacheService::FlushFill(std::string_view key) {
+  WithCore([&](CacheCore& core) { core.ExpediteFill(key); });
+  WithBackend([&](CacheBackend&) { SendFills(); });
+}
+
 void CacheService::OnFillsAnswered(size_t count, const absl::StatusOr<Outcome>& outcome) {
   std::vector<FillResult> results;
   bool is_in_doubt = true;

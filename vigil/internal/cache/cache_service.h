@@ -103,8 +103,10 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
   void Finish(absl::Span<const std::shared_ptr<Load>> loads, const CacheOptions& options,
               absl::StatusOr<internal::LoadedEntries> loaded);
   void Abandon(Load& load);
-  // Sends the pending fills without waiting for more fills to join their batch.
+  // Sends a batch of pending fills, without waiting for more fills or for the end of a back-off.
   void FlushFills();
+  // Sends the pending fill of `key`, if there is one, as soon as a fill that ends a claim.
+  void FlushFill(std::string_view key);
 
   // --- Invalidations. The caller sends the write between BeginInvalidation() and
   // EndInvalidation().

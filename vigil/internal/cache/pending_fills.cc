@@ -39,15 +39,26 @@ void PendingFills::Add(Fill fill, bool is_local, size_t bytes_max) {
   ++status.pending_fills;
   status.pending_bytes += bytes;
   if (!is_local) unsent_.emplace(sequence, slot);
+  if (!is_local && slot->fill.ends_claim) urgent_.emplace(sequence, slot);
   EvictDownTo(bytes_max);
   AssertInvariants(*slot);
 }
 
-void PendingFills::VisitUnsent(absl::FunctionRef<Visit(const Fill&)> visit) {
-  for (auto it = unsent_.begin(); it != unsent_.end();) {
-    const Visit next = visit(it->second->fill);
+void PendingFills::MakeUrgent(std::string_view key) {
+  const Fill* const fill = Find(key);
+  const auto found = fill ? unsent_.find(fill->stamp.sequence) : unsent_.end();
+  if (found != unsent_.end()) urgent_.insert(*found);
+}
+
+void PendingFills::VisitUnsent(bool only_urgent, absl::FunctionRef<Visit(const Fill&)> visit) {
+  const auto& fills = only_urgent ? urgent_ : unsent_;
+  for (auto it = fills.begin(); it != fills.end();) {
+    const auto [sequence, slot] = *it++;
+    const Visit next = visit(slot->fill);
     if (next == Visit::kStop) return;
-    it = next == Visit::kKeepLocal ? unsent_.erase(it) : std::next(it);
+    if (next != Visit::kKeepLocal) continue;
+    unsent_.erase(sequence);
+    urgent_.erase(sequence);
   }
 }
 
@@ -73,6 +84,7 @@ void PendingFills::EndBatch(absl::Span<const FillResult> results, uint64_t recor
     }
   }
   for (size_t i = 0; i < std::min(batch.size(), results.size()); ++i) {
+    urgent_.erase(batch[i].sequence);
     const auto found = unsent_.extract(batch[i].sequence);
     if (found.empty() || (results[i] != FillResult::kStored && results[i] != FillResult::kOutdated))
       continue;
@@ -120,6 +132,7 @@ void PendingFills::Remove(Slots::iterator slot, bool counts_as_dropped) {
   }
   bytes_ -= slot->bytes;
   unsent_.erase(sequence);
+  urgent_.erase(sequence);
   awaiting_.erase({slot->record, sequence});
   by_key_.erase(slot->fill.key);
   slots_.erase(slot);
@@ -128,7 +141,7 @@ void PendingFills::Remove(Slots::iterator slot, bool counts_as_dropped) {
 void PendingFills::AssertInvariants([[maybe_unused]] const Slot& slot) const {
   assert(by_key_.size() == slots_.size() && Find(slot.fill.key) == &slot.fill);
   // A fill is unsent, awaits its record, or is local.
-  assert(unsent_.size() + awaiting_.size() <= slots_.size());
+  assert(unsent_.size() + awaiting_.size() <= slots_.size() && urgent_.size() <= unsent_.size());
   assert(slot.record == 0 || (awaiting_.contains({slot.record, slot.fill.stamp.sequence}) &&
                               !unsent_.contains(slot.fill.stamp.sequence)));
   assert(slot.bytes <= slot.fill.cache->status.pending_bytes);

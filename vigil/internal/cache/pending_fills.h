@@ -53,10 +53,15 @@ class PendingFills {
   // Does nothing if the key has a fill of a later load.
   void Add(Fill fill, bool is_local, size_t bytes_max);
 
+  // An unsent fill is urgent if somebody waits for it. That includes each fill that ends a claim.
+  // MakeUrgent() does nothing if `key` has no unsent fill.
+  void MakeUrgent(std::string_view key);
+  bool has_urgent() const { return !urgent_.empty(); }
+
   // VisitUnsent() calls `visit` for each unsent fill, oldest load first. A fill stays unsent until
   // `visit` returns kKeepLocal, or EndBatch() has a result for the fill.
   enum class Visit { kNext, kKeepLocal, kStop };
-  void VisitUnsent(absl::FunctionRef<Visit(const Fill&)> visit);
+  void VisitUnsent(bool only_urgent, absl::FunctionRef<Visit(const Fill&)> visit);
   // Notes that `fills` are in flight. REQUIRES: they are in the order of VisitUnsent(), and no other
   // batch is in flight.
   void BeginBatch(absl::Span<const Fill> fills);
@@ -101,6 +106,7 @@ class PendingFills {
   Slots slots_;  // Ordered from least to most recently used.
   std::unordered_map<std::string_view, Slots::iterator, SeededHash> by_key_;
   std::map<uint64_t, Slots::iterator> unsent_;  // Indexed by sequence number.
+  std::map<uint64_t, Slots::iterator> urgent_;  // A part of unsent_.
   // The fills that the master has answered, ordered by log index and sequence number.
   std::map<std::pair<uint64_t, uint64_t>, Slots::iterator> awaiting_;
   std::vector<Sent> batch_;  // The fills in flight, ordered by sequence number.

@@ -391,7 +391,7 @@ Deferred<UntypedCache::Updated> UntypedCache::DeferUpdate(std::string_view key, 
       return OperationOf(
           absl::UnavailableError("this node has yet to deliver an invalidation of the entry"));
     // The update may concern a value that this process has just loaded.
-    handle.ref->service->FlushFills();
+    handle.ref->service->FlushFill(name.name);
     Request request({.rule = "cache.update",
                      .key = entry,
                      .value = bytes,
