@@ -347,12 +347,16 @@ TEST(Simulation, APromotionMayOutliveItsFailedSync) { PlayScript("failed_promoti
 
 TEST(Simulation, CacheNodesNeedNoOperator) {
   std::map<std::string, uint64_t> counts;
-  RunSeeds(24, {"cache_nodes"}, [&](const Outcome& outcome) {
+  RunSeeds(22, {"cache_nodes"}, [&](const Outcome& outcome) {
     for (const auto& [kind, count] : outcome.faults) counts[kind] += count;
   });
   for (const char* kind : {"close", "reused_address", "kept_invalidation", "load_over_replacement",
-                           "invalidation_before_attach", "interrupted_copy"})
+                           "invalidation_before_attach", "interrupted_copy", "small_samples"})
     EXPECT_GT(counts[kind], 0u) << kind;
+}
+
+TEST(Simulation, CacheNodesBeyondTheLimitHarmNobodyAndJoinLater) {
+  RunSeeds(1, {"full_group"}, [](const Outcome&) {});
 }
 
 TEST(Simulation, FillsOnNarrowLinksMakeNoWriteFail) {

@@ -50,6 +50,11 @@ enum class Orchestrator::Sickness {
 };
 
 std::string Orchestrator::Run() {
+  world_.faults["small_samples"] += world_.profile.small_samples;
+  if (world_.profile.nodes_max > 0) {
+    OverfillGroup();
+    return fleet_.violation();
+  }
   if (OneIn(2)) fleet_.names.lag = world_.random.Between({}, absl::Seconds(3));
   if (OneIn(6)) world_.streams.SetSyncGap(world_.random.Between({}, absl::Milliseconds(500)));
   if (OneIn(12)) {
@@ -77,6 +82,37 @@ std::string Orchestrator::Run() {
 }
 
 // --- Difficult starts
+
+// The replicas beyond the limit found no group, displace nobody, and join when there is room.
+void Orchestrator::OverfillGroup() {
+  const size_t limit = world_.profile.nodes_max;
+  for (size_t n = limit + 3; n > 0; --n) fleet_.Start();
+  std::vector<Pod*> admitted;
+  Await(kOneGroupWithin, "the group does not fill up", [&] {
+    admitted = fleet_.living();
+    std::erase_if(admitted, [](const Pod* pod) { return !pod->ready(); });
+    return admitted.size() >= limit;
+  });
+  RunFor(Formation::kOutageMax + world_.random.Between({}, absl::Seconds(2)));
+  if (std::ranges::count_if(fleet_.living(), &Pod::ready) > std::ssize(admitted) ||
+      admitted.size() > limit)
+    fleet_.Fail("the group exceeds its limit");
+  if (!ok()) return;
+
+  const auto master = std::ranges::find_if(
+      admitted, [](const Pod* pod) { return pod->node().member().core().is_master(); });
+  if (master == admitted.end()) return fleet_.Fail("a full group has lost its master");
+  world_.Fault("kill", (*master)->node().name());
+  (*master)->Kill();
+  admitted.erase(master);
+  RunFor(Formation::kOutageMax);
+  if (!std::ranges::all_of(admitted, &Pod::ready))
+    fleet_.Fail("a replica has lost its place in a full group");
+
+  admitted.resize(fleet_.living().size() - limit);
+  for (Pod* pod : admitted) Close(*pod);
+  AwaitOneGroup();
+}
 
 // At least half of the listed addresses have no pod, and refuse connections.
 void Orchestrator::StartBesideVacantAddresses() {

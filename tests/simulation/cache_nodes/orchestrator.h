@@ -7,6 +7,8 @@
 // whose invalidations must succeed while it copies. One sick replica must not keep the others from
 // founding a group. Fleet and PodClients have the other checks.
 //
+// `--faults full_group` instead starts more replicas than a group has room for.
+//
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_CACHE_NODES_ORCHESTRATOR_H_
 #define VIGIL_TESTS_SIMULATION_CACHE_NODES_ORCHESTRATOR_H_
@@ -32,6 +34,7 @@ class Orchestrator {
   enum class Fault;
   enum class Sickness;
 
+  void OverfillGroup();
   void StartBesideVacantAddresses();
   void StartBesideASickReplica();
   void Sicken(Pod& pod, Sickness sickness);

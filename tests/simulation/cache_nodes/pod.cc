@@ -23,7 +23,8 @@ Pod::Pod(World& world, Calls& calls, Process& node, Observer& observer)
       calls_(calls),
       node_(node),
       observer_(observer),
-      formation_(world.random.Next(), node.clock().Mono()),
+      formation_(world.random.Next(), node.clock().Mono(),
+                 world.profile.small_samples ? 4 : Formation::kFleetProbesMax),
       service_(std::make_shared<CacheService>(*this, world.random.Next())) {
   OpenNode({});
   HoldWrites(true);

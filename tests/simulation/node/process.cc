@@ -275,6 +275,7 @@ replication::Options Process::MemberOptions() const {
   to.policy.founded_ms = static_cast<uint64_t>(clock_.Wall().ms);
   to.policy.limits = limits_;
   to.message_bytes = profile.message_bytes;
+  if (profile.nodes_max > 0) to.nodes_max = profile.nodes_max;
   if (inner_) return to;
   to.address = world_.network.AddressOf(machine_);
   if (reader()) to.replicate_from = std::string(1, static_cast<char>(name_[0] - 1));

@@ -168,15 +168,22 @@ std::optional<FaultProfile> Scripted(std::string_view name, const FaultProfile& 
   if (name == "caches_over_failovers")
     return FaultProfile{.script = Script::kCachesOverFailovers, .caches = true};
   if (name == "cache_nodes") {
-    return FaultProfile{.script = Script::kCacheNodes,
-                        .members = 0,
-                        .fsync = Fsync::kNever,
-                        .log_memory_bytes = 4 * kSmallLogMemory,
-                        .memory_only = true,
-                        .autopilot = true,
-                        .checkpoint_period = absl::Hours(1),
-                        .delay_max = drawn.delay_max,
-                        .caches = true};
+    FaultProfile profile{.script = Script::kCacheNodes,
+                         .members = 0,
+                         .fsync = Fsync::kNever,
+                         .log_memory_bytes = 4 * kSmallLogMemory,
+                         .memory_only = true,
+                         .autopilot = true,
+                         .checkpoint_period = absl::Hours(1),
+                         .delay_max = drawn.delay_max,
+                         .caches = true};
+    profile.small_samples = drawn.storms;  // This script has no other use for that draw.
+    return profile;
+  }
+  if (name == "full_group") {
+    FaultProfile profile = *Scripted("cache_nodes", drawn);
+    profile.nodes_max = 8;  // The smallest group that keeps room for a node that returns.
+    return profile;
   }
   if (name == "narrow_links" || name == "slow_replica") {
     const bool is_narrow = name == "narrow_links";

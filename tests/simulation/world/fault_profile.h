@@ -148,6 +148,10 @@ struct FaultProfile {
   // hits that node or the master. The script `damage` does the same to repairs.
   bool aims = false;
 
+  // --- CacheNodes. These let a dozen replicas behave like a large fleet.
+  bool small_samples = false;  // Surveys take samples from four replicas on.
+  size_t nodes_max = 0;        // The size of a full group, or 0 for the product's limit.
+
   // --- The healing phase (healing.h).
   bool minority_stays_down = false;
   bool majority_is_lost = false;
@@ -167,7 +171,8 @@ struct FaultProfile {
   //   steps of them, and broken streams)
   // or a script, which ends all other faults:
   //   missed_changes, missed_epochs, lonely_change, long_copy, master_lost_in_syncs,
-  //   last_replica, gray_master, failed_promotion, cache_nodes, narrow_links, slow_replica
+  //   last_replica, gray_master, failed_promotion, cache_nodes, narrow_links, slow_replica,
+  //   full_group
   // False: there is no such kind.
   bool Force(std::string_view kind);
   // Draws, and forces each of `kinds`. REQUIRES: all kinds exist.

@@ -14,9 +14,6 @@ constexpr absl::Duration kSettledSurveyPeriod = absl::Seconds(2);
 // Each node asks all others, so the probes of a fleet grow with the square of its size. A node
 // therefore takes this much time for each listed address, within the two periods above.
 constexpr absl::Duration kSearchTimePerAddress = absl::Milliseconds(30);
-// A probe of a new address costs a connection and a login. So a large fleet takes samples, which
-// add up to this many probes. Up to 17 nodes always ask each other.
-constexpr size_t kFleetProbesMax = 256;
 // A quorum confirms each node once a second.
 constexpr absl::Duration kQuorumValidity = absl::Seconds(2);
 // A node that joins a group without a quorum loses kOutageMax, so an invitation expires sooner.
@@ -50,8 +47,9 @@ InnerNodeFacts InnerNodeFacts::Of(const replication::ReplicatorStatus& status,
   return facts;
 }
 
-Formation::Formation(uint64_t id, MonoTime now)
+Formation::Formation(uint64_t id, MonoTime now, size_t fleet_probes_max)
     : id_(id % PeerNote::kNoCandidate),
+      fleet_probes_max_(fleet_probes_max),
       ticked_at_(now),
       votes_from_(now + kVoteValidity),
       warn_at_(now + kFirstWarningAfter) {}
@@ -186,7 +184,7 @@ void Formation::BeginSurvey(const InnerNodeFacts& node, PeerListing listing, Mon
 // A node without a group most likely finds one at its first addresses, and otherwise asks twice as
 // many each time. Returns false if an address was left out.
 bool Formation::KeepSample(std::set<std::string>& addresses) {
-  const size_t least = std::max<size_t>(1, kFleetProbesMax / std::max<size_t>(1, inner_.listed));
+  const size_t least = std::max<size_t>(1, fleet_probes_max_ / std::max<size_t>(1, inner_.listed));
   const bool is_local = state_ == State::kLocal;
   const size_t size = is_local ? std::max(least, 2 * inner_.sample) : least;
   const std::vector<std::string> all(addresses.begin(), addresses.end());

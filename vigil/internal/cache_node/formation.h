@@ -64,6 +64,9 @@ class Formation {
   // waits this long, and would then see a group that was founded with that vote. A node that starts
   // waits, too, because a candidate may have counted the votes without it.
   static constexpr absl::Duration kVoteValidity = absl::Milliseconds(1500);
+  // A probe of a new address costs a connection and a login. So a large fleet takes samples, which
+  // add up to this many probes. Up to 17 nodes always ask each other.
+  static constexpr size_t kFleetProbesMax = 256;
 
   // Pings `address`, and calls OnProbed().
   struct SendProbe {
@@ -92,7 +95,7 @@ class Formation {
   using Action = std::variant<SendProbe, ReplaceNode, ClearCaches, AttachCaches, Log>;
 
   // Begins in kLocal. `id` must be random.
-  Formation(uint64_t id, MonoTime now);
+  Formation(uint64_t id, MonoTime now, size_t fleet_probes_max = kFleetProbesMax);
 
   // Call this every kTick, and execute the actions in order. `list` is called when a survey begins.
   std::vector<Action> Tick(const InnerNodeFacts& node, absl::FunctionRef<PeerListing()> list,
@@ -139,6 +142,7 @@ class Formation {
   bool IsCandidate() const;
 
   const uint64_t id_;
+  const size_t fleet_probes_max_;
   State state_ = State::kLocal;
   bool is_closing_ = false;
   bool has_surveyed_ = false;  // True once a survey has asked all that `peers` stands for.
