@@ -88,6 +88,17 @@ void Caches(const char* row, auto& node) {
   Use(row, [&](size_t i) { return cache.Get(kNames[i], miss).ok(); });
 }
 
+// A repeated hit on a shared object. Few keys are read, so that large values fit, too.
+void SharedObjects(const char* row, CacheNode& node, size_t bytes) {
+  constexpr size_t kKeys = 64;
+  const Cache<std::shared_ptr<const std::string>> cache(node, "cache", {.ttl = absl::Hours(1)});
+  const auto miss = [] { return absl::InternalError("a miss"); };
+  const auto get = [&](size_t i) { return cache.Get(kNames[i % kKeys], miss).ok(); };
+  Repeat(0, kKeys, [&](size_t i) { return cache.Set(kNames[i], std::string(bytes, 'x')).ok(); });
+  Repeat(0, kKeys, get);
+  Use(row, get);
+}
+
 void Hashes(Node& node) {
   const auto hash = node.Hash("hash"), small = node.Hash("small");
   Grow("hash_set", [&](size_t i) { return hash.Set(kNames[i], kNames[i]).ok(); });
@@ -211,5 +222,7 @@ int main(int argc, char** argv) {
   vigil::Port(*node, dir);
   vigil::Caches("cache_get", *node);
   vigil::Caches("cache_node_get", *vigil::CacheNode::Open().value());
+  vigil::SharedObjects("shared_get", *vigil::CacheNode::Open().value(), 100);
+  vigil::SharedObjects("shared_get_100kb", *vigil::CacheNode::Open().value(), 100'000);
   vigil::Replica();
 }
