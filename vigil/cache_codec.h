@@ -3,6 +3,7 @@
 #ifndef VIGIL_CACHE_CODEC_H_
 #define VIGIL_CACHE_CODEC_H_
 
+#include <algorithm>
 #include <concepts>
 #include <cstddef>
 #include <map>
@@ -133,17 +134,25 @@ struct CacheCodec {
   }
 
   static DecodedObject DecodeObject(std::string& bytes) {
-    size_t size = sizeof(Object) + bytes.size();
+    const size_t encoded = bytes.size();
     std::optional<Object> decoded;
     Decode(bytes, decoded);
     if (!decoded) return {};
-    auto object = std::make_shared<const Object>(*std::move(decoded));
-    if constexpr (requires { Codec::SpaceUsed(*object); }) {
-      size = Codec::SpaceUsed(*object);
-    } else if constexpr (requires { object->SpaceUsedLong(); }) {
-      size = object->SpaceUsedLong();
+    const auto object = std::make_shared<const Object>(*std::move(decoded));
+    return {object, [raw = object.get(), encoded] { return SpaceUsed(*raw, encoded); }};
+  }
+
+  static size_t SpaceUsed(const Object& object, size_t encoded) {
+    if constexpr (requires { Codec::SpaceUsed(object); }) {
+      return Codec::SpaceUsed(object);
+    } else if constexpr (requires { object.SpaceUsedLong(); }) {
+      // What a message needs beyond its encoded size is mostly small blocks. SpaceUsedLong omits the
+      // allocator's overhead, which adds up to half to such a block.
+      const size_t used = object.SpaceUsedLong();
+      return used + (used - std::min(used, encoded)) / 2;
+    } else {
+      return sizeof(Object) + encoded;
     }
-    return {std::move(object), size};
   }
 };
 

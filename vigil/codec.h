@@ -4,8 +4,8 @@
 // with the two functions of MessageCodec. Decode must depend only on its bytes.
 //
 // For a cache of shared objects (cache.h), a codec may also report the memory of an object, as
-// `static size_t SpaceUsed(const T&)`. Otherwise the object counts with its SpaceUsedLong() if it is
-// a message, and else with its encoded size.
+// `static size_t SpaceUsed(const T&)`. Otherwise a message counts with its SpaceUsedLong() and an
+// allowance for the allocator, and any other object with its encoded size.
 #ifndef VIGIL_CODEC_H_
 #define VIGIL_CODEC_H_
 

@@ -48,7 +48,8 @@ void FinishLoad(Done<LoadedEntries>& loaded,
 // The result of an ObjectDecoder. `object` is null if the bytes do not parse.
 struct DecodedObject {
   std::shared_ptr<const void> object = nullptr;
-  size_t bytes = 0;  // The memory of the object.
+  // Returns the memory of the object. For a message that takes almost as long as decoding it.
+  std::function<size_t()> space_used = nullptr;
 };
 // Decodes `bytes`, which it may consume, for a cache of shared objects. Each type and codec has its
 // own function, whose address tells its objects from other objects of the same key.

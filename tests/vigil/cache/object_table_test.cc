@@ -4,27 +4,37 @@
 
 #include <functional>
 #include <memory>
+#include <stdexcept>
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 
 namespace vigil::object_table {
 namespace {
 
-internal::DecodedObject OneDecoder(std::string&) { return {.bytes = 1}; }
-internal::DecodedObject OtherDecoder(std::string&) { return {.bytes = 2}; }
+internal::DecodedObject OneDecoder(std::string&) { return {}; }
+internal::DecodedObject OtherDecoder(std::string&) { return {std::make_shared<int>()}; }
 
 constexpr size_t kObjectBytes = 10'000;
 constexpr int kFitting = 1000;
 
 class ObjectTableTest : public ::testing::Test {
  protected:
+  internal::DecodedObject ObjectOf(size_t bytes,
+                                   std::shared_ptr<const void> object = std::make_shared<int>()) {
+    const auto measure = [this, bytes] {
+      ++measured_;
+      return bytes;
+    };
+    return {std::move(object), measure};
+  }
   // Acts as a hit does. Returns true if the object was remembered.
   bool Read(const std::string& key, size_t bytes = kObjectBytes, uint64_t version = 1) {
     const engine::ValueId id{1, version};
-    if (table_.Find(key, OneDecoder).id == id) return true;
-    table_.Remember(key, OneDecoder, id, {std::make_shared<int>(), bytes}, gauge_, bytes_max_);
-    EXPECT_LE(*gauge_, bytes_max_);
+    if (table_.Find(cache_, key, OneDecoder).id == id) return true;
+    table_.Remember(cache_, key, OneDecoder, id, ObjectOf(bytes), bytes_max_);
+    EXPECT_LE(*cache_.object_bytes, bytes_max_);
     return false;
   }
   // Reads `count` keys once each, and returns how many were remembered.
@@ -34,28 +44,30 @@ class ObjectTableTest : public ::testing::Test {
     return remembered;
   }
 
+  int measured_ = 0;
   ObjectTable table_{1};
-  const ObjectTable::Gauge gauge_ = std::make_shared<std::atomic<size_t>>();
+  const NamedCache cache_{"c"};
   size_t bytes_max_ = kFitting * (kObjectBytes + ObjectTable::kOverheadBytes + 16);
 };
 
 TEST_F(ObjectTableTest, AKeyHasOneObjectForEachDecoder) {
   Read("k");
-  const size_t one = *gauge_;
+  const size_t one = *cache_.object_bytes;
   EXPECT_EQ(one, kObjectBytes + 1 + ObjectTable::kOverheadBytes);
   EXPECT_FALSE(Read("k", kObjectBytes, /*version=*/2));
-  EXPECT_EQ(*gauge_, one);
-  EXPECT_EQ(table_.Find("k", OtherDecoder).object, nullptr);
-  table_.Remember("k", OtherDecoder, {1, 3}, {std::make_shared<int>(), 1}, gauge_, bytes_max_);
-  EXPECT_EQ(table_.Find("k", OneDecoder).id.version, 2u);
-  EXPECT_EQ(table_.Find("k", OtherDecoder).id.version, 3u);
+  EXPECT_EQ(*cache_.object_bytes, one);
+  EXPECT_EQ(table_.Find(cache_, "k", OtherDecoder).object, nullptr);
+  EXPECT_EQ(table_.Find(NamedCache("c"), "k", OneDecoder).object, nullptr);
+  table_.Remember(cache_, "k", OtherDecoder, {1, 3}, ObjectOf(1), bytes_max_);
+  EXPECT_EQ(table_.Find(cache_, "k", OneDecoder).id.version, 2u);
+  EXPECT_EQ(table_.Find(cache_, "k", OtherDecoder).id.version, 3u);
   table_.Clear();
-  EXPECT_EQ(*gauge_, 0u);
+  EXPECT_EQ(*cache_.object_bytes, 0u);
 }
 
 TEST_F(ObjectTableTest, AnObjectOfUnknownBytesIsNotRemembered) {
-  table_.Remember("k", OneDecoder, {}, {std::make_shared<int>(), 1}, gauge_, bytes_max_);
-  EXPECT_EQ(*gauge_, 0u);
+  table_.Remember(cache_, "k", OneDecoder, {}, ObjectOf(1), bytes_max_);
+  EXPECT_EQ(*cache_.object_bytes, 0u);
 }
 
 TEST_F(ObjectTableTest, AllObjectsThatFitStay) {
@@ -72,10 +84,29 @@ TEST_F(ObjectTableTest, PopularObjectsOutlastAScan) {
   EXPECT_EQ(ReadAll("popular", kPopular), kPopular);
 }
 
-// The loop is longer than the small queue, so only the ghosts can tell that its keys recur.
+TEST_F(ObjectTableTest, AFullTableMeasuresFewObjectsOfAScanButTakesAKeyThatRecurs) {
+  ReadAll("first", 2 * kFitting);
+  measured_ = 0;
+  for (int round = 0; round < 2; ++round) ReadAll("scanned", 10 * kFitting);
+  EXPECT_LT(measured_, 20 * kFitting / 6);
+  for (int i = 0; i < 20; ++i) {
+    const std::string key = absl::StrCat("recurs", i);
+    for (int round = 0; round < 2; ++round) Read(key);
+    EXPECT_TRUE(Read(key));
+  }
+}
+
+TEST_F(ObjectTableTest, AnObjectThatCannotBeMeasuredIsNotRemembered) {
+  const auto fail = []() -> size_t { throw std::runtime_error("no size"); };
+  table_.Remember(cache_, "k", OneDecoder, {1, 1}, {std::make_shared<int>(), fail}, bytes_max_);
+  EXPECT_EQ(table_.Find(cache_, "k", OneDecoder).object, nullptr);
+}
+
 TEST_F(ObjectTableTest, NewPopularObjectsDisplaceFormerOnes) {
   for (int round = 0; round < 2; ++round) ReadAll("former", kFitting);
-  for (int round = 0; round < 6; ++round) ReadAll("new", kFitting / 2);
+  for (int round = 0; round < 2; ++round) ReadAll("new", kFitting / 2);
+  EXPECT_GT(ReadAll("new", kFitting / 2), kFitting / 4);
+  for (int round = 0; round < 50; ++round) ReadAll("new", kFitting / 2);
   EXPECT_EQ(ReadAll("new", kFitting / 2), kFitting / 2);
 }
 
@@ -95,18 +126,19 @@ TEST_F(ObjectTableTest, ALowerBoundAppliesAtTheNextDecode) {
   for (int round = 0; round < 2; ++round) ReadAll("k", kFitting);
   bytes_max_ = kObjectBytes / 2;
   Read("next");
-  EXPECT_EQ(*gauge_, 0u);
+  EXPECT_EQ(*cache_.object_bytes, 0u);
 }
 
 TEST_F(ObjectTableTest, ADestructorMayUseTheTable) {
   int destroyed = 0;
   const auto remember = [&](uint64_t version) {
     const auto destroy = [&](const void*) {
-      table_.Find("k", OneDecoder);
+      table_.Find(cache_, "k", OneDecoder);
       Read("other", 1, ++destroyed);
       EXPECT_TRUE(Read("other", 1, destroyed));
     };
-    table_.Remember("k", OneDecoder, {1, version}, {{&destroyed, destroy}, 1}, gauge_, bytes_max_);
+    table_.Remember(cache_, "k", OneDecoder, {1, version}, ObjectOf(1, {&destroyed, destroy}),
+                    bytes_max_);
   };
   remember(1);
   remember(2);

@@ -33,7 +33,8 @@ absl::StatusOr<T> ResultOf(const Deferred<T>& call) {
 
 // Imitates a message, and counts its instances.
 struct Counted {
-  static constexpr size_t kBytes = 10'000;
+  // The memory that an instance counts with: its SpaceUsedLong(), and half as much for the allocator.
+  static constexpr size_t kBytes = 12'000;
   static inline std::atomic<int> alive{0};
 
   explicit Counted(std::string its_text = "") : text(std::move(its_text)) { ++alive; }
@@ -52,7 +53,7 @@ struct Counted {
     if (text == "throws") throw std::runtime_error("cannot parse");
     return text != "unparsable";
   }
-  size_t SpaceUsedLong() const { return kBytes; }
+  size_t SpaceUsedLong() const { return kBytes * 2 / 3; }
 
   std::string text;
 };

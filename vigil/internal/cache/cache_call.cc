@@ -51,7 +51,7 @@ bool ParsesAsValue(absl::FunctionRef<internal::UntypedCache::Parse> parse, size_
 
 [[gnu::noinline]] void RememberObject(const CacheRef& ref, std::string_view key, engine::ValueId id,
                                       const internal::DecodedObject& decoded) {
-  ref.service->objects().Remember(key, ref.decoder, id, decoded, ref.cache->object_bytes,
+  ref.service->objects().Remember(*ref.cache, key, ref.decoder, id, decoded,
                                   ref.service->backend().limits().object_bytes_max);
 }
 
@@ -60,7 +60,7 @@ bool ParseEntry(const CacheRef& ref, std::string_view key, const engine::CacheEn
   internal::FoundValue value;
   if (ref.decoder == nullptr) {
     value.bytes = entry.value;
-  } else if (ObjectTable::Found known = ref.service->objects().Find(key, ref.decoder);
+  } else if (ObjectTable::Found known = ref.service->objects().Find(*ref.cache, key, ref.decoder);
              entry.id && entry.id == known.id) {
     value.object = std::move(known.object);
   } else {
@@ -359,7 +359,8 @@ bool CacheCall::Serve(Key& key, const engine::CacheEntry& entry, NamedCache::Ans
     Conclude(key, absl::NotFoundError(entry.value), counted_as);
     return true;
   }
-  if (!ParseEntry(*ref_, key.read.query.key, entry, request_.parse, key.index)) return false;
+  const auto name = std::string_view(key.read.query.key).substr(ref_->cache->entry_prefix.size());
+  if (!ParseEntry(*ref_, name, entry, request_.parse, key.index)) return false;
   Conclude(key, absl::OkStatus(), counted_as);
   return true;
 }

@@ -150,11 +150,11 @@ bool ParsesAsValue(absl::FunctionRef<internal::UntypedCache::Parse> parse, size_
 // Decodes `bytes` for a cache of shared objects. The result has no object where ParsesAsValue()
 // would return false.
 internal::DecodedObject DecodeObject(const CacheRef& ref, std::string bytes);
-// Remembers the object of the bytes that `id` identifies. `key` is a full key in kCacheDatabase.
+// Remembers the object of the bytes that `id` identifies. `key` is the application's key.
 // REQUIRES: the store is still alive.
 void RememberObject(const CacheRef& ref, std::string_view key, engine::ValueId id,
                     const internal::DecodedObject& decoded);
-// Returns ParsesAsValue() for the value of `entry`, which is the entry of `key`.
+// Returns ParsesAsValue() for the value of `entry`, which the application's `key` names.
 bool ParseEntry(const CacheRef& ref, std::string_view key, const engine::CacheEntry& entry,
                 absl::FunctionRef<internal::UntypedCache::Parse> parse, size_t index);
 

@@ -8,7 +8,9 @@
 //   new object ─▶ small queue ── was read ──▶ main queue ── was read ──▶ stays for another round
 //                      └─▶ ghost: only the hash ── is decoded again ──▲
 //
-// A scan reads each object once, so it displaces only the small queue, a tenth of the bound.
+// A scan reads each object once, so it displaces only the small queue, a tenth of the bound. To
+// measure, keep and evict an object costs about twice as much as to decode it. So a full table turns
+// most new objects into ghosts at once, which keeps a scan cheap.
 //
 // Thread-safety: thread-safe. No call but Clear() waits for a lock that all keys share. An object is
 // released under no lock, by the thread that calls Remember() or Clear().
@@ -23,11 +25,12 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
+#include "engine/concurrency/fair_mutex.h"
 #include "engine/concurrency/mutex.h"
 #include "engine/record/cache_entry.h"
+#include "vigil/internal/cache/named_cache.h"
 #include "vigil/untyped_cache.h"
 
 namespace vigil {
@@ -36,74 +39,86 @@ class ObjectTable {
  public:
   // What the table's own structures and the object's reference count take for each object, with
   // the allocator's overhead. These bytes and the key count towards the bound.
-  static constexpr size_t kOverheadBytes = 320;
+  static constexpr size_t kOverheadBytes = 256;
 
   struct Found {
     engine::ValueId id;  // Identifies the bytes from which `object` was decoded.
     std::shared_ptr<const void> object = nullptr;
   };
-  // The sum of the sizes of some objects, such as those of one cache.
-  using Gauge = std::shared_ptr<std::atomic<size_t>>;
 
   // `seed` must be secret, because it seeds the hash of keys that an attacker may choose.
   explicit ObjectTable(uint64_t seed) : seed_(seed) {}
 
-  // Returns the last remembered result of `decoder` for `key`, or an empty result.
-  Found Find(std::string_view key, internal::ObjectDecoder decoder);
+  // Returns the last remembered result of `decoder` for the application's key, or an empty result.
+  Found Find(const NamedCache& cache, std::string_view key, internal::ObjectDecoder decoder);
   // Replaces the result of `decoder` for `key`, and evicts objects until all fit into `bytes_max`.
-  // The object counts in `gauge` while it is in the table. Does nothing if `id` is unknown, or if
-  // another thread is changing the table: a later read then decodes again.
-  void Remember(std::string_view key, internal::ObjectDecoder decoder, engine::ValueId id,
-                const internal::DecodedObject& decoded, const Gauge& gauge, size_t bytes_max);
+  // The table may decline the object, as it does if `id` is unknown, or if another thread is
+  // changing the table. A later read then decodes again.
+  void Remember(const NamedCache& cache, std::string_view key, internal::ObjectDecoder decoder,
+                engine::ValueId id, const internal::DecodedObject& decoded, size_t bytes_max);
   void Clear();
 
  private:
   static constexpr size_t kStripes = 64;
 
   struct Name {
-    friend bool operator==(const Name&, const Name&) = default;
-
-    uint64_t hash;  // The hash of `key` alone.
-    internal::ObjectDecoder decoder;
+    uint64_t hash;  // Of the cache's name and the key.
+    const NamedCache& cache;
     std::string_view key;
+    internal::ObjectDecoder decoder;
   };
-  struct HashOfName {
-    size_t operator()(const Name& name) const noexcept { return name.hash; }
-  };
-  struct Slot {
-    std::string key;
-    Name name = {};  // Points into `key`.
-    Found found;
-    size_t bytes = 0;
-    Gauge gauge;
-    bool is_in_main = false;
-    std::atomic<bool> was_read{false};
-  };
+  struct Slot;
   using Slots = std::list<Slot>;
+  struct Slot {
+    Slot* next = nullptr;  // In the same bucket.
+    uint64_t hash = 0;
+    // NamedCache::object_bytes. It also identifies the cache, whose NamedCache may be freed first.
+    std::shared_ptr<std::atomic<size_t>> cache_bytes;
+    internal::ObjectDecoder decoder = nullptr;
+    std::string key;
+    Found found;
+    std::atomic<bool> was_read{false};
+    bool is_in_main = false;
+    size_t bytes = 0;
+    Slots::iterator self;
+  };
   struct Queue {
     Slots slots;  // Oldest first.
     size_t bytes = 0;
   };
+  // A hash table with chaining. The time of a hit is mostly that of its dependent loads, and a
+  // std::unordered_map would add a division and three of those.
   struct alignas(128) Stripe {
-    Mutex mu;
-    std::unordered_map<Name, Slots::iterator, HashOfName> slots ABSL_GUARDED_BY(mu);
+    Slot* Find(const Name& name) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu);
+    void Insert(Slot& slot) ABSL_LOCKS_EXCLUDED(mu);
+    void Erase(const Slot& slot) ABSL_LOCKS_EXCLUDED(mu);
+    Slot*& BucketOf(uint64_t hash) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu) {
+      return buckets[hash / kStripes & (buckets.size() - 1)];
+    }
+
+    FairMutex mu;
+    std::vector<Slot*> buckets ABSL_GUARDED_BY(mu);  // Their number is 0 or a power of two.
+    size_t slots ABSL_GUARDED_BY(mu) = 0;
   };
 
-  Name NameOf(std::string_view key, internal::ObjectDecoder decoder) const;
-  Stripe& StripeOf(const Name& name) { return stripes_[name.hash % kStripes]; }
+  Name NameOf(const NamedCache& cache, std::string_view key, internal::ObjectDecoder decoder) const;
+  Stripe& StripeOf(uint64_t hash) { return stripes_[hash % kStripes]; }
   Queue& QueueOf(const Slot& slot) ABSL_EXCLUSIVE_LOCKS_REQUIRED(queues_mu_) {
     return slot.is_in_main ? main_ : small_;
   }
+  Slot* SlotOf(const Name& name) ABSL_EXCLUSIVE_LOCKS_REQUIRED(queues_mu_);
+  // Returns false if a new object of this name is not worth measuring.
+  bool IsCandidate(const Name& name, size_t bytes_max);
   // The next four methods move slots out of the table into `removed`, which the caller destroys
   // after it has released the lock. Admit() takes the only slot of `fresh` if there is room for it.
-  void Admit(Slots& fresh, size_t bytes_max, Slots& removed)
+  void Admit(const Name& name, Slots& fresh, size_t bytes_max, Slots& removed)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(queues_mu_);
   bool MakeRoom(const Slot& fresh, size_t bytes_max, Slots& removed)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(queues_mu_);
   void EvictOrPromote(Queue& queue, Slots& removed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(queues_mu_);
-  void Remove(Slots::iterator slot, Slots& removed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(queues_mu_);
-  uint64_t& GhostOf(const Name& name) ABSL_EXCLUSIVE_LOCKS_REQUIRED(queues_mu_) {
-    return ghosts_[name.hash % ghosts_.size()];
+  void Remove(Slot& slot, Slots& removed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(queues_mu_);
+  uint64_t& GhostOf(uint64_t hash) ABSL_EXCLUSIVE_LOCKS_REQUIRED(queues_mu_) {
+    return ghosts_[hash % ghosts_.size()];
   }
 
   const uint64_t seed_;
@@ -111,8 +126,10 @@ class ObjectTable {
   Mutex queues_mu_;  // Acquired before the lock of a stripe.
   Queue small_ ABSL_GUARDED_BY(queues_mu_);
   Queue main_ ABSL_GUARDED_BY(queues_mu_);
-  // The hashes of objects that have left the small queue unread. A new hash overwrites an old one,
-  // and there are about as many places as objects.
+  size_t newest_bytes_ ABSL_GUARDED_BY(queues_mu_) = 0;  // The size of the last measured object.
+  uint64_t newcomers_ ABSL_GUARDED_BY(queues_mu_) = 0;   // New objects that found the table full.
+  // The hashes of objects that were declined, or have left the small queue unread. A new hash
+  // overwrites an old one, and there are about as many places as objects.
   std::vector<uint64_t> ghosts_ ABSL_GUARDED_BY(queues_mu_);
 };
 

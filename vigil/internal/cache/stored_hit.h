@@ -47,7 +47,7 @@ namespace vigil {
     if (!find(stored_key.view(), engine::ValueId{}, value.bytes)) return false;
   } else {
     // The object is looked up first, so that the bytes are copied only if they are other ones.
-    ObjectTable::Found known = ref.service->objects().Find(stored_key.view(), ref.decoder);
+    ObjectTable::Found known = ref.service->objects().Find(*ref.cache, key, ref.decoder);
     const engine::ValueId id = find(stored_key.view(), known.id, value.bytes);
     if (!id) return false;
     if (id == known.id) {
@@ -55,7 +55,7 @@ namespace vigil {
     } else {
       internal::DecodedObject decoded = DecodeObject(ref, std::move(value.bytes));
       if (decoded.object == nullptr) return false;
-      RememberObject(ref, stored_key.view(), id, decoded);
+      RememberObject(ref, key, id, decoded);
       value.object = std::move(decoded.object);
     }
   }

@@ -110,10 +110,9 @@ bool CacheHandle::TryHitInCore(std::string_view key, size_t index,
                                absl::FunctionRef<internal::UntypedCache::Parse> parse) const {
   if (store != nullptr && data == nullptr) return false;
   const Clock& clock = ref->service->backend().clock();
-  const std::string stored_key = std::string(ref->cache->entry_prefix).append(key);
-  const CacheDecision found = LookUp(stored_key, clock.Wall(), clock.Mono());
-  if (!IsFreshValue(found) || !ParseEntry(*ref, stored_key, *found.entry, parse, index))
-    return false;
+  const CacheDecision found =
+      LookUp(std::string(ref->cache->entry_prefix).append(key), clock.Wall(), clock.Mono());
+  if (!IsFreshValue(found) || !ParseEntry(*ref, key, *found.entry, parse, index)) return false;
   ref->cache->answers.Add(NamedCache::kHit);
   return true;
 }
