@@ -85,7 +85,9 @@ std::vector<ConfigurationChange> Autopilot::Propose(const Configuration& members
   const bool is_last = members.size() == options_.autopilot->min_members + 1;
   for (const auto& [link, node] : links_) {
     if (!node.leaving || members.Find(node.id) == nullptr) continue;
-    const bool is_new_link = now - master_.replicas().at(node.id).linked_at < options_.link_timeout;
+    // A spare pings the members in turn, so it can need more than link_timeout to find a new master.
+    const bool is_new_link =
+        now - master_.replicas().at(node.id).linked_at < 2 * options_.link_timeout;
     if (is_last && (is_new_link || (has_spare && members.size() < kMembersMax))) continue;
     propose({.kind = ChangeRequest::Kind::kRemove, .name = node.name}, node);
   }

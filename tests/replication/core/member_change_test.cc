@@ -353,6 +353,14 @@ TEST_F(OnAutopilot, TheLastRemovalOfALeavingMemberWaitsForTheSpares) {
   EXPECT_EQ(RunUntil(5'000, {"b", "c", "d", "e", "f"}), "aef");
 }
 
+TEST_F(OnAutopilot, TheLastRemovalWaitsForASpareThatIsSlowToFindTheMaster) {
+  Follow("d");
+  ASSERT_EQ(RunUntil(1'500, {"b", "c", "d"}), "abcd");
+  leaving_ = "bcd";
+  EXPECT_EQ(RunUntil(1'900, {"b", "c", "d"}), "abcd");
+  EXPECT_EQ(RunUntil(2'500, {"b", "c", "d"}).size(), 3u);
+}
+
 TEST_F(OnAutopilot, ALeavingMemberDoesNotWaitForTheFullSyncOfASpare) {
   Follow("d");
   ASSERT_EQ(RunUntil(2'000, {"b", "c", "d"}), "abcd");
