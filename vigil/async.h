@@ -149,7 +149,7 @@ class Async : public Collections<Async> {
   Async(const Async&) = delete;
   Async& operator=(const Async&) = delete;
 
-  Deferred<Value> Get(std::string_view key, const ReadOptions& options = {});
+  Deferred<Value> Get(OneString key, const ReadOptions& options = {});
   Deferred<SetResult> Set(OneString key, std::string_view value, const SetOptions& options = {});
   Deferred<Receipt> SetMany(Items<std::pair<std::string_view, std::string_view>> entries,
                             const SetManyOptions& options = {});

@@ -139,7 +139,7 @@ class Cache {
   //   kCancelled           the store is closing
   //   others               those of the loader and of the codec
   template <typename Loader>
-  absl::StatusOr<T> Get(std::string_view key, Loader&& loader) const {
+  absl::StatusOr<T> Get(OneString key, Loader&& loader) const {
     std::optional<T> value;
     absl::Status status = cache_.Get(
         key, [&](size_t, auto& found) { return Convert::Parse(found, value); },
@@ -156,7 +156,7 @@ class Cache {
 
   // Returns the value of `key` if the cache has one that is not stale; otherwise kNotFound. It
   // neither loads nor waits for a load.
-  absl::StatusOr<T> GetIfPresent(std::string_view key) const {
+  absl::StatusOr<T> GetIfPresent(OneString key) const {
     std::optional<T> value;
     absl::Status status =
         cache_.GetIfPresent(key, [&](size_t, auto& found) { return Convert::Parse(found, value); });
@@ -220,8 +220,8 @@ class Cache {
   CacheInTransaction In(Transaction& transaction) const {
     return {transaction, name(), cache_.ack()};
   }
-  CacheKey key(std::string_view key) const { return CacheKey::OfEntry(name(), key); }
-  CacheKey tag(std::string_view tag) const { return CacheKey::OfTag(name(), tag); }
+  CacheKey key(OneString key) const { return CacheKey::OfEntry(name(), key); }
+  CacheKey tag(OneString tag) const { return CacheKey::OfTag(name(), tag); }
   CacheKey all() const { return CacheKey::OfCache(name()); }
 
   const std::string& name() const { return cache_.name(); }
@@ -269,7 +269,7 @@ class AsyncCache {
   // Calls loader(Done<T> loaded) or loader(CacheEntryOptions&, Done<T> loaded). In a cache of shared
   // objects, a loader may also take a Done<Object>, and that of GetMany a Done of a map of objects.
   template <std::copy_constructible Loader>
-  Deferred<T> Get(std::string_view key, Loader loader) const {
+  Deferred<T> Get(OneString key, Loader loader) const {
     return Single(key, [loader = std::move(loader)](const std::vector<std::string>&,
                                                     Done<internal::LoadedEntries> loaded) mutable {
       const auto entry = std::make_shared<CacheEntryOptions>();
@@ -286,7 +286,7 @@ class AsyncCache {
       }
     });
   }
-  Deferred<T> GetIfPresent(std::string_view key) const { return Single(key, nullptr); }
+  Deferred<T> GetIfPresent(OneString key) const { return Single(key, nullptr); }
   // Calls loader(keys, Done<Loaded> loaded) or loader(keys, EntryOptions&, Done<Loaded> loaded).
   // `keys` stays valid until `loaded` is called.
   template <std::copy_constructible Loader>

@@ -15,6 +15,7 @@
 #include <initializer_list>
 #include <iterator>
 #include <memory>
+#include <string>
 #include <string_view>
 #include <type_traits>
 #include <utility>
@@ -38,6 +39,10 @@ concept ContainerOf = requires(const Container& container) {
 struct TwoStrings {
   TwoStrings(const char*, const char*) {}
 };
+
+template <typename T>
+concept BytesButNoLiteral = std::convertible_to<T, const char*> &&
+    !std::same_as<std::remove_extent_t<std::remove_reference_t<T>>, const char>;
 
 }  // namespace internal
 
@@ -66,19 +71,20 @@ class Items : public absl::Span<const T> {
   std::shared_ptr<const std::vector<T>> converted_;
 };
 
-// A parameter of a write that takes one key, tag, field or element. Pass whatever converts to a
+// A parameter that takes one key, tag, field or element. Pass whatever converts to a
 // std::string_view.
 //
-// A std::string_view would also accept {"41", "42"}, as the bytes between the two addresses. The
-// write would then succeed on some other key. OneString refuses two pointers in braces; for such a
-// range, write std::string_view(first, last).
+// A std::string_view would also accept {"41", "42"}, as the bytes between the two addresses, and
+// {"user", 42}, as 42 bytes. The call would then succeed on some other key. OneString refuses both.
+// If you do mean such a range, write std::string_view(first, last) or std::string_view(text, count).
 class OneString : public std::string_view {
  public:
   constexpr OneString() = default;
   template <std::convertible_to<std::string_view> Text>
   constexpr OneString(Text&& text)  // Intentionally implicit.
       : std::string_view(AsView(std::forward<Text>(text))) {}
-  constexpr OneString(const char* bytes, size_t count) : std::string_view(bytes, count) {}
+  template <internal::BytesButNoLiteral Bytes>
+  constexpr OneString(Bytes&& bytes, size_t count) : std::string_view(bytes, count) {}
   template <std::contiguous_iterator Iterator>
   constexpr OneString(Iterator first, Iterator last) requires(!std::is_pointer_v<Iterator>)
       : std::string_view(first, last) {}
@@ -99,14 +105,24 @@ class OneString : public std::string_view {
 // still frees.
 template <typename T>
 class Owned : public T {
+  static constexpr bool kIsStrings = std::is_same_v<T, std::vector<std::string>>;
+
  public:
   using T::T;
-  using T::operator=;
   Owned() = default;
+  // Refuses {{"red", "blue"}}, which would be one string. Write {"red", "blue"}.
+  Owned(std::initializer_list<internal::TwoStrings>) requires kIsStrings = delete;
   Owned(T value) : T(std::move(value)) {}
   Owned(const Owned& other) : T(static_cast<const T&>(other)) {}
   Owned& operator=(const Owned& other) {
     if (this != &other) T::operator=(static_cast<const T&>(other));
+    return *this;
+  }
+  // An assignment of a list in braces goes through the constructors.
+  template <typename Other>
+  Owned& operator=(Other&& other) requires(std::is_assignable_v<T&, Other> &&
+                                           !std::is_same_v<std::remove_cvref_t<Other>, Owned>) {
+    T::operator=(std::forward<Other>(other));
     return *this;
   }
   ~Owned() {

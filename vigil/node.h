@@ -98,12 +98,11 @@ class Node : public Store {
   // --- Reads. They have the same guarantees and errors as the reads of Store.
 
   using Store::Get;
-  absl::StatusOr<FreshValue> Get(std::string_view key, const Freshness& freshness,
+  absl::StatusOr<FreshValue> Get(OneString key, const Freshness& freshness,
                                  const ReadOptions& options = {},
                                  std::optional<Duration> timeout = {}) const override;
   // Like Get, but does not copy long values. Worth it above a few KiB.
-  absl::StatusOr<PinnedValue> GetPinned(std::string_view key,
-                                        const ReadOptions& options = {}) const;
+  absl::StatusOr<PinnedValue> GetPinned(OneString key, const ReadOptions& options = {}) const;
 
   absl::Status Scan(const ScanOptions& options, const PageVisitor& visit) const override;
   // Returns one page of a scan, and a cursor for the next call. A cursor is valid only on this

@@ -65,12 +65,11 @@ class Store : public WriteCommands {
   // Returns a copy of the value, with its version and expiry. Like all string reads, Get fails if
   // the key is a collection (kInvalidArgument, Reason::kWrongType). Only GetMany and ForEach skip
   // collections instead, as Redis' MGET does.
-  virtual absl::StatusOr<Value> Get(std::string_view key,
-                                    const ReadOptions& options = {}) const = 0;
+  virtual absl::StatusOr<Value> Get(OneString key, const ReadOptions& options = {}) const = 0;
   // Like Get, but the result is at least as fresh as `freshness` requires, even if it is kNotFound.
   // Also returns the log position that the read saw. While the master is unreachable, a client asks
   // another node. May also return the errors of Node::Read.
-  virtual absl::StatusOr<FreshValue> Get(std::string_view key, const Freshness& freshness,
+  virtual absl::StatusOr<FreshValue> Get(OneString key, const Freshness& freshness,
                                          const ReadOptions& options = {},
                                          std::optional<Duration> timeout = {}) const = 0;
   // One answer for each key, in the order of `keys`, all from the same moment:
@@ -80,17 +79,14 @@ class Store : public WriteCommands {
                                          const ReadOptions& options = {}) const = 0;
   // Returns up to `length` bytes of the value, from byte `offset` on: fewer at the end of the
   // value, none beyond it.
-  virtual absl::StatusOr<std::string> GetRange(std::string_view key, uint64_t offset,
-                                               uint64_t length,
+  virtual absl::StatusOr<std::string> GetRange(OneString key, uint64_t offset, uint64_t length,
                                                const ReadOptions& options = {}) const = 0;
   // Returns whether the key exists.
-  virtual absl::StatusOr<bool> Exists(std::string_view key,
-                                      const ReadOptions& options = {}) const = 0;
+  virtual absl::StatusOr<bool> Exists(OneString key, const ReadOptions& options = {}) const = 0;
   // Returns the type, size, version and expiry.
-  virtual absl::StatusOr<KeyInfo> Inspect(std::string_view key,
-                                          const ReadOptions& options = {}) const = 0;
+  virtual absl::StatusOr<KeyInfo> Inspect(OneString key, const ReadOptions& options = {}) const = 0;
   // Returns the time until the key expires; infinite if it never does.
-  virtual absl::StatusOr<absl::Duration> TimeToLive(std::string_view key,
+  virtual absl::StatusOr<absl::Duration> TimeToLive(OneString key,
                                                     const ReadOptions& options = {}) const = 0;
   // Returns the number of keys at one moment. Expired keys count until the master has deleted them.
   // The call blocks all other calls for some microseconds, so do not make it in a tight loop.

@@ -81,9 +81,9 @@ class Table {
   Key key(std::string_view id) const { return {NameOf(id), options_.database}; }
 
   // Returns the value of `key`, or kNotFound if there is no such key.
-  absl::StatusOr<T> Get(std::string_view key) const { return Read(NameOf(key), options_.sliding); }
+  absl::StatusOr<T> Get(OneString key) const { return Read(NameOf(key), options_.sliding); }
   // Returns a value that is as fresh as `freshness` requires. Does not renew the ttl.
-  absl::StatusOr<T> Get(std::string_view key, const Freshness& freshness) const {
+  absl::StatusOr<T> Get(OneString key, const Freshness& freshness) const {
     if (absl::Status s = target_.RequireStore(); !s.ok()) return s;
     const std::string name = NameOf(key);
     const auto value = target_.store->Get(name, freshness, {options_.database}, options_.timeout);

@@ -143,6 +143,18 @@ TEST_F(Api, AWriteOfOneKeyRefusesTwoKeysInBraces) {
   EXPECT_TAKES_ONE(RateLimiter, Take);
   EXPECT_TAKES_ONE(AsyncRateLimiter, Take);
 }
+
+TEST_F(Api, OtherSlipsWithBracesDoNotCompile) {
+  EXPECT_TAKES_ONE(Node, Get);
+  EXPECT_TAKES_ONE(Client, Exists);
+  EXPECT_TAKES_ONE(Async, Get);
+  EXPECT_TAKES_ONE(Cache<int>, GetIfPresent);
+  EXPECT_TAKES_ONE(Cache<int>, tag);
+  EXPECT_FALSE(COMPILES(Cache<int>, Invalidate({"user", 42})));
+  EXPECT_TRUE(COMPILES(CacheEntryOptions, tags = {"red", "blue"}));
+  EXPECT_TRUE(COMPILES(CacheEntryOptions, tags = {}));
+  EXPECT_FALSE(COMPILES(CacheEntryOptions, tags = {{"red", "blue"}}));
+}
 #undef EXPECT_TAKES_ONE
 #undef COMPILES
 
@@ -157,7 +169,7 @@ TEST_F(Api, AWriteTakesItsKeyInEveryFormOfAString) {
   ASSERT_TRUE(node_->Increment(std::string_view(text)).ok());
   ASSERT_TRUE(node_->Increment(buffer).ok());
   ASSERT_TRUE(node_->Increment(Convertible()).ok());
-  ASSERT_TRUE(node_->Increment({"keys", 3}).ok());
+  ASSERT_TRUE(node_->Increment({buffer, 3}).ok());
   ASSERT_TRUE(node_->Increment({text.begin(), text.end()}).ok());
   EXPECT_EQ(node_->Get("key").value().data, "6");
 }

@@ -25,7 +25,7 @@ auto Sharing(Function function) {
 
 }  // namespace
 
-Deferred<Value> Async::Get(std::string_view key, const ReadOptions& options) {
+Deferred<Value> Async::Get(OneString key, const ReadOptions& options) {
   return Defer<Value>(*this, {.kind = internal::Command::Kind::kRead,
                               .rule = "string.get",
                               .key = {key, {options.database}}});

@@ -42,10 +42,10 @@ class ClientImpl final : public Client {
     });
   }
 
-  absl::StatusOr<Value> Get(std::string_view key, const ReadOptions& options) const override {
+  absl::StatusOr<Value> Get(OneString key, const ReadOptions& options) const override {
     return Ask({}, admin::GetRequest{std::string(key), options.database}, &admin::GetReply::value);
   }
-  absl::StatusOr<FreshValue> Get(std::string_view key, const Freshness& freshness,
+  absl::StatusOr<FreshValue> Get(OneString key, const Freshness& freshness,
                                  const ReadOptions& options,
                                  std::optional<Duration> timeout) const override {
     if (absl::Status s = internal::CheckDuration("max_staleness", freshness.max_staleness); !s.ok())
@@ -73,23 +73,23 @@ class ClientImpl final : public Client {
     }
     return values;
   }
-  absl::StatusOr<std::string> GetRange(std::string_view key, uint64_t offset, uint64_t length,
+  absl::StatusOr<std::string> GetRange(OneString key, uint64_t offset, uint64_t length,
                                        const ReadOptions& options) const override {
     auto reply = Call({}, admin::GetRequest{std::string(key), options.database, {}, offset, length},
                       timeout_);
     if (!reply.ok()) return reply.status();
     return std::move(reply->value.data);
   }
-  absl::StatusOr<bool> Exists(std::string_view key, const ReadOptions& options) const override {
+  absl::StatusOr<bool> Exists(OneString key, const ReadOptions& options) const override {
     const absl::Status found = Inspect(key, options).status();
     if (found.ok() || absl::IsNotFound(found)) return found.ok();
     return found;
   }
-  absl::StatusOr<KeyInfo> Inspect(std::string_view key, const ReadOptions& options) const override {
+  absl::StatusOr<KeyInfo> Inspect(OneString key, const ReadOptions& options) const override {
     return Ask({}, admin::InspectRequest{std::string(key), options.database},
                &admin::InspectReply::info);
   }
-  absl::StatusOr<absl::Duration> TimeToLive(std::string_view key,
+  absl::StatusOr<absl::Duration> TimeToLive(OneString key,
                                             const ReadOptions& options) const override {
     return Ask({}, admin::InspectRequest{std::string(key), options.database},
                &admin::InspectReply::time_to_live);

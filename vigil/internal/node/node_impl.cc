@@ -216,7 +216,7 @@ void NodeImpl::Halt() {
 
 // --- Reads
 
-absl::StatusOr<Value> NodeImpl::Get(std::string_view key, const ReadOptions& options) const {
+absl::StatusOr<Value> NodeImpl::Get(OneString key, const ReadOptions& options) const {
   if (guard_.refuses()) return guard_.Refusal();
   const bool had_data = HasData();
   if (!had_data && parts_->presence->loads_from_source()) return NoData();
@@ -228,8 +228,7 @@ absl::StatusOr<Value> NodeImpl::Get(std::string_view key, const ReadOptions& opt
   return ToValue(*std::move(entry));
 }
 
-absl::StatusOr<PinnedValue> Node::GetPinned(std::string_view key,
-                                            const ReadOptions& options) const {
+absl::StatusOr<PinnedValue> Node::GetPinned(OneString key, const ReadOptions& options) const {
   const NodeImpl& self = NodeImpl::Of(*this);
   if (self.guard_.refuses()) return self.guard_.Refusal();
   const bool had_data = self.HasData();
@@ -268,15 +267,15 @@ absl::StatusOr<Values> NodeImpl::GetMany(Items<std::string_view> keys,
   return values;
 }
 
-absl::StatusOr<std::string> NodeImpl::GetRange(std::string_view key, uint64_t offset,
-                                               uint64_t length, const ReadOptions& options) const {
+absl::StatusOr<std::string> NodeImpl::GetRange(OneString key, uint64_t offset, uint64_t length,
+                                               const ReadOptions& options) const {
   const auto value = GetPinned(key, options);
   if (!value.ok()) return value.status();
   const std::string_view data = value->data();
   return std::string(data.substr(std::min<uint64_t>(offset, data.size()), length));
 }
 
-absl::StatusOr<bool> NodeImpl::Exists(std::string_view key, const ReadOptions& options) const {
+absl::StatusOr<bool> NodeImpl::Exists(OneString key, const ReadOptions& options) const {
   if (guard_.refuses()) return guard_.Refusal();
   const bool had_data = HasData();
   if (!had_data && parts_->presence->loads_from_source()) return NoData();
@@ -285,7 +284,7 @@ absl::StatusOr<bool> NodeImpl::Exists(std::string_view key, const ReadOptions& o
   return false;
 }
 
-absl::StatusOr<KeyInfo> NodeImpl::Inspect(std::string_view key, const ReadOptions& options) const {
+absl::StatusOr<KeyInfo> NodeImpl::Inspect(OneString key, const ReadOptions& options) const {
   if (guard_.refuses()) return guard_.Refusal();
   const bool had_data = HasData();
   if (!had_data && parts_->presence->loads_from_source()) return NoData();
@@ -295,7 +294,7 @@ absl::StatusOr<KeyInfo> NodeImpl::Inspect(std::string_view key, const ReadOption
   return *info;
 }
 
-absl::StatusOr<absl::Duration> NodeImpl::TimeToLive(std::string_view key,
+absl::StatusOr<absl::Duration> NodeImpl::TimeToLive(OneString key,
                                                     const ReadOptions& options) const {
   const auto info = Inspect(key, options);
   if (!info.ok()) return info.status();
@@ -373,7 +372,7 @@ absl::StatusOr<ReadPoint> Node::Read(const Freshness& freshness, const std::func
   return self.parts_->reader->Read(freshness, read, timeout);
 }
 
-absl::StatusOr<FreshValue> Node::Get(std::string_view key, const Freshness& freshness,
+absl::StatusOr<FreshValue> Node::Get(OneString key, const Freshness& freshness,
                                      const ReadOptions& options,
                                      std::optional<Duration> timeout) const {
   absl::StatusOr<Value> value;

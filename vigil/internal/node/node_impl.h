@@ -77,14 +77,14 @@ class NodeImpl final : public HookedNode {
   absl::Duration close_timeout() const { return parts_->options.close_timeout; }
 
   using Node::Get;
-  absl::StatusOr<Value> Get(std::string_view key, const ReadOptions& options) const override;
+  absl::StatusOr<Value> Get(OneString key, const ReadOptions& options) const override;
   absl::StatusOr<Values> GetMany(Items<std::string_view> keys,
                                  const ReadOptions& options) const override;
-  absl::StatusOr<std::string> GetRange(std::string_view key, uint64_t offset, uint64_t length,
+  absl::StatusOr<std::string> GetRange(OneString key, uint64_t offset, uint64_t length,
                                        const ReadOptions& options) const override;
-  absl::StatusOr<bool> Exists(std::string_view key, const ReadOptions& options) const override;
-  absl::StatusOr<KeyInfo> Inspect(std::string_view key, const ReadOptions& options) const override;
-  absl::StatusOr<absl::Duration> TimeToLive(std::string_view key,
+  absl::StatusOr<bool> Exists(OneString key, const ReadOptions& options) const override;
+  absl::StatusOr<KeyInfo> Inspect(OneString key, const ReadOptions& options) const override;
+  absl::StatusOr<absl::Duration> TimeToLive(OneString key,
                                             const ReadOptions& options) const override;
 
   absl::StatusOr<uint64_t> KeyCount(const ReadOptions& options) const override;
