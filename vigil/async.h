@@ -36,7 +36,8 @@
 //
 // A Client behaves like a replica, except that its writes wait while the master applies
 // back-pressure. A client runs its reads and Update calls on a pool of up to eight threads, and
-// Cancel() does not stop them once they have begun. A client does not support Read
+// Cancel() does not stop them once they have begun. The wait for a thread counts towards the
+// time-out, but a call ends only once it has a thread. A client does not support Read
 // (kUnimplemented). The destructor of a client waits up to a second for outstanding writes.
 //
 // Thread-safety: all methods may be called from any thread, including from callbacks.

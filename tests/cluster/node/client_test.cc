@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <future>
 #include <mutex>
 #include <set>
 #include <string>
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "tests/cluster/live_group.h"
 #include "tests/support/process/free_port.h"
 #include "vigil/internal/hooks.h"
@@ -169,6 +171,30 @@ TEST(Client, SetsOptionsSeesLabelsAndWritesThroughAHandover) {
     const Topology now = client->topology();
     return now.master == next && now.Find(next)->labels.contains("zone");
   }));
+}
+
+TEST(Client, AnUpdateDoesNotBeginAfterItsTimeOutHasPassedInTheQueue) {
+  LiveGroup group(1);
+  const auto client = ClientAt(AddressOfNode(group, 0));
+  std::promise<void> release;
+  const auto block = [released = release.get_future().share()](Transaction&) {
+    released.wait();
+    return absl::OkStatus();
+  };
+  for (int thread = 0; thread < 8; ++thread)
+    ASSERT_TRUE(client->async().Update({"other"}, block).Then(nullptr).accepted());
+
+  std::promise<absl::Status> ended;
+  const auto write = [](Transaction& t) { return t.Set("k", "v").status(); };
+  const absl::Duration timeout = absl::Milliseconds(50);
+  EXPECT_TRUE(client->async()
+                  .Update({"k"}, write, {.timeout = timeout})
+                  .Then([&](absl::StatusOr<Receipt> done) { ended.set_value(done.status()); })
+                  .accepted());
+  absl::SleepFor(timeout);
+  release.set_value();
+  EXPECT_TRUE(absl::IsUnavailable(ended.get_future().get()));
+  EXPECT_FALSE(client->Exists("k").value());
 }
 
 TEST(Client, SaysWhyItCannotConnect) {

@@ -21,20 +21,32 @@ ClientAsync::ClientAsync(ClientParts& parts, Executor& callbacks, const Clock& c
                          Ack default_ack, absl::Duration default_timeout)
     : HookedAsync(default_ack, default_timeout),
       parts_(parts),
+      clock_(clock),
       answers_([] { return AckProgress{}; }, no_disk_, &callbacks, clock,
                Options().max_async_operations) {}
 
 template <typename Result>
-AsyncOperation ClientAsync::Post(
-    std::function<absl::StatusOr<Result>(const std::atomic<bool>&)> call, Done<Result> done,
-    AckDelivery delivery) {
+AsyncOperation ClientAsync::Post(absl::Duration timeout, Call<Result> call, Done<Result> done,
+                                 AckDelivery delivery) {
   auto permit = answers_.AcquirePermit(delivery);
   if (!permit.ok()) return OperationOf(permit.status());
   const auto state = std::make_shared<PooledCall>();
   const auto answer = answers_.Answering(*std::move(permit), std::move(done), delivery);
-  const absl::Status posted = pool_.TryPost([=, call = std::move(call)]() mutable {
-    absl::StatusOr<Result> result = WaitCancelled();
-    if (!state->cancelled) result = call(state->cancelled);
+  const absl::Status posted = pool_.TryPost([=, this, begun = clock_.Mono(),
+                                             call = std::move(call)]() mutable {
+    // The call itself judges a time-out that is not positive.
+    const bool waits = timeout > absl::ZeroDuration();
+    const absl::Duration time_left = waits ? timeout - (clock_.Mono() - begun) : timeout;
+    absl::StatusOr<Result> result;
+    if (state->cancelled) {
+      result = WaitCancelled();
+    } else if (waits && time_left <= absl::ZeroDuration()) {
+      result = absl::UnavailableError(
+          "nothing was applied, because earlier calls have kept the client's threads busy for the "
+          "whole time-out");
+    } else {
+      result = call(time_left, state->cancelled);
+    }
     call = nullptr;  // Destroy the captures of `call` before the result is delivered.
     answer(std::move(result));
   });
@@ -46,7 +58,10 @@ AsyncOperation ClientAsync::Begin(const Command& command, Done<Outcome> done,
                                   AckDelivery delivery) {
   if (command.kind == Command::Kind::kRead) {
     return Post<Outcome>(
-        [this, copy = CopyCommand(command)](const auto&) { return parts_.Read(*copy); },
+        parts_.default_timeout(),
+        [this, copy = CopyCommand(command)](absl::Duration time_left, const auto&) {
+          return parts_.Read(*copy, time_left);
+        },
         std::move(done), delivery);
   }
   auto permit = answers_.AcquirePermit(delivery);
@@ -71,16 +86,20 @@ AsyncOperation ClientAsync::BeginUpdate(Items<KeyName> keys, Body body,
   std::vector<admin::NamedKey> names;
   for (const KeyName& key : keys) names.push_back({std::string(key.name), key.database});
   auto update = [this, names, options, body = std::make_shared<Body>(std::move(body))](
+                    absl::Duration time_left,
                     const std::atomic<bool>& cancelled) -> absl::StatusOr<Receipt> {
     if (!*body) return absl::InvalidArgumentError("the body is empty");
     std::vector<KeyName> declared;
     for (const auto& [name, database] : names) declared.push_back({name, {database}});
+    TransactOptions shortened = options;
+    shortened.timeout = time_left;
     return parts_.Update(
         declared,
         [&](Transaction& t) { return cancelled ? WaitCancelled() : RunCatching(*body, t); },
-        options);
+        shortened);
   };
-  return Post<Receipt>(std::move(update), std::move(done), AckDelivery::kPosted);
+  return Post<Receipt>(internal::Resolve(options.timeout, parts_.default_timeout()),
+                       std::move(update), std::move(done), AckDelivery::kPosted);
 }
 
 }  // namespace vigil

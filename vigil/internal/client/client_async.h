@@ -50,13 +50,18 @@ class ClientAsync final : public HookedAsync {
     return OperationOf(absl::UnimplementedError(
         "a client has this call only in its blocking form; a node has both"));
   }
-  // Runs `call` on the thread pool, and passes its result to `done`. The argument of `call` becomes
-  // true when the operation is cancelled.
+  // `cancelled` becomes true when the operation is cancelled.
   template <typename Result>
-  AsyncOperation Post(std::function<absl::StatusOr<Result>(const std::atomic<bool>&)> call,
-                      Done<Result> done, AckDelivery delivery);
+  using Call = std::function<absl::StatusOr<Result>(absl::Duration time_left,
+                                                    const std::atomic<bool>& cancelled)>;
+  // Runs `call` on the thread pool, and passes its result to `done`. The wait for a thread counts
+  // towards `timeout`.
+  template <typename Result>
+  AsyncOperation Post(absl::Duration timeout, Call<Result> call, Done<Result> done,
+                      AckDelivery delivery);
 
   ClientParts& parts_;
+  const Clock& clock_;
   Signal no_disk_;
   AckWaiter answers_;
   Executor pool_{{.thread = "vigil-call", .threads_max = 8}};

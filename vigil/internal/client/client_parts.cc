@@ -112,7 +112,7 @@ absl::StatusOr<Outcome> ClientParts::Execute(const Command& command) {
   if (internal::HasNotADuration(command)) [[unlikely]]
     return internal::NotADurationError(command);
   const bool reads = command.kind == Command::Kind::kRead;
-  if (command.wait <= absl::ZeroDuration()) return reads ? Read(command) : Write(command);
+  if (command.wait <= absl::ZeroDuration()) return reads ? Read(command, timeout_) : Write(command);
   return WaitLoop::Run(
       command, clock_, [this](const Command& attempt) { return Execute(attempt); },
       [&](const WaitStep& step) {
@@ -122,14 +122,13 @@ absl::StatusOr<Outcome> ClientParts::Execute(const Command& command) {
       });
 }
 
-absl::StatusOr<Outcome> ClientParts::Read(const Command& command) {
+absl::StatusOr<Outcome> ClientParts::Read(const Command& command, absl::Duration timeout) {
   if (BytesOf(command) > admin::kRequestBytesMax) {
     return engine::TooLargeError(
         absl::StrCat("the arguments have ", BytesOf(command),
                      " bytes; allowed for a client's read: ", admin::kRequestBytesMax));
   }
-  absl::StatusOr<admin::Reply> reply =
-      Call({}, admin::QueryRequest{CopyCommand(command)}, timeout_);
+  absl::StatusOr<admin::Reply> reply = Call({}, admin::QueryRequest{CopyCommand(command)}, timeout);
   if (!reply.ok()) return reply.status();
   Outcome outcome;
   outcome.tuple.assign(std::get<admin::QueryReply>(*reply).result);

@@ -50,7 +50,7 @@ class ClientParts {
   void Halt();
 
   absl::StatusOr<Outcome> Execute(const Command& command);
-  absl::StatusOr<Outcome> Read(const Command& command);
+  absl::StatusOr<Outcome> Read(const Command& command, absl::Duration timeout);
   // Forwards a write to the master. Calls `done` exactly once, on any thread.
   AsyncOperation BeginWrite(const Command& command, Forwarder::Done done);
   absl::StatusOr<Receipt> Update(Items<KeyName> keys, Transaction::Body body,
