@@ -128,8 +128,8 @@ class Cache {
   // share a new load instead: one runs its loader, and the others wait within their time-outs. An
   // error is not cached, except for kNotFound with CacheOptions::not_found_ttl. A value above
   // Options::max_value_bytes is returned, but it is not cached. An exception from the loader
-  // propagates to this caller, unless a stale value covers the failure. This call waits for its own
-  // loader even within stale_while_revalidate.
+  // propagates to this caller, unless it is a std::exception and a stale value covers the failure.
+  // This call waits for its own loader even within stale_while_revalidate.
   //   kDeadlineExceeded    the load of another caller did not end within CacheOptions::timeout
   //   kUnknown             the loader of another caller threw an exception
   //   kFailedPrecondition  this thread is in the loader of this key, even in another fiber; or in
@@ -192,7 +192,8 @@ class Cache {
   // An error of the group (kUnavailable, kDeadlineExceeded and the others of a write) means that
   // other nodes may still serve the old value. The store then keeps the invalidation in memory, and
   // delivers it when it can. The call does not wait if the store knows that too few members are in
-  // reach. A Set that fails is kept as an invalidation of its key.
+  // reach. A Set that fails is kept as an invalidation of its key. But if the codec throws, the
+  // caller gets the exception, and Set has no effect.
 
   // Replaces the value, and discards the loads of the key that have begun on any node. If another
   // write begins before this Set has returned OK, the two may be applied in either order. So use

@@ -827,13 +827,13 @@ TEST_F(CacheInVirtualTime, IfABlockingLoaderThrowsWaitersGetAnErrorUnlessThereIs
     const auto loader = [&](const auto&, auto) {
       // The thread of a loader may not ask for the key that it is loading.
       std::thread([&] { waiter = BeginGet(); }).join();
-      throw 7;
+      throw std::runtime_error("down");
     };
     CacheCall call(std::make_shared<CacheRef>(Ref()), {[](size_t, auto&) { return true; }, loader});
     EXPECT_TRUE(call.AddKey(0, "k").ok());
     return call.Run();
   };
-  EXPECT_THROW(get_and_throw().IgnoreError(), int);
+  EXPECT_THROW(get_and_throw().IgnoreError(), std::runtime_error);
   node_.Pass({});
   EXPECT_EQ(*waiter, "UNKNOWN");
 
@@ -842,6 +842,17 @@ TEST_F(CacheInVirtualTime, IfABlockingLoaderThrowsWaitersGetAnErrorUnlessThereIs
   EXPECT_EQ(get_and_throw(), absl::OkStatus());
   node_.Pass({});
   EXPECT_EQ(*waiter, "load 1");
+}
+
+TEST_F(CacheInVirtualTime, AStaleValueDoesNotStopTheUnwindingOfAFiber) {
+  struct ForcedUnwind {};
+  options_.stale_if_error = absl::Minutes(1);
+  Get();
+  node_.Pass(options_.ttl);
+  const auto loader = [](const auto&, auto) { throw ForcedUnwind(); };
+  CacheCall call(std::make_shared<CacheRef>(Ref()), {[](size_t, auto&) { return true; }, loader});
+  ASSERT_TRUE(call.AddKey(0, "k").ok());
+  EXPECT_THROW(call.Run().IgnoreError(), ForcedUnwind);
 }
 
 TEST_F(CacheInVirtualTime, AWaiterWhoseTimeIsUpStartsNoOtherLoad) {

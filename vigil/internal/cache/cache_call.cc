@@ -313,7 +313,16 @@ void CacheCall::LoadAll() {
   for (Key& key : keys_) {
     if (key.state == State::kToLoad) loads.push_back(key.decision.load);
   }
-  if (auto thrown = RunLoader(request_.loader, ref_, std::move(loads))) thrown_ = std::move(thrown);
+  const std::exception_ptr thrown = RunLoader(request_.loader, ref_, std::move(loads));
+  if (thrown && !done_) {
+    // A stale value may cover only a std::exception. Boost.Context destroys a suspended fiber by an
+    // exception of another type, and crashes if the fiber goes on.
+    try {
+      std::rethrow_exception(thrown);
+    } catch (const std::exception&) {
+      thrown_ = thrown;
+    }
+  }
   for (Key& key : keys_) {
     if (key.state == State::kToLoad) key.state = State::kWaiting;
   }
