@@ -214,6 +214,12 @@ TEST(Simulation, TheChecksSeeRecordsThatTheLogHasTrimmed) {
         1, {}, [](const Outcome&) {}, /*first=*/seed);
 }
 
+// In this run a disk fails at the end of a full sync, and the node goes on serving its old data.
+TEST(Simulation, TheChecksKnowThatAFailedSyncHasInstalledNothing) {
+  RunSeeds(
+      1, {}, [](const Outcome&) {}, /*first=*/31000114);
+}
+
 // Two takeovers got one epoch number, and a transaction that had read under one of them was applied
 // under the other.
 TEST(Simulation, TwoEpochsOfOneNumberAreKeptApart) {

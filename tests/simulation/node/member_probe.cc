@@ -38,7 +38,9 @@ void MemberProbe::CheckPersisted() {
 }
 
 void MemberProbe::OnStatus() {
-  AdoptHistory();
+  // If the disk has failed at the end of a sync, the core has the history of a log that was never
+  // installed. StatusPublisher does not publish that history either.
+  if (engine_.health().ok() || core_.is_master()) AdoptHistory();
   // The state of a member with a broken disk does not count.
   if (!engine_.health().ok()) return;
   const Branch log = branch();
