@@ -151,7 +151,7 @@ class Async : public Collections<Async> {
   Async& operator=(const Async&) = delete;
 
   Deferred<Value> Get(OneString key, const ReadOptions& options = {});
-  Deferred<SetResult> Set(OneString key, std::string_view value, const SetOptions& options = {});
+  Deferred<SetResult> Set(OneString key, OneString value, const SetOptions& options = {});
   Deferred<Receipt> SetMany(Items<std::pair<std::string_view, std::string_view>> entries,
                             const SetManyOptions& options = {});
   Deferred<DeleteResult> Delete(OneString key, const DeleteOptions& options = {});
@@ -161,21 +161,19 @@ class Async : public Collections<Async> {
                                       const IncrementOptions& options = {});
   Deferred<IncrementFloatResult> IncrementFloat(OneString key, double delta,
                                                 const WriteOptions& options = {});
-  Deferred<SizeResult> Append(OneString key, std::string_view value,
-                              const WriteOptions& options = {});
-  Deferred<SizeResult> SetRange(OneString key, uint64_t offset, std::string_view value,
+  Deferred<SizeResult> Append(OneString key, OneString value, const WriteOptions& options = {});
+  Deferred<SizeResult> SetRange(OneString key, uint64_t offset, OneString value,
                                 const WriteOptions& options = {});
   Deferred<ChangeResult> Rename(OneString key, OneString new_key,
                                 const RenameOptions& options = {});
   Deferred<ChangeResult> Expire(OneString key, Duration ttl, const ExpireOptions& options = {});
   Deferred<ChangeResult> ExpireAt(OneString key, absl::Time at, const ExpireOptions& options = {});
   Deferred<ChangeResult> Persist(OneString key, const WriteOptions& options = {});
-  Deferred<Receipt> Publish(OneString channel, std::string_view message,
-                            const WriteOptions& options = {});
+  Deferred<Receipt> Publish(OneString channel, OneString message, const WriteOptions& options = {});
   Deferred<BatchResult> Write(const Batch& batch, const WriteOptions& options = {});
   // Unlike the other asynchronous writes, a Call that is forwarded to the master does not fail
   // under back-pressure. It waits on the master, as a blocking call does.
-  Deferred<CallResult> Call(std::string_view name, Items<KeyName> keys, std::string_view argument,
+  Deferred<CallResult> Call(OneString name, Items<KeyName> keys, OneString argument,
                             const CallOptions& options = {});
   Deferred<Receipt> FlushDatabase(const WriteOptions& options = {});
   Deferred<Receipt> FlushAll(const WriteOptions& options = {});

@@ -69,19 +69,18 @@ struct BatchRenameOptions {
 // validates the operations and returns their errors.
 class Batch {
  public:
-  Batch& Set(OneString key, std::string_view value, const BatchSetOptions& options = {});
+  Batch& Set(OneString key, OneString value, const BatchSetOptions& options = {});
   Batch& Delete(OneString key, const BatchCondition& condition = {});
   Batch& Increment(OneString key, int64_t delta = 1, const BatchIncrementOptions& options = {});
   Batch& IncrementFloat(OneString key, double delta, const KeyOptions& options = {});
-  Batch& Append(OneString key, std::string_view value, const KeyOptions& options = {});
-  Batch& SetRange(OneString key, uint64_t offset, std::string_view value,
-                  const KeyOptions& options = {});
+  Batch& Append(OneString key, OneString value, const KeyOptions& options = {});
+  Batch& SetRange(OneString key, uint64_t offset, OneString value, const KeyOptions& options = {});
   // The batch fails if `key` does not exist.
   Batch& Rename(OneString key, OneString new_key, const BatchRenameOptions& options = {});
   Batch& Expire(OneString key, Duration ttl, const BatchCondition& condition = {});
   Batch& ExpireAt(OneString key, absl::Time at, const BatchCondition& condition = {});
   Batch& Persist(OneString key, const KeyOptions& options = {});
-  Batch& Publish(OneString channel, std::string_view message);
+  Batch& Publish(OneString channel, OneString message);
 
   // These change nothing, but the batch fails unless the key has this version (0: does not exist),
   // exists, or does not exist. A key that the batch itself has changed before has the version

@@ -85,7 +85,7 @@ class CacheInTransaction {
  public:
   // Use this constructor where no Cache object is available, such as in a procedure. The
   // transaction waits for `ack`, by default a quorum. A quorum Ack includes every node in sync.
-  CacheInTransaction(Transaction& transaction, std::string_view name, Ack ack = Ack::kDefault)
+  CacheInTransaction(Transaction& transaction, OneString name, Ack ack = Ack::kDefault)
       : transaction_(transaction), name_(name), ack_(ack) {}
 
   absl::Status Invalidate(OneString key) const;
@@ -115,10 +115,10 @@ class Cache {
   // map.
   using EntryOptions = std::map<std::string, CacheEntryOptions>;
 
-  Cache(Store& store, std::string_view name, const CacheOptions& options = {})
+  Cache(Store& store, OneString name, const CacheOptions& options = {})
       : cache_(store, name, options, Convert::object_decoder()) {}
   // All calls work on a CacheNode, except In(), because a CacheNode has no transactions.
-  Cache(CacheNode& node, std::string_view name, const CacheOptions& options = {})
+  Cache(CacheNode& node, OneString name, const CacheOptions& options = {})
       : cache_(node, name, options, Convert::object_decoder()) {}
 
   // Returns the value of `key`. After a miss it calls loader() or loader(CacheEntryOptions&), which

@@ -91,9 +91,9 @@ struct CacheEntryOptions {
 // Names an entry, a tag or a whole cache, for a transaction that invalidates it.
 class CacheKey {
  public:
-  static CacheKey OfEntry(std::string_view cache, std::string_view key);
-  static CacheKey OfTag(std::string_view cache, std::string_view tag);
-  static CacheKey OfCache(std::string_view cache);
+  static CacheKey OfEntry(OneString cache, OneString key);
+  static CacheKey OfTag(OneString cache, OneString tag);
+  static CacheKey OfCache(OneString cache);
 
   // The result is valid as long as this object.
   operator KeyName() const { return {name_, {internal::kCacheDatabase}}; }

@@ -107,7 +107,7 @@ class Store : public WriteCommands {
   using PageVisitor = std::function<bool(const std::vector<std::string>& keys)>;
   virtual absl::Status Scan(const ScanOptions& options, const PageVisitor& visit) const = 0;
   // Scans for the keys with this prefix, and returns them sorted and without duplicates.
-  absl::StatusOr<std::vector<std::string>> Keys(std::string_view prefix,
+  absl::StatusOr<std::vector<std::string>> Keys(OneString prefix,
                                                 const ReadOptions& options = {}) const;
   // Deletes the keys with this prefix that existed when the call began. The call is not atomic: it
   // scans the keys and makes one DeleteMany for each page, each with its own time-out. After an
@@ -175,7 +175,7 @@ class Store : public WriteCommands {
   // continue after a restart. Subscriptions to other channels add nothing to the cost of a message,
   // whereas each Watch reads the log separately.
   virtual absl::StatusOr<Subscription> Subscribe(
-      std::string_view channel, std::function<void(std::string_view message)> callback) = 0;
+      OneString channel, std::function<void(std::string_view message)> callback) = 0;
 
   // Calls `listener` at the start of Node::Close() or of the destructor, on that thread; not at
   // exit(). If the store is closed already, it is called at once.

@@ -87,16 +87,16 @@ class Transaction : public WriteCommands {
   // Returns a view of the value, or nullopt if there is no such key. The view stays valid, even if
   // the key is written, until the body returns or Get returns a newer value of the key. If the key
   // is a collection, the transaction fails (Reason::kWrongType).
-  virtual std::optional<ValueView> Get(std::string_view key, const ReadOptions& options = {}) = 0;
+  virtual std::optional<ValueView> Get(OneString key, const ReadOptions& options = {}) = 0;
   // Like Get, for a key of any type. The data of a collection are empty.
-  virtual std::optional<ValueView> Find(std::string_view key, const ReadOptions& options = {}) = 0;
+  virtual std::optional<ValueView> Find(OneString key, const ReadOptions& options = {}) = 0;
   // A copy of up to `length` bytes from `offset` on, as Node::GetRange. Unlike Get, it does not
   // copy the rest of a value that the transaction has written.
-  virtual std::optional<std::string> GetRange(std::string_view key, uint64_t offset,
-                                              uint64_t length, const ReadOptions& options = {}) = 0;
+  virtual std::optional<std::string> GetRange(OneString key, uint64_t offset, uint64_t length,
+                                              const ReadOptions& options = {}) = 0;
   // Unlike Get, these two do not mark the key as used, for eviction.
-  virtual std::optional<KeyInfo> Inspect(std::string_view key, const ReadOptions& options = {}) = 0;
-  bool Exists(std::string_view key, const ReadOptions& options = {}) {
+  virtual std::optional<KeyInfo> Inspect(OneString key, const ReadOptions& options = {}) = 0;
+  bool Exists(OneString key, const ReadOptions& options = {}) {
     return Inspect(key, options).has_value();
   }
 

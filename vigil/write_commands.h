@@ -87,8 +87,7 @@ class WriteCommands : public Collections<WriteCommands> {
   // makes enough room. The keys stay evicted if a concurrent writer then makes the write fail.
 
   // Replaces the value of the key, and its expiry unless `options` keep it.
-  absl::StatusOr<SetResult> Set(OneString key, std::string_view value,
-                                const SetOptions& options = {});
+  absl::StatusOr<SetResult> Set(OneString key, OneString value, const SetOptions& options = {});
   // Sets all keys atomically, as Redis' MSET does. The size limits of a batch apply (see Write).
   absl::StatusOr<Receipt> SetMany(Items<std::pair<std::string_view, std::string_view>> entries,
                                   const SetManyOptions& options = {});
@@ -117,9 +116,9 @@ class WriteCommands : public Collections<WriteCommands> {
   // SetRange with an empty value changes nothing and creates no key. For a value of more than 2
   // KiB, only the changed bytes are logged and replicated. (A new expiry does not log such a value
   // either.) A value that grows is still copied in memory.
-  absl::StatusOr<SizeResult> Append(OneString key, std::string_view value,
+  absl::StatusOr<SizeResult> Append(OneString key, OneString value,
                                     const WriteOptions& options = {});
-  absl::StatusOr<SizeResult> SetRange(OneString key, uint64_t offset, std::string_view value,
+  absl::StatusOr<SizeResult> SetRange(OneString key, uint64_t offset, OneString value,
                                       const WriteOptions& options = {});
 
   // Renames the key, and replaces the key that has the new name, if any. The value keeps its expiry
@@ -144,7 +143,7 @@ class WriteCommands : public Collections<WriteCommands> {
   // Sends `message` to the subscribers of `channel` on all nodes (Node::Subscribe). It changes no
   // key, but is a record of the log like any write: in order with the others, and as safe as its
   // Ack. A channel may be as long as a key, a message as long as a value.
-  absl::StatusOr<Receipt> Publish(OneString channel, std::string_view message,
+  absl::StatusOr<Receipt> Publish(OneString channel, OneString message,
                                   const WriteOptions& options = {});
 
   // Applies all of `batch` or nothing. Each operation names its own database, so options.database
@@ -164,8 +163,8 @@ class WriteCommands : public Collections<WriteCommands> {
   //   others          the procedure's own error, with its code, message and Reason; and
   //                   the errors of Store::Update
   // The call may also return the errors common to all writes.
-  absl::StatusOr<CallResult> Call(std::string_view name, Items<KeyName> keys,
-                                  std::string_view argument, const CallOptions& options = {});
+  absl::StatusOr<CallResult> Call(OneString name, Items<KeyName> keys, OneString argument,
+                                  const CallOptions& options = {});
 
   // Empties the database of `options`, or all of them. All keys disappear at once; their memory is
   // freed in the background.

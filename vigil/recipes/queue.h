@@ -154,7 +154,7 @@ class Queue {
   absl::Status Retry(const Job& job, const RetryOptions& options = {}) const {
     return Retry(job, options.delay, options.error);
   }
-  absl::Status Retry(const Job& job, Duration delay, std::string_view error = {}) const;
+  absl::Status Retry(const Job& job, Duration delay, OneString error = {}) const;
   // Makes the job ready again. This attempt does not count.
   absl::Status Release(const Job& job) const;
   // Renews the lease, for a job that takes long.
@@ -200,7 +200,7 @@ class AsyncQueue {
   Deferred<Receipt> Retry(const Job& job, const RetryOptions& options = {}) const {
     return Retry(job, options.delay, options.error);
   }
-  Deferred<Receipt> Retry(const Job& job, Duration delay, std::string_view error = {}) const;
+  Deferred<Receipt> Retry(const Job& job, Duration delay, OneString error = {}) const;
   Deferred<Receipt> Release(const Job& job) const;
   Deferred<Receipt> Extend(const Job& job) const;
 

@@ -78,7 +78,7 @@ class Table {
     table.options_.timeout = std::nullopt;  // The transaction's own time-out applies.
     return table;
   }
-  Key key(std::string_view id) const { return {NameOf(id), options_.database}; }
+  Key key(OneString id) const { return {NameOf(id), options_.database}; }
 
   // Returns the value of `key`, or kNotFound if there is no such key.
   absl::StatusOr<T> Get(OneString key) const { return Read(NameOf(key), options_.sliding); }

@@ -104,7 +104,7 @@ class GeoHandle : public Handle {
       Items<std::string_view> members) const;
   // Returns the distance between two members in meters (GEODIST), or kNotFound if either does not
   // exist.
-  ReadOf<Target, double> Distance(std::string_view from, std::string_view to) const;
+  ReadOf<Target, double> Distance(OneString from, OneString to) const;
 
   // Returns the places in an area (GEOSEARCH, GEORADIUS). The cost grows with the number of places
   // in and around the area.

@@ -56,7 +56,7 @@ class HashHandle : public Handle {
 
   // These set fields (HSET). Set returns whether the field is new, and SetMany the number of new
   // fields.
-  WriteOf<Target, bool> Set(OneString field, std::string_view value,
+  WriteOf<Target, bool> Set(OneString field, OneString value,
                             const SetFieldOptions& options = {}) const;
   WriteOf<Target, uint64_t> SetMany(Items<std::pair<std::string_view, std::string_view>> fields,
                                     const SetFieldOptions& options = {}) const;
@@ -78,11 +78,11 @@ class HashHandle : public Handle {
 
   // These return the value of a field or its size (HGET, HMGET, HSTRLEN). For a missing field, Get
   // and ValueSize return kNotFound, and GetMany returns nullopt.
-  ReadOf<Target, std::string> Get(std::string_view field) const;
+  ReadOf<Target, std::string> Get(OneString field) const;
   ReadOf<Target, std::vector<std::optional<std::string>>> GetMany(Names fields) const;
-  ReadOf<Target, uint64_t> ValueSize(std::string_view field) const;
+  ReadOf<Target, uint64_t> ValueSize(OneString field) const;
   // Returns whether the field exists (HEXISTS).
-  ReadOf<Target, bool> Contains(std::string_view field) const;
+  ReadOf<Target, bool> Contains(OneString field) const;
   // Returns the number of fields (HLEN).
   ReadOf<Target, uint64_t> Size() const;
 

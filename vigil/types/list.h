@@ -63,7 +63,7 @@ class ListHandle : public Handle {
   // list.
   ReadOf<Target, std::vector<std::string>> Range(int64_t first = 0, int64_t last = -1) const;
   // Returns the indexes of the elements that equal `value`, in search order (LPOS).
-  ReadOf<Target, std::vector<int64_t>> Find(std::string_view value,
+  ReadOf<Target, std::vector<int64_t>> Find(OneString value,
                                             const ListFindOptions& options = {}) const;
 
   // --- Adding. These return the size of the list.

@@ -42,7 +42,7 @@ class SetHandle : public Handle {
                                                     const AckOptions& options = {}) const;
 
   // These return whether each member is in the set (SISMEMBER, SMISMEMBER).
-  ReadOf<Target, bool> Contains(std::string_view member) const;
+  ReadOf<Target, bool> Contains(OneString member) const;
   ReadOf<Target, std::vector<bool>> ContainsMany(Names members) const;
   // Returns the number of members (SCARD).
   ReadOf<Target, uint64_t> Size() const;

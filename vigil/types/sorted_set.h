@@ -122,11 +122,11 @@ class SortedSetHandle : public Handle {
   ReadOf<Target, uint64_t> Size() const;
   // These return scores (ZSCORE, ZMSCORE). For a missing member, Score returns kNotFound and Scores
   // returns nullopt.
-  ReadOf<Target, double> Score(std::string_view member) const;
+  ReadOf<Target, double> Score(OneString member) const;
   ReadOf<Target, std::vector<std::optional<double>>> Scores(Names members) const;
   // Returns the member's zero-based rank, counted from the end `from` (ZRANK, ZREVRANK). Returns
   // kNotFound if there is no such member.
-  ReadOf<Target, uint64_t> Rank(std::string_view member, ScoreEnd from = ScoreEnd::kMin) const;
+  ReadOf<Target, uint64_t> Rank(OneString member, ScoreEnd from = ScoreEnd::kMin) const;
   // Returns random members (ZRANDMEMBER).
   ReadOf<Target, std::vector<ScoredMember>> Sample(const SampleOptions& options = {}) const;
   // Returns one page of a scan, in no particular order (ZSCAN). See MemberPage.

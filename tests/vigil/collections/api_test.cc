@@ -1,5 +1,6 @@
 // What the API refuses to compile, and the calls of a store that no other test has.
 #include <chrono>
+#include <filesystem>
 #include <optional>
 #include <string>
 #include <type_traits>
@@ -155,6 +156,46 @@ TEST_F(Api, OtherSlipsWithBracesDoNotCompile) {
   EXPECT_TRUE(COMPILES(CacheEntryOptions, tags = {}));
   EXPECT_FALSE(COMPILES(CacheEntryOptions, tags = {{"red", "blue"}}));
 }
+
+#define EXPECT_ONLY_FIRST_COMPILES(Target, one, two) \
+  EXPECT_TRUE(COMPILES(Target, one));                \
+  EXPECT_FALSE(COMPILES(Target, two))
+
+template <typename Target>
+void ExpectWritesToTakeOneValue() {
+  EXPECT_ONLY_FIRST_COMPILES(Target, Set("k", {"a"}), Set("k", {"a", "b"}));
+  EXPECT_ONLY_FIRST_COMPILES(Target, Append("k", {"a"}), Append("k", {"a", "b"}));
+  EXPECT_ONLY_FIRST_COMPILES(Target, SetRange("k", 0, {"a"}), SetRange("k", 0, {"a", "b"}));
+  EXPECT_ONLY_FIRST_COMPILES(Target, Publish("c", {"a"}), Publish("c", {"a", "b"}));
+}
+
+TEST_F(Api, TwoStringsInBracesAreNoValueAndNoItemOfAList) {
+  ExpectWritesToTakeOneValue<Node>();
+  ExpectWritesToTakeOneValue<Async>();
+  ExpectWritesToTakeOneValue<Batch>();
+  EXPECT_ONLY_FIRST_COMPILES(HashHandle<>, Set("f", {"a"}), Set("f", {"a", "b"}));
+  EXPECT_ONLY_FIRST_COMPILES(Node, DeleteMany({{"a"}, "c"}), DeleteMany({{"a", "b"}, "c"}));
+  EXPECT_ONLY_FIRST_COMPILES(Node, SetMany({{"k", {"a"}}}), SetMany({{"k", {"a", "b"}}}));
+  EXPECT_ONLY_FIRST_COMPILES(SortedSetHandle<>, AddMany({{{"a"}, 1}}), AddMany({{{"a", "b"}, 1}}));
+  EXPECT_FALSE(COMPILES(CacheEntryOptions, tags = {{"red", "blue"}, "green"}));
+  EXPECT_TRUE(COMPILES(CacheEntryOptions, tags = {std::filesystem::path(), std::string_view()}));
+  EXPECT_FALSE(COMPILES(PushOptions, id = {"a", "b"}));
+  EXPECT_FALSE(COMPILES(PushOptions, id = {"user", 42}));
+  EXPECT_FALSE(COMPILES(GeoQuery, member = {{"a", "b"}}));
+  EXPECT_TAKES_ONE(HashHandle<>, Get);
+  EXPECT_TAKES_ONE(SetHandle<>, Contains);
+  EXPECT_TAKES_ONE(Transaction, Get);
+  EXPECT_TAKES_ONE(Store, Subscribe, nullptr);
+}
+
+TEST_F(Api, AListInBracesMayHaveAnyLength) {
+  ASSERT_TRUE(node_->SetMany({{"1", "a"}, {"8", "b"}, {"9", std::string("c")}}).ok());
+  const auto eight = node_->GetMany({"1", "2", "3", "4", "5", "6", "7", "8"}).value();
+  const auto nine = node_->GetMany({"1", "2", "3", "4", "5", "6", "7", "8", "9"}).value();
+  EXPECT_EQ(eight[7].value().data, "b");
+  EXPECT_EQ(nine[8].value().data, "c");
+}
+#undef EXPECT_ONLY_FIRST_COMPILES
 #undef EXPECT_TAKES_ONE
 #undef COMPILES
 

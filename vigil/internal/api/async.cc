@@ -31,7 +31,7 @@ Deferred<Value> Async::Get(OneString key, const ReadOptions& options) {
                               .key = {key, {options.database}}});
 }
 
-Deferred<SetResult> Async::Set(OneString key, std::string_view value, const SetOptions& options) {
+Deferred<SetResult> Async::Set(OneString key, OneString value, const SetOptions& options) {
   return Defer<SetResult>(
       *this, internal::SetRequest(key, value, options, Hooks(*this).default_timeout()).command());
 }
@@ -61,14 +61,13 @@ Deferred<IncrementFloatResult> Async::IncrementFloat(OneString key, double delta
                  .command());
 }
 
-Deferred<SizeResult> Async::Append(OneString key, std::string_view value,
-                                   const WriteOptions& options) {
+Deferred<SizeResult> Async::Append(OneString key, OneString value, const WriteOptions& options) {
   return Defer<SizeResult>(
       *this,
       internal::AppendRequest(key, value, options, Hooks(*this).default_timeout()).command());
 }
 
-Deferred<SizeResult> Async::SetRange(OneString key, uint64_t offset, std::string_view value,
+Deferred<SizeResult> Async::SetRange(OneString key, uint64_t offset, OneString value,
                                      const WriteOptions& options) {
   return Defer<SizeResult>(
       *this, internal::SetRangeRequest(key, offset, value, options, Hooks(*this).default_timeout())
@@ -100,15 +99,15 @@ Deferred<ChangeResult> Async::Persist(OneString key, const WriteOptions& options
       *this, internal::PersistRequest(key, options, Hooks(*this).default_timeout()).command());
 }
 
-Deferred<Receipt> Async::Publish(OneString channel, std::string_view message,
+Deferred<Receipt> Async::Publish(OneString channel, OneString message,
                                  const WriteOptions& options) {
   return Defer<Receipt>(
       *this, internal::PublishRequest(channel, message, options, Hooks(*this).default_timeout())
                  .command());
 }
 
-Deferred<CallResult> Async::Call(std::string_view name, Items<KeyName> keys,
-                                 std::string_view argument, const CallOptions& options) {
+Deferred<CallResult> Async::Call(OneString name, Items<KeyName> keys, OneString argument,
+                                 const CallOptions& options) {
   return Defer<CallResult>(*this, internal::CallRequest(name, keys, argument, options, {},
                                                         Hooks(*this).default_timeout())
                                       .command());

@@ -11,7 +11,7 @@ Batch& AddTo(Batch& batch, internal::Request&& request) {
 
 }  // namespace
 
-Batch& Batch::Set(OneString key, std::string_view value, const BatchSetOptions& options) {
+Batch& Batch::Set(OneString key, OneString value, const BatchSetOptions& options) {
   return AddTo(*this, internal::SetRequest(key, value,
                                            {.ttl = options.ttl,
                                             .expires_at = options.expires_at,
@@ -36,12 +36,11 @@ Batch& Batch::IncrementFloat(OneString key, double delta, const KeyOptions& opti
   return AddTo(*this, internal::IncrementFloatRequest(key, delta, {.database = options.database}));
 }
 
-Batch& Batch::Append(OneString key, std::string_view value, const KeyOptions& options) {
+Batch& Batch::Append(OneString key, OneString value, const KeyOptions& options) {
   return AddTo(*this, internal::AppendRequest(key, value, {.database = options.database}));
 }
 
-Batch& Batch::SetRange(OneString key, uint64_t offset, std::string_view value,
-                       const KeyOptions& options) {
+Batch& Batch::SetRange(OneString key, uint64_t offset, OneString value, const KeyOptions& options) {
   return AddTo(*this,
                internal::SetRangeRequest(key, offset, value, {.database = options.database}));
 }
@@ -71,7 +70,7 @@ Batch& Batch::Persist(OneString key, const KeyOptions& options) {
   return AddTo(*this, internal::PersistRequest(key, {.database = options.database}));
 }
 
-Batch& Batch::Publish(OneString channel, std::string_view message) {
+Batch& Batch::Publish(OneString channel, OneString message) {
   return AddTo(*this, internal::PublishRequest(channel, message, {}));
 }
 

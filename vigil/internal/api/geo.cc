@@ -45,8 +45,7 @@ ReadOf<Target, std::vector<std::optional<std::string>>> GeoHandle<Target>::Geoha
 }
 
 template <typename Target>
-ReadOf<Target, double> GeoHandle<Target>::Distance(std::string_view from,
-                                                   std::string_view to) const {
+ReadOf<Target, double> GeoHandle<Target>::Distance(OneString from, OneString to) const {
   return ReadCall(*this, "geo.distance", from, to).OrNotFound();
 }
 

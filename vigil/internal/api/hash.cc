@@ -24,7 +24,7 @@ inline std::optional<std::tuple<bool, bool, internal::ExpiryArgument>> TupleMemb
 }
 
 template <typename Target>
-WriteOf<Target, bool> HashHandle<Target>::Set(OneString field, std::string_view value,
+WriteOf<Target, bool> HashHandle<Target>::Set(OneString field, OneString value,
                                               const SetFieldOptions& options) const {
   return WriteCall(*this, "hash.set", options, options, std::array{std::pair(field, value)});
 }
@@ -72,7 +72,7 @@ absl::StatusOr<WriteResult<std::string>> IncrementDecimal(const HashHandle<>& ha
 }
 
 template <typename Target>
-ReadOf<Target, std::string> HashHandle<Target>::Get(std::string_view field) const {
+ReadOf<Target, std::string> HashHandle<Target>::Get(OneString field) const {
   return ReadCall(*this, "hash.get", field).OrNotFound();
 }
 
@@ -83,12 +83,12 @@ ReadOf<Target, std::vector<std::optional<std::string>>> HashHandle<Target>::GetM
 }
 
 template <typename Target>
-ReadOf<Target, uint64_t> HashHandle<Target>::ValueSize(std::string_view field) const {
+ReadOf<Target, uint64_t> HashHandle<Target>::ValueSize(OneString field) const {
   return ReadCall(*this, "hash.value_size", field).OrNotFound();
 }
 
 template <typename Target>
-ReadOf<Target, bool> HashHandle<Target>::Contains(std::string_view field) const {
+ReadOf<Target, bool> HashHandle<Target>::Contains(OneString field) const {
   return ReadCall(*this, "hash.value_size", field);
 }
 

@@ -26,7 +26,7 @@ ReadOf<Target, std::vector<std::string>> ListHandle<Target>::Range(int64_t first
 
 template <typename Target>
 ReadOf<Target, std::vector<int64_t>> ListHandle<Target>::Find(
-    std::string_view value, const ListFindOptions& options) const {
+    OneString value, const ListFindOptions& options) const {
   return ReadCall(*this, "list.find", value, options.from, options.skip, options.count,
                   options.within);
 }

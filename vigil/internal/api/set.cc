@@ -44,7 +44,7 @@ WriteOf<Target, std::vector<std::string>> SetHandle<Target>::PopMany(
 }
 
 template <typename Target>
-ReadOf<Target, bool> SetHandle<Target>::Contains(std::string_view member) const {
+ReadOf<Target, bool> SetHandle<Target>::Contains(OneString member) const {
   return ReadCall(*this, "set.contains", member);
 }
 

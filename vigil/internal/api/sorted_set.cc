@@ -60,7 +60,7 @@ ReadOf<Target, uint64_t> SortedSetHandle<Target>::Size() const {
 }
 
 template <typename Target>
-ReadOf<Target, double> SortedSetHandle<Target>::Score(std::string_view member) const {
+ReadOf<Target, double> SortedSetHandle<Target>::Score(OneString member) const {
   return ReadCall(*this, "zset.score", member).OrNotFound();
 }
 
@@ -71,8 +71,7 @@ ReadOf<Target, std::vector<std::optional<double>>> SortedSetHandle<Target>::Scor
 }
 
 template <typename Target>
-ReadOf<Target, uint64_t> SortedSetHandle<Target>::Rank(std::string_view member,
-                                                       ScoreEnd from) const {
+ReadOf<Target, uint64_t> SortedSetHandle<Target>::Rank(OneString member, ScoreEnd from) const {
   return ReadCall(*this, "zset.rank", member, from).OrNotFound();
 }
 

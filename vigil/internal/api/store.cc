@@ -16,7 +16,7 @@ ScanOptions ScanOfPrefix(std::string_view prefix, int database) {
 
 }  // namespace
 
-absl::StatusOr<std::vector<std::string>> Store::Keys(std::string_view prefix,
+absl::StatusOr<std::vector<std::string>> Store::Keys(OneString prefix,
                                                      const ReadOptions& options) const {
   std::vector<std::string> keys;
   const absl::Status scanned = Scan(ScanOfPrefix(prefix, options.database), [&](const auto& page) {

@@ -9,7 +9,7 @@ namespace vigil {
 
 using internal::Access;
 
-[[gnu::flatten]] absl::StatusOr<SetResult> WriteCommands::Set(OneString key, std::string_view value,
+[[gnu::flatten]] absl::StatusOr<SetResult> WriteCommands::Set(OneString key, OneString value,
                                                               const SetOptions& options) {
   return Access::Execute<SetResult>(*this,
                                     internal::SetRequest(key, value, options, default_timeout_));
@@ -38,14 +38,13 @@ absl::StatusOr<IncrementFloatResult> WriteCommands::IncrementFloat(OneString key
       *this, internal::IncrementFloatRequest(key, delta, options, default_timeout_));
 }
 
-absl::StatusOr<SizeResult> WriteCommands::Append(OneString key, std::string_view value,
+absl::StatusOr<SizeResult> WriteCommands::Append(OneString key, OneString value,
                                                  const WriteOptions& options) {
   return Access::Execute<SizeResult>(
       *this, internal::AppendRequest(key, value, options, default_timeout_));
 }
 
-absl::StatusOr<SizeResult> WriteCommands::SetRange(OneString key, uint64_t offset,
-                                                   std::string_view value,
+absl::StatusOr<SizeResult> WriteCommands::SetRange(OneString key, uint64_t offset, OneString value,
                                                    const WriteOptions& options) {
   return Access::Execute<SizeResult>(
       *this, internal::SetRangeRequest(key, offset, value, options, default_timeout_));
@@ -75,15 +74,14 @@ absl::StatusOr<ChangeResult> WriteCommands::Persist(OneString key, const WriteOp
                                        internal::PersistRequest(key, options, default_timeout_));
 }
 
-absl::StatusOr<Receipt> WriteCommands::Publish(OneString channel, std::string_view message,
+absl::StatusOr<Receipt> WriteCommands::Publish(OneString channel, OneString message,
                                                const WriteOptions& options) {
   return Access::Execute<Receipt>(
       *this, internal::PublishRequest(channel, message, options, default_timeout_));
 }
 
-absl::StatusOr<CallResult> WriteCommands::Call(std::string_view name, Items<KeyName> keys,
-                                               std::string_view argument,
-                                               const CallOptions& options) {
+absl::StatusOr<CallResult> WriteCommands::Call(OneString name, Items<KeyName> keys,
+                                               OneString argument, const CallOptions& options) {
   return Access::Execute<CallResult>(
       *this, internal::CallRequest(name, keys, argument, options, {}, default_timeout_));
 }

@@ -215,13 +215,13 @@ AsyncOperation CacheHandle::BeginWrite(const KeyName& key, const WriteCommand& w
 
 // --- The API
 
-CacheKey CacheKey::OfEntry(std::string_view cache, std::string_view key) {
+CacheKey CacheKey::OfEntry(OneString cache, OneString key) {
   return CacheKey(engine::CacheKeyOf(cache, engine::CacheScope::kEntry, key));
 }
-CacheKey CacheKey::OfTag(std::string_view cache, std::string_view tag) {
+CacheKey CacheKey::OfTag(OneString cache, OneString tag) {
   return CacheKey(engine::CacheKeyOf(cache, engine::CacheScope::kTag, tag));
 }
-CacheKey CacheKey::OfCache(std::string_view cache) {
+CacheKey CacheKey::OfCache(OneString cache) {
   return CacheKey(engine::CacheKeyOf(cache, engine::CacheScope::kCache));
 }
 

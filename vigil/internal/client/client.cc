@@ -126,7 +126,7 @@ class ClientImpl final : public Client {
     if (reply->batches.empty()) return absl::InternalError("the master named no position");
     return parts_->watches().Add(options, reply->batches[0].position, std::move(callback));
   }
-  absl::StatusOr<Subscription> Subscribe(std::string_view channel,
+  absl::StatusOr<Subscription> Subscribe(OneString channel,
                                          std::function<void(std::string_view)> callback) override {
     const std::string name(channel);
     // `ended` stops the delivery of a batch's remaining messages if the callback cancels its

@@ -77,14 +77,14 @@ RemoteTransaction::Fetched& RemoteTransaction::Fetch(std::string_view key,
   return fetched_[name];
 }
 
-std::optional<ValueView> RemoteTransaction::Find(std::string_view key, const ReadOptions& options) {
+std::optional<ValueView> RemoteTransaction::Find(OneString key, const ReadOptions& options) {
   auto& [found, viewed] = Fetch(key, options);
   if (!found.info) return std::nullopt;
   if (viewed != found.data) viewed = found.data;
   return ValueView{viewed, found.info->version, found.info->expires_at, found.info->type};
 }
 
-std::optional<std::string> RemoteTransaction::GetRange(std::string_view key, uint64_t offset,
+std::optional<std::string> RemoteTransaction::GetRange(OneString key, uint64_t offset,
                                                        uint64_t length,
                                                        const ReadOptions& options) {
   const auto& [info, data] = Fetch(key, options).key;

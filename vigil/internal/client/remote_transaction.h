@@ -41,10 +41,10 @@ class RemoteTransaction final : public RunningTransaction {
   absl::StatusOr<Proposal> Run(Body body) &&;
 
   absl::Time now() override { return last_.now; }
-  std::optional<ValueView> Find(std::string_view key, const ReadOptions& options) override;
-  std::optional<std::string> GetRange(std::string_view key, uint64_t offset, uint64_t length,
+  std::optional<ValueView> Find(OneString key, const ReadOptions& options) override;
+  std::optional<std::string> GetRange(OneString key, uint64_t offset, uint64_t length,
                                       const ReadOptions& options) override;
-  std::optional<KeyInfo> Inspect(std::string_view key, const ReadOptions& options) override {
+  std::optional<KeyInfo> Inspect(OneString key, const ReadOptions& options) override {
     return Fetch(key, options).key.info;
   }
 

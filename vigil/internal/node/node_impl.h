@@ -153,7 +153,7 @@ class NodeImpl final : public HookedNode {
     return OfThisProcess(parts_->changes->Watch(options, std::move(callback)));
   }
 
-  absl::StatusOr<Subscription> Subscribe(std::string_view channel,
+  absl::StatusOr<Subscription> Subscribe(OneString channel,
                                          std::function<void(std::string_view)> callback) override {
     if (guard_.refuses()) return guard_.Refusal();
     return OfThisProcess(parts_->messages->Subscribe(channel, std::move(callback)));

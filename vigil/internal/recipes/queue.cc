@@ -226,7 +226,7 @@ absl::StatusOr<Job> Queue::Pop(Duration wait, const std::stop_token& cancel) con
 absl::Status Queue::Done(const Job& job) const {
   return commands_->Done(job).Run(target_.commands()).status();
 }
-absl::Status Queue::Retry(const Job& job, Duration delay, std::string_view error) const {
+absl::Status Queue::Retry(const Job& job, Duration delay, OneString error) const {
   return commands_->Retry(job, delay, error).Run(target_.commands()).status();
 }
 absl::Status Queue::Release(const Job& job) const {
@@ -292,7 +292,7 @@ Deferred<Receipt> AsyncQueue::PushMany(Items<std::string_view> jobs,
 Deferred<Receipt> AsyncQueue::Done(const Job& job) const {
   return Defer(queue_.target_, queue_.commands_->Done(job));
 }
-Deferred<Receipt> AsyncQueue::Retry(const Job& job, Duration delay, std::string_view error) const {
+Deferred<Receipt> AsyncQueue::Retry(const Job& job, Duration delay, OneString error) const {
   return Defer(queue_.target_, queue_.commands_->Retry(job, delay, error));
 }
 Deferred<Receipt> AsyncQueue::Release(const Job& job) const {

@@ -30,7 +30,7 @@ absl::Status RunningTransaction::CalledFromBody() {
 
 void RunningTransaction::Fail(const absl::Status& why) { misuse_.Update(why); }
 
-std::optional<ValueView> RunningTransaction::Get(std::string_view key, const ReadOptions& options) {
+std::optional<ValueView> RunningTransaction::Get(OneString key, const ReadOptions& options) {
   std::optional<ValueView> value = Find(key, options);
   // Fail the transaction, because the body would mistake a collection for an empty string.
   if (value && value->type != ValueType::kString) Fail(engine::WrongTypeError());
@@ -71,20 +71,20 @@ bool TransactionImpl::Has(int database) const {
 
 absl::Time TransactionImpl::now() { return absl::FromUnixMillis(engine_.now().ms); }
 
-std::optional<ValueView> TransactionImpl::Find(std::string_view key, const ReadOptions& options) {
+std::optional<ValueView> TransactionImpl::Find(OneString key, const ReadOptions& options) {
   if (!Has(options.database)) return std::nullopt;
   const auto entry = engine_.Get(key, options.database);
   if (!entry) return std::nullopt;
   return ValueView{entry->value, entry->version, ToTime(entry->expires_at), entry->type};
 }
 
-std::optional<std::string> TransactionImpl::GetRange(std::string_view key, uint64_t offset,
+std::optional<std::string> TransactionImpl::GetRange(OneString key, uint64_t offset,
                                                      uint64_t length, const ReadOptions& options) {
   if (!Has(options.database)) return std::nullopt;
   return engine_.GetRange(key, offset, length, options.database);
 }
 
-std::optional<KeyInfo> TransactionImpl::Inspect(std::string_view key, const ReadOptions& options) {
+std::optional<KeyInfo> TransactionImpl::Inspect(OneString key, const ReadOptions& options) {
   if (!Has(options.database)) return std::nullopt;
   return engine_.Inspect(key, options.database);
 }

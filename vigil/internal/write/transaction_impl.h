@@ -51,7 +51,7 @@ class RunningTransaction : public Transaction {
   // Returns the strongest Ack that the options or any write so far have asked for.
   Ack ack() const { return ack_; }
 
-  std::optional<ValueView> Get(std::string_view key, const ReadOptions& options) override;
+  std::optional<ValueView> Get(OneString key, const ReadOptions& options) override;
 
  protected:
   explicit RunningTransaction(const TransactOptions& options)
@@ -90,10 +90,10 @@ class TransactionImpl final : public RunningTransaction {
       : RunningTransaction(options), engine_(engine) {}
 
   absl::Time now() override;
-  std::optional<ValueView> Find(std::string_view key, const ReadOptions& options) override;
-  std::optional<std::string> GetRange(std::string_view key, uint64_t offset, uint64_t length,
+  std::optional<ValueView> Find(OneString key, const ReadOptions& options) override;
+  std::optional<std::string> GetRange(OneString key, uint64_t offset, uint64_t length,
                                       const ReadOptions& options) override;
-  std::optional<KeyInfo> Inspect(std::string_view key, const ReadOptions& options) override;
+  std::optional<KeyInfo> Inspect(OneString key, const ReadOptions& options) override;
   ScanPage Scan(const ScanOptions& options) override;
   std::optional<std::string> RandomKey(const ReadOptions& options) override;
   uint64_t KeyCount(const ReadOptions& options) override;
