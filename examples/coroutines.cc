@@ -38,7 +38,7 @@ asio::awaitable<void> Visit(vigil::Store& store) {
 }
 
 int main() {
-  asio::io_context loop;  // outlives the node, whose callbacks post to it
+  asio::io_context loop;
   auto node = vigil::Node::Open({}).value();
   asio::co_spawn(loop, Visit(*node), asio::detached);
   loop.run();

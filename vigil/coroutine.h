@@ -17,7 +17,8 @@
 //   auto receipt = co_await update;
 //
 // Cancellation works as described at AsyncOperation::Cancel.
-// Lifetime: do not destroy a coroutine while it awaits a call. Cancel the call instead.
+// Lifetime: do not destroy a coroutine while it awaits a call, except by destroying its io_context.
+// Cancel the call instead.
 #ifndef VIGIL_COROUTINE_H_
 #define VIGIL_COROUTINE_H_
 
@@ -30,6 +31,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "vigil/async.h"
 
@@ -37,7 +39,7 @@
 namespace vigil {
 
 // Hands a coroutine to the event loop that is to resume it. It is called on the store's callback
-// thread.
+// thread, at the latest while the store closes. So the event loop must outlive the store's Close().
 using ResumeOn = std::function<void(std::coroutine_handle<>)>;
 
 template <typename T>
@@ -91,20 +93,74 @@ Awaiter<T> operator co_await(Deferred<T> call) {
   return Await(std::move(call));
 }
 
+namespace internal {
+
+// Owns the handlers that wait for results on behalf of one event loop. A node may outlive that loop,
+// and must then post nothing to it.
+// Thread-safety: thread-safe.
+class PendingHandlers {
+ public:
+  static std::shared_ptr<PendingHandlers> Create();
+  virtual ~PendingHandlers() = default;
+
+  // Passes a handler to `post`, and then destroys the handler. Does nothing after Shutdown(). If no
+  // copy of this function is called, the last copy destroys the handler.
+  using Complete = std::function<void(absl::FunctionRef<void(void* handler)> post)>;
+
+  // Keeps `handler`, which waits for `call`.
+  virtual Complete Add(std::shared_ptr<void> handler, std::shared_ptr<AsyncOperation> call) = 0;
+  // Cancels the calls, destroys their handlers, and waits for each Complete that is running.
+  virtual void Shutdown() = 0;
+};
+
+// An asio service, by which an execution_context reports its destruction.
+template <typename ExecutionContext>
+struct AsioService final : ExecutionContext::service {
+  explicit AsioService(ExecutionContext& context) : ExecutionContext::service(context) {}
+  void shutdown() override { pending->Shutdown(); }
+
+  static inline typename ExecutionContext::id id;
+  const std::shared_ptr<PendingHandlers> pending = PendingHandlers::Create();
+};
+
+template <typename Executor>
+std::shared_ptr<PendingHandlers> PendingHandlersOf(const Executor& executor) {
+  if constexpr (requires { executor.context(); }) {
+    // This header includes no part of asio. The context of a service is asio::execution_context.
+    using Service = typename std::remove_reference_t<decltype(executor.context())>::service;
+    using Context = std::remove_reference_t<decltype(std::declval<Service&>().context())>;
+    return use_service<AsioService<Context>>(static_cast<Context&>(executor.context())).pending;
+  } else {
+    return PendingHandlers::Create();
+  }
+}
+
+}  // namespace internal
+
 // The overload for asio and Boost.Asio 1.19 or later, whose functions are found by
 // argument-dependent lookup on `token`. The coroutine continues on its own executor, and its
-// cancellation slot cancels the call.
+// cancellation slot cancels the call. If the executor's io_context is destroyed first, the call is
+// cancelled, and the coroutine is destroyed as with asio's own operations. That needs the executor's
+// context(), which ASIO_NO_TS_EXECUTORS removes; with that macro, close the store first.
 template <typename T, typename Token>
 requires(!std::is_convertible_v<Token, std::stop_token>) auto Await(Deferred<T> call, Token token) {
   const auto begin = [call](auto handler) {
     const auto begun = std::make_shared<AsyncOperation>();
     if (auto slot = get_associated_cancellation_slot(handler); slot.is_connected())
       slot.assign([begun](auto) { begun->Cancel(); });
-    const auto work = make_work_guard(handler);
-    const auto resume = std::make_shared<decltype(handler)>(std::move(handler));
-    const auto done = [work, resume](absl::StatusOr<T> result) {
-      post(work.get_executor(),
-           [resume, result = std::move(result)]() mutable { (*resume)(std::move(result)); });
+    auto work = make_work_guard(handler);
+    const auto pending = internal::PendingHandlersOf(work.get_executor());
+    using Waiter = std::pair<decltype(work), decltype(handler)>;
+    const auto complete =
+        pending->Add(std::make_shared<Waiter>(std::move(work), std::move(handler)), begun);
+    const auto done = [complete](absl::StatusOr<T> result) {
+      complete([&](void* erased) {
+        Waiter& waiter = *static_cast<Waiter*>(erased);
+        post(waiter.first.get_executor(),
+             [resume = std::move(waiter.second), result = std::move(result)]() mutable {
+               resume(std::move(result));
+             });
+      });
     };
     *begun = call.Then(done);
     if (!begun->accepted()) done(begun->status());
