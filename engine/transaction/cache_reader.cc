@@ -48,13 +48,13 @@ bool CacheReader::Read(std::string_view key, uint64_t cache, WallTime now, std::
   return true;
 }
 
-std::optional<CacheEntry> CacheReader::Find(std::string_view key, uint64_t cache,
-                                            WallTime now) const {
+std::optional<CacheEntry> CacheReader::Find(std::string_view key, uint64_t cache, WallTime now,
+                                            bool omits_value) const {
   CacheEntry entry;
   const auto choose = [&](const Cell& cell, const CacheEntryView&, ValueId id) {
     entry.DecodeHeader(StateOf(&cell));
     entry.id = id;
-    return WantedPart::kHeaderAndValue;
+    return omits_value ? WantedPart::kHeader : WantedPart::kHeaderAndValue;
   };
   if (!Read(key, cache, now, entry.value, choose)) return std::nullopt;
   return entry;

@@ -31,8 +31,10 @@ class CacheReader {
   explicit CacheReader(const DataSet& data) : data_(data) {}
 
   // Returns the entry of `key`, unless it has expired, or one of its tags or its cache was
-  // invalidated after its load began. `cache` is the MarkId::hash of that cache.
-  std::optional<CacheEntry> Find(std::string_view key, uint64_t cache, WallTime now) const;
+  // invalidated after its load began. `cache` is the MarkId::hash of that cache. If `omits_value`
+  // is true, the entry's value is left empty.
+  std::optional<CacheEntry> Find(std::string_view key, uint64_t cache, WallTime now,
+                                 bool omits_value = false) const;
   // Like Find(), for a hit: returns the id of the entry's value if the entry has a value that is
   // fresh at `now`, and otherwise an unknown id. Copies the value to `value` unless its id is
   // `known`. Nothing else is allocated.

@@ -163,7 +163,7 @@ Lineage PodClients::LineageOf(const Epoch& epoch) const {
 }
 
 bool PodClients::HasDelivered(const Pod& pod) const {
-  return applications_.at(&pod).cache->cache->local_invalidations == 0;
+  return applications_.at(&pod).cache->cache->local_invalidations.size() == 0;
 }
 
 void PodClients::CheckDelivered(const std::vector<Pod*>& pods) {

@@ -443,7 +443,7 @@ void CacheClients::CheckAtEnd() {
     const Application& application = ApplicationIn(*process);
     return fresh_.HasDeliveredAll(application.id) &&
            std::ranges::all_of(application.caches, [](const auto& each) {
-             return each.second->cache->local_invalidations == 0;
+             return each.second->cache->local_invalidations.size() == 0;
            });
   };
   if (!Await("cache: an invalidation is never delivered, or is kept for ever",

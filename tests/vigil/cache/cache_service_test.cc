@@ -20,6 +20,7 @@
 #include "tests/support/fakes/manual_clock.h"
 #include "vigil/internal/cache/cache_call.h"
 #include "vigil/internal/cache/invalidating_write.h"
+#include "vigil/internal/cache/stored_hit.h"
 #include "vigil/internal/kept_invalidations.h"
 #include "vigil/internal/write/log_position.h"
 #include "vigil/internal/write/transaction_impl.h"
@@ -92,6 +93,7 @@ class VirtualNode final : public CacheBackend {
   void NoteHit(std::string_view) override {}
   void Observe(absl::Span<const CacheQuery> queries, bool, Observed done) override {
     CacheBackend::Observe(queries, false, [&](std::vector<Observation> seen) {
+      for (const Observation& one : seen) copied_bytes += one.stored ? one.stored->value.size() : 0;
       if (is_unloaded) seen.assign(seen.size(), {.end = *log_end(), .confirmed_at = confirmed});
       if (after_observing) std::exchange(after_observing, nullptr)();
       if (!observes_late) return done(std::move(seen));
@@ -121,6 +123,7 @@ class VirtualNode final : public CacheBackend {
   // If true, a lookup is answered only when the test calls `answer_observation`, as on a client.
   bool observes_late = false;
   absl::AnyInvocable<void()> answer_observation;
+  size_t copied_bytes = 0;  // The size of the values that Observe() has returned.
   CacheLimits allowed;
   std::function<void()> after_observing;
   std::deque<Message> messages;
@@ -153,7 +156,7 @@ class CacheInVirtualTime : public testing::Test {
     node_.Pass({});
   }
 
-  CacheRef Ref() { return {service_, cache_, options_}; }
+  CacheRef Ref() { return {service_, cache_, options_, decoder_}; }
   // The loader ends when the test calls EndLoad.
   Result BeginGet(const std::string& key = "k") { return BeginGetMany({key}); }
   Result BeginGetMany(const std::vector<std::string>& keys) {
@@ -162,7 +165,9 @@ class CacheInVirtualTime : public testing::Test {
         std::make_shared<CacheRef>(Ref()),
         CacheCall::Request{[this, result](size_t, internal::FoundValue& value) {
                              if (parses_ && !parses_(value.bytes)) return false;
-                             *result = value.bytes;
+                             const auto* object =
+                                 static_cast<const std::string*>(value.object.get());
+                             *result = object != nullptr ? *object : value.bytes;
                              return true;
                            },
                            [this](const auto&, Done<internal::LoadedEntries> loaded) {
@@ -213,11 +218,61 @@ class CacheInVirtualTime : public testing::Test {
 
   CacheOptions options_{.ttl = absl::Minutes(1), .timeout = absl::Seconds(5)};
   std::function<bool(const std::string&)> parses_;
+  internal::ObjectDecoder decoder_ = nullptr;
   VirtualNode node_;
   const std::shared_ptr<CacheService> service_ = std::make_shared<CacheService>(node_, 1);
   const std::shared_ptr<NamedCache> cache_ = service_->Register("c").value();
   std::deque<Done<internal::LoadedEntries>> loads_;
 };
+
+// --- Shared objects
+
+class ObjectsInVirtualTime : public CacheInVirtualTime {
+ protected:
+  ObjectsInVirtualTime() {
+    decoder_ = [](std::string& bytes) -> internal::DecodedObject {
+      return {std::make_shared<std::string>(bytes), [] { return size_t{1}; }};
+    };
+    node_.allowed.object_bytes_max = 1 << 20;
+    EXPECT_EQ(Get(), "load 1");
+    node_.AnswerAll();
+    EXPECT_EQ(Get(), "load 1");  // Decodes the stored value.
+    node_.copied_bytes = 0;
+  }
+
+  bool HitsWithoutTheCore() {
+    return TryStoredHit(Ref(), node_, node_.data(), "k", 0, [](auto, auto&) { return true; });
+  }
+};
+
+TEST_F(ObjectsInVirtualTime, TheInvalidationOfAnotherKeyDoesNotSlowAHit) {
+  InvalidateInVain(CacheKey::OfEntry("c", "other"));
+  EXPECT_TRUE(HitsWithoutTheCore());
+  InvalidateInVain(CacheKey::OfEntry("c", "k"));
+  EXPECT_FALSE(HitsWithoutTheCore());
+}
+
+TEST_F(ObjectsInVirtualTime, AHitCopiesNoBytesWhileATagIsBeingInvalidated) {
+  InvalidateInVain(CacheKey::OfTag("c", "t"));
+  EXPECT_FALSE(HitsWithoutTheCore());
+  EXPECT_EQ(Get(), "load 1");
+  EXPECT_EQ(node_.copied_bytes, 0u);
+}
+
+TEST_F(ObjectsInVirtualTime, AHitCopiesNoBytesOnAnUnconfirmedNode) {
+  node_.confirmed = {};
+  EXPECT_EQ(Get(), "load 2");
+  EXPECT_EQ(Get(), "load 2");
+  EXPECT_EQ(node_.copied_bytes, 0u);
+}
+
+TEST_F(ObjectsInVirtualTime, AReadFetchesTheBytesIfItsObjectIsOutdated) {
+  InvalidateOnAnotherNode(CacheKey::OfEntry("c", "k"));
+  EXPECT_EQ(Get(), "load 2");
+  node_.AnswerAll();  // The stored value has another id than the loaded one.
+  EXPECT_EQ(Get(), "load 2");
+  EXPECT_EQ(node_.copied_bytes, 6u);
+}
 
 // --- Loaders that give up
 
@@ -679,7 +734,7 @@ TEST_P(CacheInvalidation, AnUndeliveredInvalidationHidesTheStoredEntryUntilDeliv
   node_.Pass(absl::Seconds(1));
   node_.AnswerAll();
   EXPECT_EQ(status().undelivered_invalidations, 0u);
-  EXPECT_EQ(cache_->local_invalidations, 0u);
+  EXPECT_EQ(cache_->local_invalidations.size(), 0u);
   EXPECT_EQ(Get(), "load 3");
 }
 
@@ -777,12 +832,12 @@ TEST_F(CacheInVirtualTime, TooManyInvalidationsThatOnlyThisNodeLacksClearNothing
   ASSERT_TRUE(InvalidatingWrite(Ref(), cache_->entry_prefix + "k").End(ahead).ok());
   for (int i = 0; i < 1000; ++i)
     ASSERT_TRUE(InvalidatingWrite(Ref(), absl::StrCat(cache_->entry_prefix, i)).End(ahead).ok());
-  EXPECT_LT(cache_->local_invalidations, 100u);
+  EXPECT_LT(cache_->local_invalidations.size(), 100u);
   EXPECT_EQ(Get(), "load 2");
   node_.Execute({.rule = "cache.invalidate", .key = unrelated});
   node_.Pass(absl::Seconds(1));
   node_.AnswerAll();
-  EXPECT_EQ(cache_->local_invalidations, 0u);
+  EXPECT_EQ(cache_->local_invalidations.size(), 0u);
   EXPECT_EQ(node_.data()->Mark({engine::CacheScope::kCache, cache_->hash}), 0u);
   EXPECT_THAT(node_.warnings, testing::IsEmpty());
 }
@@ -795,7 +850,7 @@ TEST_F(CacheInVirtualTime, AnInvalidationThatALaterMasterConfirmsDoesNotHideItsK
   ASSERT_TRUE(write.End(of_old_master).ok());
   node_.Pass(absl::Seconds(1));
   node_.AnswerAll();
-  EXPECT_EQ(cache_->local_invalidations, 0u);
+  EXPECT_EQ(cache_->local_invalidations.size(), 0u);
 }
 
 TEST_F(CacheInVirtualTime, OnlyTheNamesThatAreInUseCountTowardsTheirLimit) {

@@ -98,7 +98,7 @@ TEST_F(PrivateCacheNode, AnAnswerFromAnEarlierInnerNodeIsNotAwaitedInTheLogOfThe
   Outcome outcome;
   outcome.receipt.epoch = 1000, outcome.receipt.leader = 1, outcome.receipt.index = 1000;
   service.EndInvalidation(late, outcome);
-  EXPECT_TRUE(Eventually([&] { return named->local_invalidations == 0; }));
+  EXPECT_TRUE(Eventually([&] { return named->local_invalidations.size() == 0; }));
 }
 
 TEST_F(PrivateCacheNode, CloseReportsAnInvalidationThatNoGroupHasTaken) {

@@ -55,13 +55,20 @@ bool ParsesAsValue(absl::FunctionRef<internal::UntypedCache::Parse> parse, size_
                                   ref.service->backend().limits().object_bytes_max);
 }
 
+ObjectTable::Found FindObject(const CacheRef& ref, std::string_view key) {
+  if (ref.decoder == nullptr) return {};
+  return ref.service->objects().Find(*ref.cache, key, ref.decoder);
+}
+
 bool ParseEntry(const CacheRef& ref, std::string_view key, const engine::CacheEntry& entry,
-                absl::FunctionRef<internal::UntypedCache::Parse> parse, size_t index) {
+                ObjectTable::Found known, absl::FunctionRef<internal::UntypedCache::Parse> parse,
+                size_t index) {
+  // Another caller may have decoded the entry since `known` was looked up.
+  if (entry.id != known.id) known = FindObject(ref, key);
   internal::FoundValue value;
   if (ref.decoder == nullptr) {
     value.bytes = entry.value;
-  } else if (ObjectTable::Found known = ref.service->objects().Find(*ref.cache, key, ref.decoder);
-             entry.id && entry.id == known.id) {
+  } else if (entry.id && entry.id == known.id) {
     value.object = std::move(known.object);
   } else {
     internal::DecodedObject decoded = DecodeObject(ref, entry.value);
@@ -85,11 +92,14 @@ absl::Status CacheCall::AddKey(size_t index, std::string_view key) {
         "this thread is in the loader of the same key. A loader must not ask for its own key, and "
         "fibers that share a thread must load through async()");
   }
+  const ObjectTable::Found known = FindObject(*ref_, key);
   keys_.push_back({index,
                    {.cache = cache,
                     .options = ref_->options,
                     .query = {std::move(name)},
-                    .may_load = may_load}});
+                    .may_load = may_load,
+                    .decoded = known.id},
+                   known});
   return absl::OkStatus();
 }
 
@@ -151,7 +161,10 @@ void CacheCall::Cancel(uint64_t) {
 }
 
 void CacheCall::End() {
-  for (Key& key : keys_) Leave(key);
+  for (Key& key : keys_) {
+    Leave(key);
+    key.known = {};  // Any thread may destroy this call, and must not run an object's destructor.
+  }
   ref_->service->RemoveCall(number_);
 }
 
@@ -369,7 +382,7 @@ bool CacheCall::Serve(Key& key, const engine::CacheEntry& entry, NamedCache::Ans
     return true;
   }
   const auto name = std::string_view(key.read.query.key).substr(ref_->cache->entry_prefix.size());
-  if (!ParseEntry(*ref_, name, entry, request_.parse, key.index)) return false;
+  if (!ParseEntry(*ref_, name, entry, key.known, request_.parse, key.index)) return false;
   Conclude(key, absl::OkStatus(), counted_as);
   return true;
 }

@@ -89,6 +89,7 @@ class CacheCall final : public Cancellable, public std::enable_shared_from_this<
   struct Key {
     size_t index;
     KeyRead read;
+    ObjectTable::Found known = {};  // The key's shared object when the call began, if any.
     State state = State::kToObserve;
     CacheDecision decision = {};
     bool owns_load = false;
@@ -154,9 +155,13 @@ internal::DecodedObject DecodeObject(const CacheRef& ref, std::string bytes);
 // REQUIRES: the store is still alive.
 void RememberObject(const CacheRef& ref, std::string_view key, engine::ValueId id,
                     const internal::DecodedObject& decoded);
-// Returns ParsesAsValue() for the value of `entry`, which the application's `key` names.
+// Returns the remembered object of the application's `key`, or an empty result.
+ObjectTable::Found FindObject(const CacheRef& ref, std::string_view key);
+// Returns ParsesAsValue() for the value of `entry`, which the application's `key` names. `known` is
+// an earlier result of FindObject(). If it has the entry's id, the entry needs no bytes.
 bool ParseEntry(const CacheRef& ref, std::string_view key, const engine::CacheEntry& entry,
-                absl::FunctionRef<internal::UntypedCache::Parse> parse, size_t index);
+                ObjectTable::Found known, absl::FunctionRef<internal::UntypedCache::Parse> parse,
+                size_t index);
 
 }  // namespace vigil
 

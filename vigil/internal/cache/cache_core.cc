@@ -75,6 +75,7 @@ void CacheCore::Prepare(KeyRead& read) {
   read.prepared = sequence_;
   const Fill* const fill = pending_.Find(read.query.key);
   read.query.tags = fill ? fill->entry->tags : std::vector<uint64_t>();
+  read.query.omits_value = read.decoded && read.unparsable.empty();
 }
 
 CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, MonoTime mono) {
@@ -89,6 +90,11 @@ CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, M
 
   CacheDecision decision;
   if (!is_outdated) decision = FindEntry(read, hash, seen, now, mono);
+  if (read.query.omits_value && decision.entry != nullptr && !decision.is_pending &&
+      decision.entry->id != read.decoded) {
+    read.decoded = {};
+    return {CacheDecision::kObserveAgain};
+  }
   if (decision.kind == CacheDecision::kFresh) return decision;
   const bool is_stopgap = decision.cause == MissCause::kUnconfirmed;
   if (!is_stopgap) decision.cause = seen.cause;

@@ -69,6 +69,10 @@ struct KeyRead {
   bool may_load = true;
   // The entries whose values the caller could not parse. The read treats these values as missing.
   std::vector<SharedEntry> unparsable = {};
+  // Identifies a value whose object the caller has. Lookups then copy no bytes, unless a value is
+  // `unparsable`. If the caller needs the stored bytes, Decide() resets this field, and asks for
+  // another lookup.
+  engine::ValueId decoded = {};
 
   // The remaining fields are maintained by CacheCore. `began` and `prepared` are its sequence
   // numbers at the first and the latest Prepare(). `repeats` counts consecutive kObserveAgain

@@ -26,7 +26,7 @@ LocalInvalidations::Items::iterator LocalInvalidations::Put(NamedCache& cache,
     added.front() = &it->first;
     it->second.place = added.begin();
     NamesIn(State::kSending).splice(NamesIn(State::kSending).end(), added);
-    ++cache.local_invalidations;
+    cache.local_invalidations.Add(invalidation.key);
   }
   it->second.sequence = std::max(it->second.sequence, invalidation.sequence);
   if (!invalidation.is_set) NeverForget(it);
@@ -167,7 +167,7 @@ LocalInvalidations::Items::iterator LocalInvalidations::Remove(Items::iterator i
   const Item& item = it->second;
   if (item.is_kept) KeptBytesLike(item) -= kInvalidationOverheadBytes + it->first.second.size();
   item.cache->status.undelivered_invalidations -= item.has_failed;
-  --item.cache->local_invalidations;
+  item.cache->local_invalidations.Remove(it->first.second);
   NamesIn(item.state).erase(item.place);
   return items_.erase(it);
 }
@@ -243,10 +243,10 @@ void LocalInvalidations::AssertInvariants(Items::const_iterator it) const {
   assert(items_.size() == by_state_[0].size() + by_state_[1].size() + by_state_[2].size());
   assert(*item.place == &it->first);
   // Otherwise the fast path for hits would ignore the invalidation.
-  assert(item.cache->local_invalidations > 0);
+  assert(item.cache->local_invalidations.MayCover(it->first.second));
   assert(item.state != State::kUndelivered || item.has_failed);
   assert(!item.has_failed || (item.is_kept && item.cache->status.undelivered_invalidations > 0));
-  assert(item.cache->status.undelivered_invalidations <= item.cache->local_invalidations);
+  assert(item.cache->status.undelivered_invalidations <= item.cache->local_invalidations.size());
   assert(!item.is_kept || (item.is_set ? set_bytes_ : kept_bytes_) >=
                               kInvalidationOverheadBytes + it->first.second.size());
 }

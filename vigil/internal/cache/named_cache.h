@@ -11,6 +11,7 @@
 
 #include "engine/concurrency/striped_counters.h"
 #include "engine/record/cache_marks.h"
+#include "vigil/internal/cache/invalidation_filter.h"
 #include "vigil/internal/cache/miss_cause.h"
 #include "vigil/status.h"
 
@@ -36,9 +37,7 @@ struct NamedCache {
   const std::string entry_prefix;  // The prefix of the cache's keys in kCacheDatabase.
   const std::string clear_key;
   const uint64_t hash;  // Identifies the invalidations of the whole cache (Clear).
-  // The number of this cache's items in LocalInvalidations. While the number is zero, a hit does
-  // not need CacheCore's lock.
-  std::atomic<size_t> local_invalidations{0};
+  InvalidationFilter local_invalidations;  // Has this cache's items in LocalInvalidations.
   // The size of this cache's objects in the ObjectTable, which may outlive this struct.
   const std::shared_ptr<std::atomic<size_t>> object_bytes = std::make_shared<std::atomic<size_t>>();
   CacheStatus status;  // Excludes `object_bytes`, and what `answers` counts.

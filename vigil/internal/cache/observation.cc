@@ -44,7 +44,7 @@ Observation Observe(const engine::CacheReader& data, const LogEnd& end, MonoTime
   Observation seen{.end = end,
                    .last_mark = std::max(data.Mark(MarkId::Of(query.key)), cleared_at),
                    .last_tag_mark = data.MarkOfTags(query.tags),
-                   .stored = data.Find(query.key, cache.hash, now),
+                   .stored = data.Find(query.key, cache.hash, now, query.omits_value),
                    .confirmed_at = confirmed_at};
   if (!seen.stored) seen.cause = WhyMissing(data, query.key, cleared_at, now);
   return seen;

@@ -21,10 +21,10 @@ namespace vigil {
 [[gnu::always_inline]] inline engine::ValueId FindStoredValue(
     const CacheRef& ref, CacheBackend& backend, const engine::CacheReader* data,
     std::string_view key, engine::ValueId known, std::string& bytes) {
-  // Skip the fast path while this process has invalidations that may not have reached the stored
-  // data. Checking this before reading the data cannot miss an invalidation, because CacheCore
-  // stops counting one only after the data reflect it.
-  if (data == nullptr || ref.cache->local_invalidations != 0) return {};
+  // Skip the fast path while an invalidation of this process may cover the key, and may not have
+  // reached the stored data. Checking this before reading the data cannot miss an invalidation,
+  // because CacheCore stops counting one only after the data reflect it.
+  if (data == nullptr || ref.cache->local_invalidations.MayCover(key)) return {};
   const Clock& clock = backend.clock();
   const MonoTime confirmed_at = backend.confirmed_at();
   if (confirmed_at != MonoTime::InfiniteFuture() &&
@@ -40,7 +40,7 @@ namespace vigil {
 [[gnu::always_inline]] inline bool TryHitBy(
     const auto& find, const CacheRef& ref, std::string_view key, size_t index,
     absl::FunctionRef<internal::UntypedCache::Parse> parse) {
-  internal::SmallBuffer<128> stored_key(ref.cache->entry_prefix);
+  internal::SmallBuffer<1024> stored_key(ref.cache->entry_prefix);
   stored_key.append(key);
   internal::FoundValue value;
   if (ref.decoder == nullptr) {

@@ -22,7 +22,8 @@ struct CacheHandle {
                     absl::FunctionRef<internal::UntypedCache::Parse> parse) const;
   // Returns what a read that may not load would serve. `key` is a full key in kCacheDatabase. On a
   // client this waits for the master.
-  CacheDecision LookUp(std::string key, WallTime now, MonoTime mono) const;
+  CacheDecision LookUp(std::string key, WallTime now, MonoTime mono,
+                       engine::ValueId decoded = {}) const;
   // Tries TryHit() on each key, and then TryHitInCore() if `at_once` is true. Returns a call for the
   // keys that missed, or null if every key was a hit.
   absl::StatusOr<std::shared_ptr<CacheCall>> CallFor(absl::Span<const std::string_view> keys,
@@ -89,10 +90,14 @@ bool CacheHandle::TryHit(std::string_view key, size_t index,
   return store == nullptr && TryStoredHit(*ref, cache_node(), key, index, parse);
 }
 
-CacheDecision CacheHandle::LookUp(std::string key, WallTime now, MonoTime mono) const {
+CacheDecision CacheHandle::LookUp(std::string key, WallTime now, MonoTime mono,
+                                  engine::ValueId decoded) const {
   CacheService& service = *ref->service;
-  KeyRead read{
-      .cache = *ref->cache, .options = ref->options, .query = {std::move(key)}, .may_load = false};
+  KeyRead read{.cache = *ref->cache,
+               .options = ref->options,
+               .query = {std::move(key)},
+               .may_load = false,
+               .decoded = decoded};
   CacheDecision found{CacheDecision::kObserveAgain};
   while (found.kind == CacheDecision::kObserveAgain) {
     service.WithCore([&](CacheCore& core) { core.Prepare(read); });
@@ -110,9 +115,11 @@ bool CacheHandle::TryHitInCore(std::string_view key, size_t index,
                                absl::FunctionRef<internal::UntypedCache::Parse> parse) const {
   if (store != nullptr && data == nullptr) return false;
   const Clock& clock = ref->service->backend().clock();
-  const CacheDecision found =
-      LookUp(std::string(ref->cache->entry_prefix).append(key), clock.Wall(), clock.Mono());
-  if (!IsFreshValue(found) || !ParseEntry(*ref, key, *found.entry, parse, index)) return false;
+  const ObjectTable::Found known = FindObject(*ref, key);
+  const CacheDecision found = LookUp(std::string(ref->cache->entry_prefix).append(key),
+                                     clock.Wall(), clock.Mono(), known.id);
+  if (!IsFreshValue(found) || !ParseEntry(*ref, key, *found.entry, known, parse, index))
+    return false;
   ref->cache->answers.Add(NamedCache::kHit);
   return true;
 }
