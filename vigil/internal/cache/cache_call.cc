@@ -371,7 +371,7 @@ void CacheCall::TimeOut(Key& key) {
   if (ServeStale(key)) return;
   Fail(key, absl::DeadlineExceededError(absl::StrCat("the load of the key has not ended within ",
                                                      absl::FormatDuration(ref_->timeout),
-                                                     "; its value is cached when it does")));
+                                                     "; the load goes on")));
 }
 
 // --- The results
