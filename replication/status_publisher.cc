@@ -43,7 +43,7 @@ StatusPublisher::StatusPublisher(const Options& options, const engine::Engine& e
 void StatusPublisher::PublishCommit(const ReplicationCore& core) {
   marks_.master_last = core.replica().master_last();
   const MasterCore* master = core.master();
-  marks_.fills.set_allowed(master != nullptr && !master->MeasuresLag());
+  marks_.fills.set_bytes_max(master != nullptr ? master->HeldFillBytesMax() : 0);
   const CommitPoint now =
       master != nullptr ? master->commit_point() : CommitPoint{.index = core.commit()};
   // The indexes that writers were waiting for are meaningless in a new epoch. Reset them before

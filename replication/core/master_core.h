@@ -77,7 +77,10 @@ class MasterCore {
   // See InSyncReplicas::OnLog and InSyncReplicas::OnTick.
   void OnAwaited(uint64_t last, uint64_t awaited, MonoTime now);
   std::vector<NodeId> ExcludeLaggingReplicas(MonoTime now);
-  bool MeasuresLag() const { return in_sync_.MeasuresLag(); }
+  // Returns how many bytes of fills may be held. That is zero while a replica's lag is measured.
+  uint64_t HeldFillBytesMax() const {
+    return in_sync_.MeasuresLag() ? 0 : fill_window_.held_bytes_max();
+  }
   // Registers a replica's new stream. If `continues` is true, no resync is needed and a formed
   // replica stays formed. Otherwise the replica counts as unformed until it reports otherwise on
   // this stream.

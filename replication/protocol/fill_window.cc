@@ -5,10 +5,19 @@
 namespace vigil::replication {
 namespace {
 
-// A tenth of the time after which a replica that delays an invalidation is out of sync.
-constexpr absl::Duration kDelayMax = absl::Milliseconds(25);
+constexpr uint64_t kBytesMin = 4 << 10;
+constexpr uint64_t kHeldBytesMax = 128 << 10;
+// A link may pass a short burst faster than a long one. So a commit in time vouches for at most this
+// multiple of its backlog.
+constexpr double kGrowthMax = 8;
+// A commit can be early because the quorum was served before the other replicas. So one commit
+// raises the window by only this part of what it vouches for, like the gain of TCP's SRTT.
+constexpr uint64_t kGainDivisor = 8;
+// Up to this multiple of its backlog, a commit raises the window at once. On a long round trip, a
+// commit vouches for little more, and the gain alone would need hundreds of round trips.
+constexpr double kUndampedGrowthMax = 1.25;
 // The commit of a larger backlog measures the bandwidth, and not the round trip.
-constexpr uint64_t kRoundTripBacklogMax = 4 * FillWindow::kBytesMin;
+constexpr uint64_t kRoundTripBacklogMax = 512 << 10;
 
 }  // namespace
 
@@ -16,18 +25,25 @@ void FillWindow::OnCommitted(uint64_t backlog, MonoTime appended_at, MonoTime no
   if (appended_at < began_at_) return;
   const absl::Duration took = now - appended_at;
   // The earlier commits were all delayed, if this one is so much faster.
-  if (took + kDelayMax < round_trip_) undelayed_bytes_ = 0;
+  if (took + kDelayMax < round_trip_) bytes_ = std::min(bytes_, kInitialBytes);
   if (backlog <= kRoundTripBacklogMax || round_trip_ != absl::InfiniteDuration())
     round_trip_ = std::min(round_trip_, took);
   if (round_trip_ == absl::InfiniteDuration()) return;
 
-  const absl::Duration allowed = round_trip_ + kDelayMax;
-  if (took <= allowed) {
-    undelayed_bytes_ = std::max(undelayed_bytes_, backlog);
-  } else {
-    const double in_time = static_cast<double>(backlog) * absl::FDivDuration(allowed, took);
-    undelayed_bytes_ = std::min(undelayed_bytes_, static_cast<uint64_t>(in_time));
+  const double factor = std::min(absl::FDivDuration(round_trip_ + kDelayMax, took), kGrowthMax);
+  const auto times_backlog = [&](double multiple) {
+    return static_cast<uint64_t>(static_cast<double>(backlog) * multiple);
+  };
+  const uint64_t in_time = times_backlog(factor);
+  if (factor < 1) {
+    // A small backlog is usually late only because the master has held it.
+    if (backlog >= held_bytes_max()) bytes_ = std::clamp(in_time, kBytesMin, bytes_);
+  } else if (in_time > bytes_) {
+    bytes_ = std::max(bytes_ + (in_time - bytes_) / kGainDivisor,
+                      times_backlog(std::min(factor, kUndampedGrowthMax)));
   }
 }
+
+uint64_t FillWindow::held_bytes_max() const { return std::min(bytes_ / 2, kHeldBytesMax); }
 
 }  // namespace vigil::replication

@@ -1,12 +1,11 @@
 // FillWindow: how many uncommitted bytes a master may have, and still store the values that caches
 // have loaded ("fills"). Every write waits behind these bytes, and a fill is optional.
 //
-//   window = kBytesMin + the largest backlog that the quorum has committed without delay
-//
-// A fixed window would starve a fast link with a long round trip. So the window follows the
-// queueing delay, as in LEDBAT (RFC 6817). The shortest time that a commit has taken stands for the
-// round trip, and a commit is delayed if it takes kDelayMax longer. Only the quorum counts, so a
-// slow replica does not hold back the others.
+// A fixed window would starve a fast link with a long round trip, and would be too large for a
+// narrow link that many replicas share. So the window follows the queueing delay, as in LEDBAT
+// (RFC 6817). The shortest time that a commit has taken stands for the round trip. The window is
+// the backlog that the quorum commits within the round trip and kDelayMax. Only the quorum counts,
+// so a slow replica does not hold back the others.
 //
 // Pure. Thread-safety: thread-compatible.
 #ifndef VIGIL_REPLICATION_PROTOCOL_FILL_WINDOW_H_
@@ -21,7 +20,10 @@ namespace vigil::replication {
 
 class FillWindow {
  public:
-  static constexpr uint64_t kBytesMin = 128 << 10;
+  // A tenth of the time after which a replica that delays an invalidation is out of sync.
+  static constexpr absl::Duration kDelayMax = absl::Milliseconds(25);
+  // Small, because the master sends these bytes to every replica before it knows its bandwidth.
+  static constexpr uint64_t kInitialBytes = 16 << 10;
 
   // Ignores the records that were appended before `now`. Start a new window whenever the quorum may
   // consist of other members, because these may be farther away.
@@ -30,12 +32,14 @@ class FillWindow {
   // Notes the commit of a record. `backlog` is the number of uncommitted bytes just after the record
   // was appended.
   void OnCommitted(uint64_t backlog, MonoTime appended_at, MonoTime now);
-  uint64_t bytes() const { return kBytesMin + undelayed_bytes_; }
+  uint64_t bytes() const { return bytes_; }
+  // Returns how many bytes of fills the master may gather before it sends them.
+  uint64_t held_bytes_max() const;
 
  private:
   MonoTime began_at_;
   absl::Duration round_trip_ = absl::InfiniteDuration();
-  uint64_t undelayed_bytes_ = 0;
+  uint64_t bytes_ = kInitialBytes;
 };
 
 }  // namespace vigil::replication

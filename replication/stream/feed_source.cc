@@ -5,17 +5,12 @@
 #include <string>
 #include <variant>
 
-#include "replication/protocol/fill_window.h"
-
 namespace vigil::replication {
 namespace {
 
 // The maximum number of log messages between two chunks of the snapshot, so that both make
 // progress. With only one, writers could outpace the stream, and the unsent log would keep growing.
 constexpr int kLogMessagesMax = 16;
-// Held fills are sent once so many bytes have gathered. They count as uncommitted, so they must not
-// exceed the smallest FillWindow.
-constexpr uint64_t kHeldBytesMax = FillWindow::kBytesMin;
 
 }  // namespace
 
@@ -134,7 +129,7 @@ bool FeedSource::HoldsFills(const Wanted& wanted) const {
   if (!wanted.may_hold || wanted.heartbeat || !sent_bytes_) return false;
   const std::optional<uint64_t> due = marks_.fills.DueIn(engine_.last_index());
   return due && next_ > *due && reported_.commit >= *due &&
-         engine_.appended_bytes() - *sent_bytes_ < kHeldBytesMax;
+         engine_.appended_bytes() - *sent_bytes_ < marks_.fills.bytes_max();
 }
 
 // Returns a message with the current watermarks and no records.

@@ -32,17 +32,18 @@ class HeldFills {
     if (after != last_) due_ = after;
     last_ = last;
   }
-  // Nothing is held while `allowed` is false.
-  void set_allowed(bool allowed) { allowed_ = allowed; }
+  // A replica is sent the held records once so many bytes have gathered. Zero holds nothing.
+  void set_bytes_max(uint64_t bytes) { bytes_max_ = bytes; }
+  uint64_t bytes_max() const { return bytes_max_; }
 
   // Returns the index after which a log that ends at `last` is held, or nullopt if nothing is held.
   std::optional<uint64_t> DueIn(uint64_t last) const {
     const MutexLock lock(mu_);
-    return allowed_ && last == last_ && due_ < last_ ? std::optional(due_) : std::nullopt;
+    return last == last_ && due_ < last_ ? std::optional(due_) : std::nullopt;
   }
 
  private:
-  std::atomic<bool> allowed_{true};
+  std::atomic<uint64_t> bytes_max_{0};
   mutable Mutex mu_;
   uint64_t due_ ABSL_GUARDED_BY(mu_) = 0;
   uint64_t last_ ABSL_GUARDED_BY(mu_) = 0;

@@ -31,7 +31,7 @@ class SaturatedLink : public testing::Test {
 };
 
 TEST_F(SaturatedLink, AFastLinkWithALongRoundTripIsFilled) {
-  const absl::Duration took = Run(100, 50e6, absl::Milliseconds(100));
+  const absl::Duration took = Run(30, 50e6, absl::Milliseconds(100));
   EXPECT_GE(window_.bytes(), 5'000'000u);
   EXPECT_LT(took, absl::Milliseconds(130));
 }
@@ -48,10 +48,31 @@ TEST_F(SaturatedLink, OneDelayedCommitShrinksTheWindowOfALinkThatBecomesNarrow) 
 
 TEST_F(SaturatedLink, ASlowFirstCommitIsNotTakenForTheRoundTrip) {
   Commit(16 << 20, absl::Seconds(5));
-  EXPECT_EQ(window_.bytes(), FillWindow::kBytesMin);
+  EXPECT_EQ(window_.bytes(), FillWindow::kInitialBytes);
   Commit(400'000, absl::Seconds(1));
   Commit(100, absl::Milliseconds(1));
-  EXPECT_EQ(window_.bytes(), FillWindow::kBytesMin + 100);
+  EXPECT_EQ(window_.bytes(), FillWindow::kInitialBytes);
+}
+
+// Each of twelve replicas gets 500 KB a second, if they share 50 Mbit/s.
+TEST_F(SaturatedLink, TheDelayStaysShortOnALinkThatManyReplicasShare) {
+  Commit(100, absl::Milliseconds(1));
+  EXPECT_LT(Run(100, 500e3, absl::Milliseconds(1)), absl::Milliseconds(30));
+  EXPECT_LT(window_.held_bytes_max(), window_.bytes());
+}
+
+TEST_F(SaturatedLink, OneEarlyCommitDoesNotEvenDoubleTheWindow) {
+  const uint64_t before = window_.bytes();
+  Commit(before, absl::Milliseconds(1));
+  EXPECT_GT(window_.bytes(), before);
+  EXPECT_LT(window_.bytes(), 2 * before);
+}
+
+TEST_F(SaturatedLink, TheTimeInWhichTheMasterHoldsFillsDoesNotShrinkTheWindow) {
+  Run(100, 100e6, absl::Milliseconds(1));
+  const uint64_t before = window_.bytes();
+  Commit(window_.held_bytes_max() - 1, absl::Milliseconds(200));
+  EXPECT_EQ(window_.bytes(), before);
 }
 
 }  // namespace

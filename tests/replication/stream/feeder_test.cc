@@ -555,6 +555,7 @@ TEST_F(NonVoters, ANonVoterThatAwaitedAnAnswerGetsTheCommitInTheNextPacedMessage
 class SteadyFills : public NonVoters {
  protected:
   SteadyFills() {
+    marks_.fills.set_bytes_max(128 << 10);
     first_ = marks_.commit = Fill();
     Pass(kPaceMax);
   }
@@ -602,7 +603,7 @@ TEST_F(SteadyFills, AreSentIfACallerWaitsOrEnoughBytesHaveGathered) {
 
 TEST_F(SteadyFills, AreNotHeldWhileTheMasterMeasuresLag) {
   const uint64_t last = Fill();
-  marks_.fills.set_allowed(false);
+  marks_.fills.set_bytes_max(0);
   ExpectSent(last);
 }
 

@@ -156,14 +156,17 @@ bool WriteAdmission::AdmitsFills() const {
       .empty();
 }
 
-bool WriteAdmission::AdmitFillBatch() {
-  // The only voter commits by itself, and does so only now and then.
+uint64_t WriteAdmission::RoomForFills() const {
+  if (!AdmitsFills()) return 0;
   const replication::CommitPoint group = port_.commit_point();
-  if (AdmitsFills() && (group.replicas == 0 || unreplicated().bytes < group.fill_window))
-    return true;
+  // The only voter commits by itself, and does so only now and then.
+  if (group.replicas == 0) return UINT64_MAX;
+  return group.fill_window - std::min(unreplicated().bytes, group.fill_window);
+}
+
+void WriteAdmission::CountDeferredFillBatch() {
   const MutexLock lock(mu_);
   ++deferred_fill_batches_;
-  return false;
 }
 
 void WriteAdmission::Count(const absl::Status& refusal, const Command& command) {

@@ -66,9 +66,11 @@ class WriteAdmission {
   // writes can wait, so they may use only half of each max_unreplicated_ bound. The other half is
   // left for the application's writes.
   bool AdmitsFills() const;
-  // Returns true if AdmitsFills(), and if the uncommitted bytes are below the FillWindow. A batch may
-  // exceed the rest of the window, or steady writes would starve a large value. Counts a refusal.
-  bool AdmitFillBatch();
+  // Returns the bytes that are left of the FillWindow, or 0 unless AdmitsFills(). The last fill that
+  // is stored may exceed them, or steady writes would starve a large value.
+  uint64_t RoomForFills() const;
+  // Counts a batch of which RoomForFills() has held back some or all fills.
+  void CountDeferredFillBatch();
   // Counts an error with which the engine has refused an admitted write.
   void Count(const absl::Status& refusal, const Command& command);
 

@@ -207,7 +207,9 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack, absl::Duration t
 
 [[gnu::noinline]] absl::StatusOr<Written> Writer::Fill(const Command& command,
                                                        const WriteMode& mode, Outcome& outcome) {
-  if (master_epoch() && !admission_.AdmitFillBatch()) {
+  const uint64_t room = master_epoch() ? admission_.RoomForFills() : UINT64_MAX;
+  if (room == 0) {
+    admission_.CountDeferredFillBatch();
     return absl::UnavailableError(
         "the master takes no fills while its group is behind; nothing was applied");
   }
@@ -227,7 +229,12 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack, absl::Duration t
     const uint64_t evictions_before = engine::MemoryLimit::EvictionsOfThisThread();
     uint64_t stored = 0;
     bool is_awaited = false;  // Other processes may wait for the value of a claimed load.
+    const uint64_t bytes_before = engine_.appended_bytes();
     for (internal::TupleReader fills(command.value); !fills.done();) {
+      if (stored > 0 && engine_.appended_bytes() - bytes_before >= room) {
+        admission_.CountDeferredFillBatch();
+        break;
+      }
       const auto fill = fills.Read<EncodedFill>();
       const absl::StatusOr<FillResult> result =
           is_of_this_epoch ? FillOne(fill, admitted, last) : FillResult::kRefused;
