@@ -401,7 +401,7 @@ TEST_F(CacheInVirtualTime, TheFirstFillLeavesAtOnceAndLaterFillsShareABatch) {
   Get("first");
   EXPECT_EQ(node_.messages.size(), 1u);
   node_.AnswerAll();
-  for (int i = 0; i < 99; ++i) {
+  for (int i = 0; i < 124; ++i) {
     Get(absl::StrCat(i));
     node_.Pass(absl::Milliseconds(1));
   }

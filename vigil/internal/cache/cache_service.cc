@@ -18,7 +18,7 @@ constexpr size_t kObservedBytesMax = 4 << 20;
 constexpr absl::Duration kSweepPeriod = absl::Milliseconds(100);
 // The interval between batches of fills. The messages of a batch cost the group much more processor
 // time than a fill in the batch does.
-constexpr absl::Duration kFillPeriod = absl::Milliseconds(100);
+constexpr absl::Duration kFillPeriod = absl::Milliseconds(125);
 // The timeout of background writes. Closing the store may wait this long for such a write.
 constexpr absl::Duration kBackgroundTimeout = absl::Seconds(1);
 // A claim (the exclusive right to load a key) lasts for four renewal periods, so that it survives
