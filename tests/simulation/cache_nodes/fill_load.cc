@@ -33,14 +33,16 @@ std::string FillLoad::Run() {
   return fleet_.violation();
 }
 
-// The pods load 8 MB a second, and the master can send 1.5 to 3 MB a second to each replica.
+// With large values, the pods load 8 MB a second, and the master can send 1.5 to 3 MB a second to
+// each replica. With small values, all these sizes are an eighth as large.
 void FillLoad::PlayNarrowLinks() {
   constexpr int kSeconds = 4;
   StartPods(3 + world_.random.Uniform(7));
   if (!ok()) return;
   loaders_ = fleet_.living();
-  value_bytes_max_ = 128 << 10;
-  const uint64_t share = 1'500'000 + world_.random.Uniform(1'500'000);
+  const uint64_t divisor = world_.random.Uniform(2) == 0 ? 1 : 8;
+  value_bytes_max_ = (128 << 10) / divisor;
+  const uint64_t share = (1'500'000 + world_.random.Uniform(1'500'000)) / divisor;
   world_.Fault("narrow_links", "*");
   for (const Pod* pod : loaders_)
     world_.network.LimitBandwidth(pod->machine(), share * (loaders_.size() - 1));
@@ -125,6 +127,8 @@ void FillLoad::RunChecked(absl::Duration time) {
       // Three seconds are the least max_staleness.
       if (pod->confirmed_at() + absl::Seconds(3) < pod->clock().Mono())
         fleet_.Fail("fills make " + pod->node().name() + " unconfirmed");
+      if (pod != master_ && !IsInSync(*pod))
+        fleet_.Fail("fills put " + pod->node().name() + " out of sync");
     }
     Step();
   }

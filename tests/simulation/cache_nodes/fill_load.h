@@ -1,8 +1,8 @@
 // FillLoad: one run of CacheNodes that load new values all the time, over links of limited bandwidth.
 //
 // `--faults narrow_links`: the pods load several times as much as the master can send, in values of
-// up to 128 KiB. No invalidation fails or takes a second, no pod becomes unconfirmed, and the group
-// still shares values.
+// up to 128 KiB. No invalidation fails or takes a second, no pod becomes unconfirmed or falls
+// out of sync, and the group still shares values.
 //
 // `--faults slow_replica`: the link of a pod without a vote is too slow for the log. The master
 // defers no fill because of that pod. Once healed, the pod returns to sync while the fills go on.

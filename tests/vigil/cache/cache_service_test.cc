@@ -450,7 +450,7 @@ TEST_F(CacheInVirtualTime, RefusedFillsAreServedAndBackOffInSmallBatches) {
     end_batch(false, pause_ms);
   EXPECT_EQ(Get("19"), large);
   for (const int pause_ms : {1000, 500, 250}) end_batch(true, pause_ms);
-  EXPECT_EQ(status().pending_fills, 17u);
+  EXPECT_EQ(status().pending_fills, 20u - (1 + 2 + 4));
 }
 
 class BackedOffFills : public CacheInVirtualTime {
@@ -514,7 +514,34 @@ TEST_F(BackedOffFills, AnUpdateSendsOnlyTheFillOfItsKeyAndCloseSendsABatch) {
   EXPECT_EQ(status().pending_fills, 2u);
   service_->FlushFills();
   node_.AnswerAll();
-  EXPECT_EQ(status().pending_fills, 1u);
+  EXPECT_EQ(status().pending_fills, 0u);
+}
+
+TEST_F(CacheInVirtualTime, BatchesOfFillsBeginSmallAndDoubleWithEachSuccess) {
+  for (size_t load = 0; load < 16; ++load) {
+    BeginGet(absl::StrCat(10 + load));
+    EndLoad(load, std::string(8000, 'v'));
+  }
+  std::vector<size_t> fills;
+  for (; !node_.messages.empty(); node_.messages.pop_front()) {
+    VirtualNode::Message& batch = node_.messages.front();
+    fills.push_back(batch.command->value.size() / 8000);
+    batch.done(node_.Execute(*batch.command));
+  }
+  EXPECT_THAT(fills, ElementsAre(1, 2, 4, 8, 1));
+}
+
+TEST_F(CacheInVirtualTime, TheFillOfAnUpdateDoesNotTravelBehindOthersThatMayFillTheWindow) {
+  node_.delays_fills = true;
+  Get("first");
+  node_.AnswerAll();
+  Get("other");
+  Get("updated");
+  service_->FlushFill(cache_->entry_prefix + "updated");
+  ASSERT_EQ(node_.messages.size(), 1u);
+  const std::string batch(node_.messages[0].command->value);
+  EXPECT_THAT(batch, HasSubstr("updated"));
+  EXPECT_THAT(batch, testing::Not(HasSubstr("other")));
 }
 
 TEST_F(CacheInVirtualTime, AValueThatIsTooLargeCountsAsDroppedOnce) {

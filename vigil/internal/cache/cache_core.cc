@@ -26,8 +26,8 @@ constexpr size_t kEncodedFillOverheadBytes = 32;
 // write that stores a loaded value.
 constexpr absl::Duration kFillPauseMin = absl::Milliseconds(20);
 constexpr absl::Duration kFillPauseMax = absl::Seconds(2);
-// The size of a batch meanwhile. Even a batch that the master refuses takes bandwidth.
-constexpr size_t kBackedOffBatchBytesMax = 64 << 10;
+// The size of the urgent fills that may leave during one pause.
+constexpr size_t kUrgentBytesMax = 64 << 10;
 // The pause before a fill that somebody waits for is sent again.
 constexpr absl::Duration kUrgentFillPause = absl::Milliseconds(100);
 
@@ -303,9 +303,8 @@ std::vector<std::shared_ptr<Load>> CacheCore::ClaimedLoads(MonoTime mono) const 
 MonoTime CacheCore::FillsDueAt() const {
   if (!pending_.has_unsent() || pending_.in_flight() > 0) return MonoTime::InfiniteFuture();
   if (!pending_.has_urgent()) return std::max(pause_.until, next_batch_.due_at);
-  // Urgent fills may at most add a batch to each pause. All fills of a cache may end claims, and
-  // would otherwise flood the link.
-  if (pause_.urgent_bytes >= kBackedOffBatchBytesMax) return pause_.until;
+  // All fills of a cache may end claims, and would flood the link without this bound.
+  if (pause_.urgent_bytes >= kUrgentBytesMax) return pause_.until;
   return std::min(pause_.until, pause_.urgent_at);
 }
 
@@ -315,8 +314,11 @@ std::vector<Fill> CacheCore::TakeFills(size_t bytes_max, absl::Duration period,
   std::vector<Fill> batch;
   if (mono < FillsDueAt()) return batch;
   const bool backs_off = pause_.length > absl::ZeroDuration();
-  if (backs_off) bytes_max = std::min(bytes_max, kBackedOffBatchBytesMax);
-  const bool only_urgent = backs_off && pending_.has_urgent();
+  bytes_max = std::min(bytes_max, batch_size_.limit);
+  // The master may cut a batch short, so urgent fills do not travel behind others. The others are
+  // passed over only once, unless the sender backs off.
+  const bool only_urgent = pending_.has_urgent() && (backs_off || !next_batch_.is_overdue);
+  next_batch_.is_overdue = mono >= next_batch_.due_at;
   size_t bytes = 0;
   bool has_more = false;
   pending_.VisitUnsent(only_urgent, [&](const Fill& fill) {
@@ -338,6 +340,7 @@ std::vector<Fill> CacheCore::TakeFills(size_t bytes_max, absl::Duration period,
     return Visit::kNext;
   });
   pending_.BeginBatch(batch);
+  batch_size_.last = bytes;
   pause_.is_bypassed = mono < pause_.until;
   if (pause_.is_bypassed) pause_.urgent_bytes += bytes;
   if (!only_urgent)
@@ -347,7 +350,10 @@ std::vector<Fill> CacheCore::TakeFills(size_t bytes_max, absl::Duration period,
 
 void CacheCore::OnFillsAnswered(absl::Span<const FillResult> results, uint64_t record,
                                 bool is_in_doubt, MonoTime mono) {
-  PauseFills(/*has_failed=*/results.size() < pending_.in_flight(), mono);
+  const bool has_failed = results.size() < pending_.in_flight();
+  PauseFills(has_failed, mono);
+  size_t& limit = batch_size_.limit;
+  limit = has_failed ? kFirstBatchBytesMax : std::max(limit, 2 * batch_size_.last);
   pending_.EndBatch(results, record, is_in_doubt);
 }
 

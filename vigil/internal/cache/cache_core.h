@@ -240,8 +240,16 @@ class CacheCore {
   } pause_;
   struct {
     MonoTime due_at;
-    size_t bytes = 0;  // The size of the fills that were added since the last batch.
+    size_t bytes = 0;         // The size of the fills that were added since the last batch.
+    bool is_overdue = false;  // True if urgent fills have left in its place.
   } next_batch_;
+  // Even a batch that the master refuses delays this node's acknowledgements. So a batch has at most
+  // twice the size of one that the master has taken since its last refusal, as in TCP's slow start.
+  static constexpr size_t kFirstBatchBytesMax = 16 << 10;
+  struct {
+    size_t limit = kFirstBatchBytesMax;
+    size_t last = 0;
+  } batch_size_;
 };
 
 }  // namespace vigil
