@@ -16,6 +16,7 @@
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/bytes.h"
 #include "engine/base/coding.h"
 
 namespace vigil::engine {
@@ -55,7 +56,13 @@ struct EntryId {
   std::string Key() const { return NumericKey({ms, sequence}); }
   // Returns a key that sorts after Key(), and before the key of the next id.
   std::string KeyAfter() const { return Key() + '\0'; }
-  std::string Text() const { return absl::StrCat(ms, "-", sequence); }
+  internal::SmallBuffer<48> Text() const {
+    const absl::AlphaNum left(ms), right(sequence);
+    internal::SmallBuffer<48> text(std::string_view(left.data(), left.size()));
+    text.append("-");
+    text.append({right.data(), right.size()});
+    return text;
+  }
   // Returns the next id. Max() wraps around to 0-0.
   EntryId Next() const { return {ms + (sequence == UINT64_MAX), sequence + 1}; }
 

@@ -90,7 +90,7 @@ void Stream::Append(EntryId id, TupleReader fields) {
   last_id = id;
   ++entries_added;
   Save();
-  collection_.Report({.name = id.Text(), .value = fields.rest()});
+  collection_.Report({.name = id.Text().view(), .value = fields.rest()});
 
   SmallBuffer<512> stored;
   for (TupleReader names(shared_names_); fields.More();) {
@@ -107,7 +107,7 @@ bool Stream::Erase(EntryId id) {
   if (!entries().Erase(id.Key())) return false;
   max_deleted_id = std::max(max_deleted_id, id);
   Save();
-  collection_.Report({ElementChange::Kind::kRemove, id.Text()});
+  collection_.Report({ElementChange::Kind::kRemove, id.Text().view()});
   return true;
 }
 

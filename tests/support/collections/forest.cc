@@ -207,7 +207,7 @@ class ForestWalk {
     for (const PlainElement& entry : ReadTree(0, TreeOrder::kKey)) {
       const EntryId id = EntryId::OfKey(entry.name);
       Expect(id <= stream.last_id, "an entry is above its last id");
-      stream.elements.push_back({id.Text()});
+      stream.elements.push_back({std::string(id.Text().view())});
       TupleWriter fields(stream.elements.back().value);
       TupleReader names = metadata;
       std::string_view rest = entry.value;

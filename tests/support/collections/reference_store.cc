@@ -159,12 +159,12 @@ struct ReferenceCall {
     const EntryId id = std::max(value.last_id.Next(), EntryId{1, 0});
     known = known && id.ms == 1;
     value.last_id = id;
-    value.Put({id.Text(), ReadEntryFields(in)});
+    value.Put({std::string(id.Text().view()), ReadEntryFields(in)});
     out.Add(id.ms, id.sequence);
   }
   void StreamRemove() {
     int removed = 0;
-    while (in.More()) removed += value.Erase(EntryId::Read(in).Text());
+    while (in.More()) removed += value.Erase(std::string(EntryId::Read(in).Text().view()));
     out.Add(removed);
   }
   void StreamRange() {
