@@ -51,7 +51,7 @@ const absl::Status& NoSuchElement();
 // Decodes a result that is an optional T, or a list of at most one T. Returns kNotFound if it is
 // empty.
 template <typename T>
-absl::StatusOr<T> DecodeFound(const internal::Outcome& outcome) {
+[[gnu::flatten]] absl::StatusOr<T> DecodeFound(const internal::Outcome& outcome) {
   internal::TupleReader in(outcome.tuple.view());
   if (!in.More()) return NoSuchElement();
   absl::StatusOr<T> result(internal::kInPlace);

@@ -216,7 +216,8 @@ void NodeImpl::Halt() {
 
 // --- Reads
 
-absl::StatusOr<Value> NodeImpl::Get(OneString key, const ReadOptions& options) const {
+[[gnu::flatten]] absl::StatusOr<Value> NodeImpl::Get(OneString key,
+                                                     const ReadOptions& options) const {
   if (guard_.refuses()) return guard_.Refusal();
   const bool had_data = HasData();
   if (!had_data && parts_->presence->loads_from_source()) return NoData();
