@@ -14,7 +14,10 @@
 // that copy. It only waits, within its timeout, while a new node looks for its group and joins it.
 // If the node has found no group, the call returns kUnavailable at once, and the invalidation is
 // delivered later. So the readiness of a service must not depend on the group.
-// docs/deploying.md describes a deployment, and says where the promises end.
+//
+// An OK from an invalidation speaks for the group of this node. Replicas that cannot reach each other
+// may form two groups, which clear all caches when they merge. docs/deploying.md describes a
+// deployment, and lists those cases.
 //
 // Thread-safety: thread-safe. Callbacks, exit() and fork() are handled as for a Node (node.h).
 // Lifetime: the node must outlive every call of its caches. The destructor calls Close().
