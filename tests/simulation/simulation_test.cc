@@ -121,7 +121,7 @@ TEST(Simulation, DeleteAndExpireObeyTheirVersion) {
 }
 
 TEST(Simulation, CollectionsStayWholeAndNoJobVanishes) {
-  constexpr uint64_t kRuns = 30;  // the bounds below are averages
+  constexpr uint64_t kRuns = 40;  // the bounds below are averages
   uint64_t jobs = 0, recipe_jobs = 0, grants = 0;
   uint64_t rewinds = 0;
   RunSeeds(kRuns, {"collections", "wrong_clocks", "partitions", "broken_streams"},
