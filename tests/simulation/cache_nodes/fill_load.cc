@@ -63,11 +63,16 @@ void FillLoad::PlaySlowReplica() {
   std::erase(loaders_, &slow);
   value_bytes_max_ = 4000;
 
+  // A new master's window is small, and may defer the first fills although all links are healthy.
+  RunChecked(absl::Seconds(1));
+  const uint64_t deferred_at_start = DeferredBatches();
+
   world_.Fault("slow_link", slow.node().name());
   world_.network.LimitBandwidth(slow.machine(), 10'000 + world_.random.Uniform(30'000));
   RunChecked(absl::Seconds(6));
   if (IsInSync(slow)) fleet_.Fail("a replica stays in sync over a link that is too slow");
-  if (DeferredBatches() > 0) fleet_.Fail("a slow replica holds back the fills of the others");
+  if (DeferredBatches() > deferred_at_start)
+    fleet_.Fail("a slow replica holds back the fills of the others");
   world_.network.LimitBandwidth(slow.machine(), 0);
   Await(absl::Seconds(20), "a replica with a healed link stays out of sync",
         [&] { return IsInSync(slow); });
