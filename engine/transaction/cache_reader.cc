@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "engine/base/small_vector.h"
 #include "engine/keyspace/data_set.h"
 
 namespace vigil::engine {
@@ -18,7 +17,7 @@ template <typename Choose>
 bool CacheReader::Read(std::string_view key, uint64_t cache, WallTime now, std::string& value,
                        Choose choose) const {
   uint64_t load_index = 0;
-  SmallVector<uint64_t, 64> tags;  // An application gives an entry at most 64 tags.
+  Tags tags;
   CellPin large;
   std::string_view large_value;  // copied after the lock is released
   bool may_be_cleared = false;
@@ -72,6 +71,18 @@ std::optional<CacheEntry> CacheReader::Find(std::string_view key, uint64_t cache
     return id == known ? WantedPart::kHeader : WantedPart::kHeaderAndValue;
   };
   return Read(key, cache, now, value, choose) ? found : ValueId{};
+}
+
+CacheReader::TaggedValue CacheReader::FindTags(std::string_view key, WallTime now) const {
+  TaggedValue found;
+  const auto choose = [&](const Cell&, const CacheEntryView& entry, ValueId id) {
+    found.id = id;
+    for (size_t i = 0; i < entry.tag_count; ++i) found.tags.emplace_back(entry.tag(i));
+    return WantedPart::kNothing;
+  };
+  std::string no_value;
+  Read(key, /*cache=*/0, now, no_value, choose);
+  return found;
 }
 
 [[gnu::noinline]] uint64_t CacheReader::Mark(const MarkId& mark) const {

@@ -14,6 +14,7 @@
 #include <string_view>
 
 #include "absl/types/span.h"
+#include "engine/base/small_vector.h"
 #include "engine/concurrency/clock.h"
 #include "engine/record/cache_entry.h"
 #include "engine/record/cache_marks.h"
@@ -28,6 +29,12 @@ class CacheReader {
   // invalidated.
   static constexpr uint64_t kUnknownMark = UINT64_MAX;
 
+  using Tags = SmallVector<uint64_t, 64>;  // An application gives an entry at most 64 tags.
+  struct TaggedValue {
+    ValueId id;
+    Tags tags;
+  };
+
   explicit CacheReader(const DataSet& data) : data_(data) {}
 
   // Returns the entry of `key`, unless it has expired, or one of its tags or its cache was
@@ -40,6 +47,9 @@ class CacheReader {
   // `known`. Nothing else is allocated.
   ValueId FindFresh(std::string_view key, uint64_t cache, WallTime now, ValueId known,
                     std::string& value) const;
+  // Returns the id and the tags of the entry of `key`, even if the entry was invalidated. The id is
+  // unknown if there is no entry. Allocates nothing.
+  TaggedValue FindTags(std::string_view key, WallTime now) const;
   // Returns the index of the last invalidation, or 0 if there was none.
   uint64_t Mark(const MarkId& mark) const;
   // Returns the index of the last invalidation of any of `tags`, or 0 if there was none.

@@ -16,4 +16,4 @@ if(VIGIL_BUILD_TESTS)
 endif()
 add_test(NAME counts COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/counts.py
   $<TARGET_FILE:counted_operations> ${CMAKE_BUILD_TYPE})
-set_tests_properties(counts PROPERTIES LABELS counts TIMEOUT 600)
+set_tests_properties(counts PROPERTIES LABELS counts TIMEOUT 600 RESOURCE_GROUPS ports:1)

@@ -12,7 +12,9 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "engine/command/requests.h"
+#include "engine/concurrency/signal.h"
 #include "engine/engine.h"
+#include "tests/support/process/free_port.h"
 #include "tests/support/temp_dir.h"
 #include "tests/vigil/redis/socket_client.h"
 #include "vigil/redis.h"
@@ -88,15 +90,58 @@ void Caches(const char* row, auto& node) {
   Use(row, [&](size_t i) { return cache.Get(kNames[i], miss).ok(); });
 }
 
-// A repeated hit on a shared object. Few keys are read, so that large values fit, too.
-void SharedObjects(const char* row, CacheNode& node, size_t bytes) {
-  constexpr size_t kKeys = 64;
-  const Cache<std::shared_ptr<const std::string>> cache(node, "cache", {.ttl = absl::Hours(1)});
+using SharedStrings = Cache<std::shared_ptr<const std::string>>;
+constexpr size_t kSharedKeys = 64;  // Few, so that large values fit, too.
+
+SharedStrings SharedStringsOf(CacheNode& node) {
+  return {node, "cache", {.ttl = absl::Hours(1), .max_staleness = absl::Hours(1)}};
+}
+
+// Counts a repeated hit on a shared object.
+void HitSharedObjects(const char* row, const SharedStrings& cache) {
   const auto miss = [] { return absl::InternalError("a miss"); };
-  const auto get = [&](size_t i) { return cache.Get(kNames[i % kKeys], miss).ok(); };
-  Repeat(0, kKeys, [&](size_t i) { return cache.Set(kNames[i], std::string(bytes, 'x')).ok(); });
-  Repeat(0, kKeys, get);
+  const auto get = [&](size_t i) { return cache.Get(kNames[i % kSharedKeys], miss).ok(); };
+  Repeat(0, kSharedKeys, get);
   Use(row, get);
+}
+
+void StoredObjects(const char* row, size_t bytes) {
+  const auto node = CacheNode::Open().value();
+  const SharedStrings cache = SharedStringsOf(*node);
+  Repeat(0, kSharedKeys,
+         [&](size_t i) { return cache.Set(kNames[i], std::string(bytes, 'x')).ok(); });
+  HitSharedObjects(row, cache);
+}
+
+// The invalidation of another tag stays in flight, because the callback thread is busy.
+void ObjectsBesideAnInvalidation() {
+  Signal released;
+  const auto node = CacheNode::Open().value();
+  const SharedStrings cache = SharedStringsOf(*node);
+  Repeat(0, kSharedKeys, [&](size_t i) {
+    return cache.Set(kNames[i], std::string(100'000, 'x'), {.tags = {"a", "b"}}).ok();
+  });
+  const auto block = [&](const auto&) { released.WaitPast(0, MonoTime::InfiniteFuture()); };
+  Repeat(0, 2, [&](size_t) { return cache.async().InvalidateTag("c").Then(block).accepted(); });
+  HitSharedObjects("shared_get_tagged", cache);
+  released.Notify();
+}
+
+// `peers` does not list this node. So it has no group, and all its values are pending fills.
+void PendingObjects() {
+  const std::string listen = absl::StrCat("127.0.0.1:", process::FreePorts(1).value()[0]);
+  const auto node = CacheNode::Open({.group = "g",
+                                     .peers = {"127.0.0.1:1"},
+                                     .listen = listen,
+                                     .logger = [](LogSeverity, std::string_view) {}})
+                        .value();
+  const SharedStrings cache = SharedStringsOf(*node);
+  const auto load = [](CacheEntryOptions& entry) {
+    entry.tags = {"a", "b"};
+    return std::string(100'000, 'x');
+  };
+  Repeat(0, kSharedKeys, [&](size_t i) { return cache.Get(kNames[i], load).ok(); });
+  HitSharedObjects("shared_get_pending", cache);
 }
 
 void Hashes(Node& node) {
@@ -222,7 +267,9 @@ int main(int argc, char** argv) {
   vigil::Port(*node, dir);
   vigil::Caches("cache_get", *node);
   vigil::Caches("cache_node_get", *vigil::CacheNode::Open().value());
-  vigil::SharedObjects("shared_get", *vigil::CacheNode::Open().value(), 100);
-  vigil::SharedObjects("shared_get_100kb", *vigil::CacheNode::Open().value(), 100'000);
+  vigil::StoredObjects("shared_get", 100);
+  vigil::StoredObjects("shared_get_100kb", 100'000);
+  vigil::ObjectsBesideAnInvalidation();
+  vigil::PendingObjects();
   vigil::Replica();
 }

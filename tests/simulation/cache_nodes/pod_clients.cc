@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "tests/simulation/checks/shared_strings.h"
+#include "vigil/internal/cache/hit_path.h"
 #include "vigil/internal/cache/invalidating_write.h"
-#include "vigil/internal/cache/stored_hit.h"
 #include "vigil/internal/write/log_position.h"
 
 namespace vigil::simulation {
@@ -53,7 +53,7 @@ void PodClients::Read(Application& application, size_t key) {
     CheckValue(application, call, std::stoull(TextOf(value)));
     return true;
   };
-  if (TryStoredHit(*application.cache, pod, absl::StrCat(key), 0, parse)) return;
+  if (TryHit(*application.cache, pod, absl::StrCat(key), 0, parse)) return;
   const auto load = [this, &application, key](const auto&, auto loaded) {
     Load(application, key, std::move(loaded));
   };

@@ -12,8 +12,8 @@
 #include "tests/simulation/checks/convergence.h"
 #include "tests/simulation/checks/shared_strings.h"
 #include "vigil/internal/cache/cache_call.h"
+#include "vigil/internal/cache/hit_path.h"
 #include "vigil/internal/cache/invalidating_write.h"
-#include "vigil/internal/cache/stored_hit.h"
 #include "vigil/internal/write/log_position.h"
 
 namespace vigil::simulation {
@@ -179,23 +179,21 @@ void CacheClients::Read(Application& application, const CacheShape& cache,
                                 Load(*call, missing, std::move(loaded));
                               },
                               /*many=*/call->keys.size() > 1});
-  const engine::CacheReader* const data = process.caches().data();
-  uint64_t not_stored = 0;
+  const engine::CacheReader& data = *process.caches().data();
   for (size_t i = 0; i < call->keys.size(); ++i) {
     const std::string& key = call->keys[i];
-    if (TryStoredHit(*ref, ref->service->backend(), data, key, i, parse)) {
-      ++world_.faults["cache_stored_hit"];
+    if (!TryHit(*ref, ref->service->backend(), data, key, i, parse)) {
+      misses->AddKey(i, key).IgnoreError();  // this is not inside a loader
       continue;
     }
-    misses->AddKey(i, key).IgnoreError();  // this is not inside a loader
-    not_stored +=
-        !data->Find(ref->cache->entry_prefix + key, ref->cache->hash, process.clock().Wall());
+    const std::string stored_key = ref->cache->entry_prefix + key;
+    const bool is_stored = data.FindHeader(stored_key, process.clock().Wall()).has_value();
+    ++world_.faults[is_stored ? "cache_stored_hit" : "cache_pending_hit"];
+    world_.faults["cache_hit_beside_invalidation"] +=
+        is_stored && ref->cache->local_invalidations.MayCover(stored_key);
   }
-  misses->Begin([this, call, ref, not_stored](const absl::Status& status) {
-    if (ref->service->stopped()) return;
-    const MonoTime now = world_.scheduler.now();
-    if (now == call->began) world_.faults["cache_pending_hit"] += not_stored;
-    OnAnswer(*call, status);
+  misses->Begin([this, call, ref](const absl::Status& status) {
+    if (!ref->service->stopped()) OnAnswer(*call, status);
   });
 }
 

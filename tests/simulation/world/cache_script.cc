@@ -10,7 +10,7 @@
 #include "tests/simulation/checks/shared_strings.h"
 #include "tests/simulation/world/scripts.h"
 #include "vigil/internal/cache/cache_call.h"
-#include "vigil/internal/cache/stored_hit.h"
+#include "vigil/internal/cache/hit_path.h"
 
 namespace vigil::simulation {
 namespace {
@@ -74,11 +74,11 @@ std::string ReadSharedEntry(Process& process) {
                      {.max_staleness = absl::InfiniteDuration()},
                      kSharedStrings};
   std::string text = "nothing";
-  TryStoredHit(ref, service->backend(), process.caches().data(), "shared", 0,
-               [&](size_t, internal::FoundValue& value) {
-                 text = TextOf(value);
-                 return true;
-               });
+  TryHit(ref, service->backend(), *process.caches().data(), "shared", 0,
+         [&](size_t, internal::FoundValue& value) {
+           text = TextOf(value);
+           return true;
+         });
   return text;
 }
 

@@ -19,8 +19,8 @@
 #include "engine/engine.h"
 #include "tests/support/fakes/manual_clock.h"
 #include "vigil/internal/cache/cache_call.h"
+#include "vigil/internal/cache/hit_path.h"
 #include "vigil/internal/cache/invalidating_write.h"
-#include "vigil/internal/cache/stored_hit.h"
 #include "vigil/internal/kept_invalidations.h"
 #include "vigil/internal/write/log_position.h"
 #include "vigil/internal/write/transaction_impl.h"
@@ -240,29 +240,80 @@ class ObjectsInVirtualTime : public CacheInVirtualTime {
     node_.copied_bytes = 0;
   }
 
-  bool HitsWithoutTheCore() {
-    return TryStoredHit(Ref(), node_, node_.data(), "k", 0, [](auto, auto&) { return true; });
+  // Returns the value that the fast path serves, or "(miss)".
+  std::string Hit(const std::string& key = "k") {
+    std::string result = "(miss)";
+    TryHit(Ref(), node_, *node_.data(), key, 0, [&](size_t, internal::FoundValue& value) {
+      result = *static_cast<const std::string*>(value.object.get());
+      return true;
+    });
+    return result;
   }
 };
 
-TEST_F(ObjectsInVirtualTime, TheInvalidationOfAnotherKeyDoesNotSlowAHit) {
+TEST_F(ObjectsInVirtualTime, OnlyAnInvalidationThatMayCoverAKeyMakesItsHitAskTheCore) {
+  const auto asks_core = [&] {
+    return cache_->local_invalidations.MayCover(cache_->entry_prefix + "k");
+  };
   InvalidateInVain(CacheKey::OfEntry("c", "other"));
-  EXPECT_TRUE(HitsWithoutTheCore());
-  InvalidateInVain(CacheKey::OfEntry("c", "k"));
-  EXPECT_FALSE(HitsWithoutTheCore());
-}
-
-TEST_F(ObjectsInVirtualTime, AHitCopiesNoBytesWhileATagIsBeingInvalidated) {
+  EXPECT_FALSE(asks_core());
   InvalidateInVain(CacheKey::OfTag("c", "t"));
-  EXPECT_FALSE(HitsWithoutTheCore());
-  EXPECT_EQ(Get(), "load 1");
-  EXPECT_EQ(node_.copied_bytes, 0u);
+  EXPECT_TRUE(asks_core());
 }
 
-TEST_F(ObjectsInVirtualTime, AHitCopiesNoBytesOnAnUnconfirmedNode) {
+TEST_F(ObjectsInVirtualTime, TheFastPathServesAValueUntilItIsInvalidated) {
+  for (const bool is_stored : {false, true}) {
+    for (const bool is_local : {false, true}) {
+      for (const CacheKey& key :
+           {CacheKey::OfEntry("c", "v"), CacheKey::OfTag("c", "t"), CacheKey::OfCache("c")}) {
+        SCOPED_TRACE(testing::Message() << is_stored << is_local << KeyName(key).name);
+        const std::string value = Get("v", {.tags = {"t"}});
+        if (is_stored) node_.AnswerAll();
+        InvalidateInVain(CacheKey::OfTag("c", "other"));
+        EXPECT_EQ(Hit("v"), value);
+        is_local ? InvalidateInVain(key) : InvalidateOnAnotherNode(key);
+        EXPECT_EQ(Hit("v"), "(miss)");
+        node_.Pass(absl::Seconds(1));
+        node_.AnswerAll();
+      }
+    }
+  }
+}
+
+TEST_F(ObjectsInVirtualTime, TheFastPathOfAnUnconfirmedNodeServesItsOwnLoadForMaxStaleness) {
   node_.confirmed = {};
+  EXPECT_EQ(Hit(), "(miss)");
   EXPECT_EQ(Get(), "load 2");
-  EXPECT_EQ(Get(), "load 2");
+  node_.Pass(options_.max_staleness - absl::Milliseconds(1));
+  EXPECT_EQ(Hit(), "load 2");
+  node_.Pass(absl::Milliseconds(1));
+  EXPECT_EQ(Hit(), "(miss)");
+}
+
+TEST_F(ObjectsInVirtualTime, TheFastPathServesNoPendingFillAfterItsTtlItsEpochOrClose) {
+  options_.stale_if_error = absl::Hours(1);
+  EXPECT_EQ(Get("v"), "load 2");
+  node_.Pass(options_.ttl);
+  EXPECT_EQ(Hit("v"), "(miss)");
+
+  EXPECT_EQ(Get("v"), "load 3");
+  ++node_.epoch.number;
+  EXPECT_EQ(Hit("v"), "(miss)");
+
+  EXPECT_EQ(Get("v"), "load 4");
+  EXPECT_EQ(Hit("v"), "load 4");
+  service_->Stop();
+  EXPECT_EQ(Hit("v"), "(miss)");
+}
+
+TEST_F(ObjectsInVirtualTime, AStaleHitCopiesNoBytes) {
+  options_.stale_while_revalidate = absl::Hours(1);
+  EXPECT_EQ(Get("v"), "load 2");
+  node_.AnswerAll();
+  EXPECT_EQ(Hit("v"), "load 2");
+  node_.Pass(options_.ttl);
+  EXPECT_EQ(*BeginGet("v"), "load 2");
+  EXPECT_EQ(status().stale_hits, 1u);
   EXPECT_EQ(node_.copied_bytes, 0u);
 }
 

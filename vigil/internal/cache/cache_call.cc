@@ -24,6 +24,34 @@ bool HasGivenUp(const absl::Status& error) {
   return absl::IsCancelled(error) || absl::IsDeadlineExceeded(error);
 }
 
+// Returns the remembered object of the application's `key`, or an empty result.
+ObjectTable::Found FindObject(const CacheRef& ref, std::string_view key) {
+  if (ref.decoder == nullptr) return {};
+  return ref.service->objects().Find(*ref.cache, key, ref.decoder);
+}
+
+// Returns ParsesAsValue() for the value of `entry`, which the application's `key` names. `known` is
+// an earlier result of FindObject(). If it has the entry's id, the entry needs no bytes.
+bool ParseEntry(const CacheRef& ref, std::string_view key, const engine::CacheEntry& entry,
+                ObjectTable::Found known, absl::FunctionRef<internal::UntypedCache::Parse> parse,
+                size_t index) {
+  // Another caller may have decoded the entry since `known` was looked up.
+  if (entry.id != known.id) known = FindObject(ref, key);
+  internal::FoundValue value;
+  if (ref.decoder == nullptr) {
+    value.bytes = entry.value;
+  } else if (entry.id && entry.id == known.id) {
+    value.object = std::move(known.object);
+  } else {
+    internal::DecodedObject decoded = DecodeObject(ref, entry.value);
+    if (decoded.object == nullptr) return false;
+    // A blocking call may get the value of its own loader after the store has closed.
+    ref.service->WithBackend([&](CacheBackend&) { RememberObject(ref, key, entry.id, decoded); });
+    value.object = std::move(decoded.object);
+  }
+  return ParsesAsValue(parse, index, value);
+}
+
 }  // namespace
 
 bool ParsesAsValue(absl::FunctionRef<internal::UntypedCache::Parse> parse, size_t index,
@@ -53,31 +81,6 @@ bool ParsesAsValue(absl::FunctionRef<internal::UntypedCache::Parse> parse, size_
                                       const internal::DecodedObject& decoded) {
   ref.service->objects().Remember(*ref.cache, key, ref.decoder, id, decoded,
                                   ref.service->backend().limits().object_bytes_max);
-}
-
-ObjectTable::Found FindObject(const CacheRef& ref, std::string_view key) {
-  if (ref.decoder == nullptr) return {};
-  return ref.service->objects().Find(*ref.cache, key, ref.decoder);
-}
-
-bool ParseEntry(const CacheRef& ref, std::string_view key, const engine::CacheEntry& entry,
-                ObjectTable::Found known, absl::FunctionRef<internal::UntypedCache::Parse> parse,
-                size_t index) {
-  // Another caller may have decoded the entry since `known` was looked up.
-  if (entry.id != known.id) known = FindObject(ref, key);
-  internal::FoundValue value;
-  if (ref.decoder == nullptr) {
-    value.bytes = entry.value;
-  } else if (entry.id && entry.id == known.id) {
-    value.object = std::move(known.object);
-  } else {
-    internal::DecodedObject decoded = DecodeObject(ref, entry.value);
-    if (decoded.object == nullptr) return false;
-    // A blocking call may get the value of its own loader after the store has closed.
-    ref.service->WithBackend([&](CacheBackend&) { RememberObject(ref, key, entry.id, decoded); });
-    value.object = std::move(decoded.object);
-  }
-  return ParsesAsValue(parse, index, value);
 }
 
 absl::Status CacheCall::AddKey(size_t index, std::string_view key) {

@@ -155,13 +155,6 @@ internal::DecodedObject DecodeObject(const CacheRef& ref, std::string bytes);
 // REQUIRES: the store is still alive.
 void RememberObject(const CacheRef& ref, std::string_view key, engine::ValueId id,
                     const internal::DecodedObject& decoded);
-// Returns the remembered object of the application's `key`, or an empty result.
-ObjectTable::Found FindObject(const CacheRef& ref, std::string_view key);
-// Returns ParsesAsValue() for the value of `entry`, which the application's `key` names. `known` is
-// an earlier result of FindObject(). If it has the entry's id, the entry needs no bytes.
-bool ParseEntry(const CacheRef& ref, std::string_view key, const engine::CacheEntry& entry,
-                ObjectTable::Found known, absl::FunctionRef<internal::UntypedCache::Parse> parse,
-                size_t index);
 
 }  // namespace vigil
 

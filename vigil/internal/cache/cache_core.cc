@@ -33,6 +33,10 @@ constexpr absl::Duration kUrgentFillPause = absl::Milliseconds(100);
 
 uint64_t HashOfCacheKey(std::string_view key) { return engine::MarkId::Of(key).hash; }
 
+CacheCore::Marks MarksOf(const Fill& fill) {
+  return {HashOfCacheKey(fill.key), fill.cache->hash, fill.entry->tags};
+}
+
 // Returns true if `read` has already failed to parse the value of `entry`. After kRepeatsMax
 // failures, returns true for every entry, so that the read terminates even if another process keeps
 // storing new unparsable values.
@@ -69,6 +73,27 @@ bool CacheCore::Marks::AnyOf(absl::FunctionRef<bool(uint64_t)> test) const {
 }
 
 // --- Reads
+
+bool PendingValue::IsCurrentIn(const Observation& seen) const {
+  return seen.Allows(began, std::max(seen.last_mark, entry->tags.empty() ? 0 : seen.last_tag_mark));
+}
+
+MonoTime PendingValue::TrustedUntil(const Observation& seen, absl::Duration max_staleness) const {
+  return vigil::TrustedUntil(std::max(seen.confirmed_at, loaded_at), max_staleness);
+}
+
+bool CacheCore::HidesEntry(const Marks& marks, const LogEnd& end) const {
+  return marks.AnyOf([&](uint64_t hash) { return invalidations_.IsMissingAt(hash, end); });
+}
+
+PendingValue CacheCore::FindPending(std::string_view key, WallTime now) {
+  const Fill* const fill = pending_.Find(key);
+  if (fill == nullptr || fill->entry->expires_at <= now ||
+      HasInvalidatedSince(MarksOf(*fill), fill->stamp.sequence))
+    return {};
+  pending_.Touch(key);
+  return {fill->entry, fill->stamp.end, fill->loaded_at};
+}
 
 void CacheCore::Prepare(KeyRead& read) {
   if (read.began == 0) read.began = sequence_;
@@ -110,7 +135,8 @@ CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, M
   assert(load == nullptr || !load->ended);
   const bool may_join = load != nullptr && mono < load->hung_at &&
                         (load->stamp.sequence > read.began ||
-                         (!is_outdated && IsCurrent(load->stamp, {hash, cache}, seen)));
+                         (!is_outdated && seen.Allows(load->stamp.end, seen.last_mark) &&
+                          !HasInvalidatedSince({hash, cache}, load->stamp.sequence)));
 
   const EntryVersion version = decision.entry ? EntryVersion::Of(*decision.entry) : EntryVersion{};
   if (decision.entry != nullptr) {
@@ -154,23 +180,18 @@ CacheDecision CacheCore::FindEntry(const KeyRead& read, uint64_t hash, Observati
   CacheDecision found{.trusted_until = TrustedUntil(seen.confirmed_at, options.max_staleness)};
   const auto is_within_ttl = [&] { return found.entry && now < found.entry->fresh_until; };
   const auto is_trusted = [&] { return mono < found.trusted_until; };
-  // Ignore a stored entry that this process has invalidated, as long as the invalidation has not
-  // reached this node's log (rule 6 in README.md).
-  const auto is_hidden = [&](uint64_t mark) { return invalidations_.IsMissingAt(mark, seen.end); };
   if (seen.stored && !IsUnparsable(read, *seen.stored) &&
-      !Marks{hash, read.cache.hash, seen.stored->tags}.AnyOf(is_hidden))
+      !HidesEntry({hash, read.cache.hash, seen.stored->tags}, seen.end))
     found.entry = std::make_shared<CacheEntry>(*std::move(seen.stored));
 
   const bool is_stored = is_within_ttl();
-  const Fill* const fill = pending_.Find(read.query.key);
-  if (!(is_stored && is_trusted()) && fill != nullptr && !IsUnparsable(read, *fill->entry) &&
-      now < fill->entry->expires_at &&
-      IsCurrent(fill->stamp, {hash, read.cache.hash, fill->entry->tags}, seen)) {
-    found.entry = fill->entry;
+  const PendingValue pending =
+      is_stored && is_trusted() ? PendingValue{} : FindPending(read.query.key, now);
+  if (pending.entry != nullptr && !IsUnparsable(read, *pending.entry) &&
+      pending.IsCurrentIn(seen)) {
+    found.entry = pending.entry;
     found.is_pending = true;
-    found.trusted_until =
-        TrustedUntil(std::max(seen.confirmed_at, fill->loaded_at), options.max_staleness);
-    pending_.Touch(read.query.key);
+    found.trusted_until = pending.TrustedUntil(seen, options.max_staleness);
   }
 
   if (found.entry == nullptr) return found;
@@ -194,16 +215,10 @@ bool CacheCore::HasChangedSince(const Marks& marks, uint64_t sequence) const {
       [&](uint64_t hash) { return changed_at_[hash % changed_at_.size()] > sequence; });
 }
 
-// Returns true if the value of the load that began at `stamp` has not been invalidated since.
-// Checks both the invalidations in the stored data (`seen`) and those that only this process knows
-// of so far (rules 4 and 6 in README.md).
-// REQUIRES: marks.tags is empty, or equals the tags of the query that produced `seen`.
-bool CacheCore::IsCurrent(const LoadStamp& stamp, const Marks& marks,
-                          const Observation& seen) const {
-  const uint64_t last_mark = std::max(seen.last_mark, marks.tags.empty() ? 0 : seen.last_tag_mark);
-  return seen.Allows(stamp.end, last_mark) && !marks.AnyOf([&](uint64_t hash) {
-    return invalidations_.IsLaterThan(hash, stamp.sequence);
-  });
+// Returns true if this process has invalidated the value of the load with this sequence number, and
+// the stored data may not show that yet (rule 6 in README.md).
+bool CacheCore::HasInvalidatedSince(const Marks& marks, uint64_t sequence) const {
+  return marks.AnyOf([&](uint64_t hash) { return invalidations_.IsLaterThan(hash, sequence); });
 }
 
 // A read may share a load that began before the read did, provided that the value was not
@@ -324,11 +339,7 @@ std::vector<Fill> CacheCore::TakeFills(size_t bytes_max, absl::Duration period,
   pending_.VisitUnsent(only_urgent, [&](const Fill& fill) {
     // Do not send a fill that an outstanding invalidation covers. The invalidation would remove the
     // stored entry again, and would hide the entry from this node in the meantime.
-    const auto is_invalidated = [&](uint64_t hash) {
-      return invalidations_.IsMissingAt(hash, end.value_or(LogEnd{}));
-    };
-    if (!invalidations_.empty() &&
-        Marks{HashOfCacheKey(fill.key), fill.cache->hash, fill.entry->tags}.AnyOf(is_invalidated))
+    if (!invalidations_.empty() && HidesEntry(MarksOf(fill), end.value_or(LogEnd{})))
       return Visit::kKeepLocal;
     const size_t size = kEncodedFillOverheadBytes + fill.key.size() + fill.entry->encoded_bytes();
     has_more = !batch.empty() &&

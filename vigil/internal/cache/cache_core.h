@@ -2,7 +2,8 @@
 // serves all caches of a node or client. README.md lists the consistency rules, which comments cite
 // by number. A "fill" is the write that stores a loaded value.
 //
-//   a read           Prepare ─▶ the caller observes the stored data ─▶ Decide
+//   a hit            HidesEntry or FindPending ─▶ the caller reads the stored data (hit_path.h)
+//   any other read   Prepare ─▶ the caller observes the stored data ─▶ Decide
 //   a load           Decide ─▶ the caller runs the loader ─▶ Finish or Abandon
 //   its fill         TakeFills ─▶ the master ─▶ OnFillsAnswered ─▶ RemoveArrivedFills
 //   an invalidation  Invalidate ─▶ the master ─▶ OnInvalidationAnswered ─▶ Sweep
@@ -103,11 +104,42 @@ struct CacheDecision {
   std::shared_ptr<Load> load = nullptr;
 };
 
+// The value of a pending fill, which a read has yet to check against the stored data.
+struct PendingValue {
+  // Returns true if the observed data have no invalidation later than the load (rule 4 in
+  // README.md). REQUIRES: `seen` has the marks of the entry's tags.
+  bool IsCurrentIn(const Observation& seen) const;
+  // Returns the time at which the value exceeds `max_staleness` (rule 7 in README.md).
+  MonoTime TrustedUntil(const Observation& seen, absl::Duration max_staleness) const;
+
+  SharedEntry entry = nullptr;
+  LogEnd began = {};  // The end of the log at the beginning of the load.
+  MonoTime loaded_at = {};
+};
+
 class CacheCore {
  public:
+  // The hashes of an entry's key, of its cache and of its tags. Invalidating any of these
+  // invalidates the entry. For each hash, the stored data may hold a "mark": the log index of the
+  // latest invalidation.
+  struct Marks {
+    bool AnyOf(absl::FunctionRef<bool(uint64_t hash)> test) const;
+
+    uint64_t key;
+    uint64_t cache;
+    absl::Span<const uint64_t> tags = {};
+  };
+
   explicit CacheCore(uint64_t seed) : pending_(seed) {}
 
   // --- Reads.
+  // Returns true if this process has invalidated a stored entry, and a log that ends at `end` may
+  // lack that invalidation (rule 6 in README.md).
+  bool HidesEntry(const Marks& marks, const LogEnd& end) const;
+  // Returns the value of the pending fill of `key`, and makes that fill the most recently used. The
+  // result has no entry if there is no fill, if the fill has expired, or if this process has
+  // invalidated the value.
+  PendingValue FindPending(std::string_view key, WallTime now);
   void Prepare(KeyRead& read);
   CacheDecision Decide(KeyRead& read, Observation seen, WallTime now, MonoTime mono);
   // Returns whether a caller of `load` may take its result. If not, the caller reads again.
@@ -195,21 +227,11 @@ class CacheCore {
     int failures = 0;
     MonoTime until = {};
   };
-  // The hashes of an entry's key, of its cache and of its tags. Invalidating any of these
-  // invalidates the entry. For each hash, the stored data may hold a "mark": the log index of the
-  // latest invalidation.
-  struct Marks {
-    bool AnyOf(absl::FunctionRef<bool(uint64_t hash)> test) const;
-
-    uint64_t key;
-    uint64_t cache;
-    absl::Span<const uint64_t> tags = {};
-  };
 
   CacheDecision FindEntry(const KeyRead& read, uint64_t hash, Observation& seen, WallTime now,
                           MonoTime mono);
   bool HasChangedSince(const Marks& marks, uint64_t sequence) const;
-  bool IsCurrent(const LoadStamp& stamp, const Marks& marks, const Observation& seen) const;
+  bool HasInvalidatedSince(const Marks& marks, uint64_t sequence) const;
   void NoteChange(uint64_t hash) { changed_at_[hash % changed_at_.size()] = ++sequence_; }
   Backoff& BackoffOf(const Load& load);
   void AddFill(const Load& load, SharedEntry entry, const CacheLimits& limits, WallTime now,

@@ -12,11 +12,12 @@ auto NumbersOf(MaybeConst<Observation> auto& seen) {
                   seen.end.index, seen.last_mark, seen.last_tag_mark);
 }
 
-MissCause WhyMissing(const engine::CacheReader& data, std::string_view key, uint64_t cleared_at,
+MissCause WhyMissing(const engine::CacheReader& data, std::string_view key, uint64_t cache,
                      WallTime now) {
   const std::optional<engine::CacheEntry> entry = data.FindHeader(key, now);
   if (!entry) return MissCause::kOrdinary;
-  if (cleared_at > entry->load_index) return MissCause::kCleared;
+  if (data.Mark({engine::CacheScope::kCache, cache}) > entry->load_index)
+    return MissCause::kCleared;
   const bool is_merged = std::ranges::any_of(entry->tags, [&](uint64_t tag) {
     return data.IsMergedAfter({engine::CacheScope::kTag, tag}, entry->load_index);
   });
@@ -24,6 +25,11 @@ MissCause WhyMissing(const engine::CacheReader& data, std::string_view key, uint
 }
 
 }  // namespace
+
+bool Observation::Allows(const LogEnd& began, uint64_t mark) const {
+  if (!end.epoch || mark == kUnknownMark) return began == end;
+  return began.SameEpochAs(end) && mark <= began.index;
+}
 
 uint64_t ToAgeMs(MonoTime confirmed_at, MonoTime now) {
   if (confirmed_at == MonoTime{}) return UINT64_MAX;
@@ -37,17 +43,22 @@ MonoTime FromAgeMs(uint64_t age_ms, MonoTime asked_at) {
 
 Observation Observe(const engine::CacheReader& data, const LogEnd& end, MonoTime confirmed_at,
                     const CacheQuery& query, WallTime now) {
-  using engine::MarkId;
-  const MarkId cache =
-      MarkId::Of(engine::CacheKeyOf(engine::CacheNameIn(query.key), engine::CacheScope::kCache));
-  const uint64_t cleared_at = data.Mark(cache);
-  Observation seen{.end = end,
-                   .last_mark = std::max(data.Mark(MarkId::Of(query.key)), cleared_at),
-                   .last_tag_mark = data.MarkOfTags(query.tags),
-                   .stored = data.Find(query.key, cache.hash, now, query.omits_value),
-                   .confirmed_at = confirmed_at};
-  if (!seen.stored) seen.cause = WhyMissing(data, query.key, cleared_at, now);
+  const std::string clear_key =
+      engine::CacheKeyOf(engine::CacheNameIn(query.key), engine::CacheScope::kCache);
+  const uint64_t cache = engine::MarkId::Of(clear_key).hash;
+  Observation seen = ObserveMarks(data, end, confirmed_at, query.key, cache, query.tags);
+  seen.stored = data.Find(query.key, cache, now, query.omits_value);
+  if (!seen.stored) seen.cause = WhyMissing(data, query.key, cache, now);
   return seen;
+}
+
+Observation ObserveMarks(const engine::CacheReader& data, const LogEnd& end, MonoTime confirmed_at,
+                         std::string_view key, uint64_t cache, absl::Span<const uint64_t> tags) {
+  return {.end = end,
+          .last_mark = std::max(data.Mark(engine::MarkId::Of(key)),
+                                data.Mark({engine::CacheScope::kCache, cache})),
+          .last_tag_mark = data.MarkOfTags(tags),
+          .confirmed_at = confirmed_at};
 }
 
 std::string EncodeQueries(absl::Span<const CacheQuery> queries) {

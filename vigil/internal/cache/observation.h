@@ -37,10 +37,7 @@ struct Observation {
 
   // Returns true if the observed data have no invalidation later than a load that began at `began`.
   // `mark` is the latest mark that applies to the load.
-  bool Allows(const LogEnd& began, uint64_t mark) const {
-    if (!end.epoch || mark == kUnknownMark) return began == end;
-    return began.SameEpochAs(end) && mark <= began.index;
-  }
+  bool Allows(const LogEnd& began, uint64_t mark) const;
 
   // The end of the log, read before the other fields. If it has no epoch, the node has no position,
   // and `index` is an arbitrary number that changes whenever the data may have changed.
@@ -73,6 +70,10 @@ MonoTime FromAgeMs(uint64_t age_ms, MonoTime asked_at);
 // been read before this call.
 Observation Observe(const engine::CacheReader& data, const LogEnd& end, MonoTime confirmed_at,
                     const CacheQuery& query, WallTime now);
+// Like Observe(), but does not look for the entry, and allocates nothing. `cache` and `tags` are
+// values of MarkId::hash.
+Observation ObserveMarks(const engine::CacheReader& data, const LogEnd& end, MonoTime confirmed_at,
+                         std::string_view key, uint64_t cache, absl::Span<const uint64_t> tags);
 
 // The name of the read that carries a client's queries. The engine has no operation of this name.
 inline constexpr internal::RuleId kObserveRule = "cache.observe";

@@ -6,8 +6,8 @@
 #include "engine/command/cache_update.h"
 #include "vigil/cache.h"
 #include "vigil/internal/cache/cache_call.h"
+#include "vigil/internal/cache/hit_path.h"
 #include "vigil/internal/cache/invalidating_write.h"
-#include "vigil/internal/cache/stored_hit.h"
 
 namespace vigil {
 
@@ -16,19 +16,13 @@ struct CacheHandle {
   absl::Status Check() const { return guard.refuses() ? guard.Refusal() : valid; }
   bool TryHit(std::string_view key, size_t index,
               absl::FunctionRef<internal::UntypedCache::Parse> parse) const;
-  // Like TryHit(), but takes CacheCore's lock, and so also finds a pending fill, or a stored value
-  // while this process invalidates other keys. Returns false on a client.
-  bool TryHitInCore(std::string_view key, size_t index,
-                    absl::FunctionRef<internal::UntypedCache::Parse> parse) const;
   // Returns what a read that may not load would serve. `key` is a full key in kCacheDatabase. On a
   // client this waits for the master.
-  CacheDecision LookUp(std::string key, WallTime now, MonoTime mono,
-                       engine::ValueId decoded = {}) const;
-  // Tries TryHit() on each key, and then TryHitInCore() if `at_once` is true. Returns a call for the
-  // keys that missed, or null if every key was a hit.
+  CacheDecision LookUp(std::string key, WallTime now, MonoTime mono) const;
+  // Tries TryHit() on each key. Returns a call for the keys that missed, or null if every key was a
+  // hit.
   absl::StatusOr<std::shared_ptr<CacheCall>> CallFor(absl::Span<const std::string_view> keys,
-                                                     CacheCall::Request request,
-                                                     bool at_once = false) const;
+                                                     CacheCall::Request request) const;
   absl::Status Miss(std::string_view key, CacheCall::Request request) const;
 
   Ack ResolveAck() const;
@@ -61,11 +55,6 @@ struct CacheHandle {
 
 namespace {
 
-bool IsFreshValue(const CacheDecision& found) {
-  return found.kind == CacheDecision::kFresh &&
-         found.entry->kind == engine::CacheEntry::Kind::kValue;
-}
-
 absl::Status InvalidateIn(Transaction& transaction, std::string_view name, const CacheKey& key,
                           Ack ack) {
   if (absl::Status s = CheckCacheName(name); !s.ok()) return s;
@@ -86,18 +75,15 @@ absl::Status InvalidateIn(Transaction& transaction, std::string_view name, const
 
 bool CacheHandle::TryHit(std::string_view key, size_t index,
                          absl::FunctionRef<internal::UntypedCache::Parse> parse) const {
-  if (data != nullptr) return TryStoredHit(*ref, ref->service->backend(), data, key, index, parse);
-  return store == nullptr && TryStoredHit(*ref, cache_node(), key, index, parse);
+  if (data != nullptr)
+    return vigil::TryHit(*ref, ref->service->backend(), *data, key, index, parse);
+  return store == nullptr && vigil::TryHit(*ref, cache_node(), key, index, parse);
 }
 
-CacheDecision CacheHandle::LookUp(std::string key, WallTime now, MonoTime mono,
-                                  engine::ValueId decoded) const {
+CacheDecision CacheHandle::LookUp(std::string key, WallTime now, MonoTime mono) const {
   CacheService& service = *ref->service;
-  KeyRead read{.cache = *ref->cache,
-               .options = ref->options,
-               .query = {std::move(key)},
-               .may_load = false,
-               .decoded = decoded};
+  KeyRead read{
+      .cache = *ref->cache, .options = ref->options, .query = {std::move(key)}, .may_load = false};
   CacheDecision found{CacheDecision::kObserveAgain};
   while (found.kind == CacheDecision::kObserveAgain) {
     service.WithCore([&](CacheCore& core) { core.Prepare(read); });
@@ -111,25 +97,11 @@ CacheDecision CacheHandle::LookUp(std::string key, WallTime now, MonoTime mono,
   return found;
 }
 
-bool CacheHandle::TryHitInCore(std::string_view key, size_t index,
-                               absl::FunctionRef<internal::UntypedCache::Parse> parse) const {
-  if (store != nullptr && data == nullptr) return false;
-  const Clock& clock = ref->service->backend().clock();
-  const ObjectTable::Found known = FindObject(*ref, key);
-  const CacheDecision found = LookUp(std::string(ref->cache->entry_prefix).append(key),
-                                     clock.Wall(), clock.Mono(), known.id);
-  if (!IsFreshValue(found) || !ParseEntry(*ref, key, *found.entry, known, parse, index))
-    return false;
-  ref->cache->answers.Add(NamedCache::kHit);
-  return true;
-}
-
 absl::StatusOr<std::shared_ptr<CacheCall>> CacheHandle::CallFor(
-    absl::Span<const std::string_view> keys, CacheCall::Request request, bool at_once) const {
+    absl::Span<const std::string_view> keys, CacheCall::Request request) const {
   std::vector<size_t> missed;
   for (size_t i = 0; i < keys.size(); ++i) {
-    if (!TryHit(keys[i], i, request.parse) && !(at_once && TryHitInCore(keys[i], i, request.parse)))
-      missed.push_back(i);
+    if (!TryHit(keys[i], i, request.parse)) missed.push_back(i);
   }
   if (missed.empty()) return nullptr;
   auto call = std::make_shared<CacheCall>(ref, std::move(request));
@@ -300,7 +272,7 @@ AsyncOperation UntypedCache::BeginGet(const std::vector<std::string>& keys, bool
   const std::vector<std::string_view> views(keys.begin(), keys.end());
   // A closing store must refuse the call, or a coroutine that loops over hits would never end.
   at_once = at_once && !handle_->ref->service->stopped();
-  const auto call = handle_->CallFor(views, {std::move(parse), std::move(loader), many}, at_once);
+  const auto call = handle_->CallFor(views, {std::move(parse), std::move(loader), many});
   if (at_once && call.ok() && *call == nullptr) {
     done(absl::OkStatus());
     return {};
@@ -349,7 +321,8 @@ absl::StatusOr<UntypedCache::Peeked> UntypedCache::Peek(std::string_view key) co
   const MonoTime mono = backend.clock().Mono();
   const std::string stored_key = std::string(ref.cache->entry_prefix).append(key);
   const CacheDecision found = handle_->LookUp(stored_key, now, mono);
-  if (!IsFreshValue(found)) return absl::NotFoundError("");
+  if (found.kind != CacheDecision::kFresh || found.entry->kind != engine::CacheEntry::Kind::kValue)
+    return absl::NotFoundError("");
   backend.NoteHit(stored_key);
   // Report a TTL of zero for a value that this process has loaded but the group has not stored yet,
   // so that the caller does not keep the value. Such a value can become invalid without any change
