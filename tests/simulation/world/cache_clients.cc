@@ -187,8 +187,11 @@ void CacheClients::Read(Application& application, const CacheShape& cache,
       continue;
     }
     const std::string stored_key = ref->cache->entry_prefix + key;
-    const bool is_stored = data.FindHeader(stored_key, process.clock().Wall()).has_value();
-    ++world_.faults[is_stored ? "cache_stored_hit" : "cache_pending_hit"];
+    const WallTime now = process.clock().Wall();
+    const bool is_stored = ref->service->WithCore(
+        [&](CacheCore& core) { return core.FindPending(stored_key, now).entry == nullptr; });
+    world_.faults["cache_stored_hit"] += is_stored;
+    world_.faults["cache_pending_hit"] += !data.FindHeader(stored_key, now);
     world_.faults["cache_hit_beside_invalidation"] +=
         is_stored && ref->cache->local_invalidations.MayCover(stored_key);
   }

@@ -3,7 +3,7 @@
 // allocates nothing.
 //
 // The path asks CacheCore first, and reads the stored data afterwards. In this order it misses no
-// invalidation, because CacheCore forgets an invalidation only after the data reflect it.
+// invalidation, because CacheCore keeps each one until the data reflect it (rule 6 in README.md).
 //
 // Thread-safety: thread-safe. A hit on a stored value takes CacheCore's lock only if the
 // InvalidationFilter covers its key.
@@ -21,19 +21,19 @@
 
 namespace vigil {
 
-// The next four functions act like CacheReader::FindFresh(), but only find a value that this node
-// may serve. `key` is a full key in kCacheDatabase. `data` is backend.data(), which is null on a
-// CacheNode without a group.
+// The next four functions act like CacheReader::FindFresh(), with further conditions. `key` is a full
+// key in kCacheDatabase. `data` is backend.data(), which is null on a CacheNode without a group.
 
 // Finds a stored value that no invalidation of this process hides (rule 6 in README.md).
 engine::ValueId FindUnhiddenValue(const CacheRef& ref, const CacheBackend& backend,
                                   const engine::CacheReader& data, std::string_view key,
                                   engine::ValueId known, std::string& bytes);
-// Finds the value of a pending fill.
+// Finds the value of a pending fill, if this node may serve it.
 engine::ValueId FindPendingValue(const CacheRef& ref, const CacheBackend& backend,
                                  const engine::CacheReader* data, std::string_view key,
                                  engine::ValueId known, std::string& bytes);
 
+// Finds a stored value that this node may serve.
 [[gnu::always_inline]] inline engine::ValueId FindStoredValue(
     const CacheRef& ref, CacheBackend& backend, const engine::CacheReader& data,
     std::string_view key, engine::ValueId known, std::string& bytes) {
@@ -49,6 +49,7 @@ engine::ValueId FindPendingValue(const CacheRef& ref, const CacheBackend& backen
   return id;
 }
 
+// Finds a stored value, or else a pending one.
 [[gnu::always_inline]] inline engine::ValueId FindFreshValue(
     const CacheRef& ref, CacheBackend& backend, const engine::CacheReader& data,
     std::string_view key, engine::ValueId known, std::string& bytes) {
