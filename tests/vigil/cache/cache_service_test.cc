@@ -251,14 +251,9 @@ class ObjectsInVirtualTime : public CacheInVirtualTime {
   }
 };
 
-TEST_F(ObjectsInVirtualTime, OnlyAnInvalidationThatMayCoverAKeyMakesItsHitAskTheCore) {
-  const auto asks_core = [&] {
-    return cache_->local_invalidations.MayCover(cache_->entry_prefix + "k");
-  };
+TEST_F(ObjectsInVirtualTime, AHitBesideTheInvalidationOfAnotherKeyDoesNotNeedTheLockOfTheCore) {
   InvalidateInVain(CacheKey::OfEntry("c", "other"));
-  EXPECT_FALSE(asks_core());
-  InvalidateInVain(CacheKey::OfTag("c", "t"));
-  EXPECT_TRUE(asks_core());
+  EXPECT_EQ(service_->WithCore([&](CacheCore&) { return Hit(); }), "load 1");
 }
 
 TEST_F(ObjectsInVirtualTime, TheFastPathServesAValueUntilItIsInvalidated) {
@@ -502,6 +497,26 @@ TEST_F(CacheInVirtualTime, RefusedFillsAreServedAndBackOffInSmallBatches) {
   EXPECT_EQ(Get("19"), large);
   for (const int pause_ms : {1000, 500, 250}) end_batch(true, pause_ms);
   EXPECT_EQ(status().pending_fills, 20u - (1 + 2 + 4));
+}
+
+TEST_F(CacheInVirtualTime, ABatchThatTheMasterCutsShortShortensThePause) {
+  node_.is_connected = false;
+  for (int i = 0; i < 10; ++i) Get(absl::StrCat(i));
+  node_.is_connected = true;
+  service_->FlushFills();
+  const auto end_batch = [&](const absl::StatusOr<Outcome>& answer, int pause_ms) {
+    ASSERT_EQ(node_.messages.size(), 1u) << pause_ms;
+    std::exchange(node_.messages, {}).front().done(answer);
+    node_.Pass(absl::Milliseconds(pause_ms - 1));
+    EXPECT_TRUE(node_.messages.empty()) << pause_ms;
+    node_.Pass(absl::Milliseconds(1));
+  };
+  for (const int pause_ms : {20, 40, 80, 160}) end_batch(absl::UnavailableError(""), pause_ms);
+  Outcome first_only;
+  internal::TupleWriter<> results(first_only.tuple);
+  results.Item(FillResult::kOutdated);
+  results.End();
+  for (const int pause_ms : {120, 90}) end_batch(first_only, pause_ms);
 }
 
 class BackedOffFills : public CacheInVirtualTime {

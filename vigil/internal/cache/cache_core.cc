@@ -362,19 +362,22 @@ std::vector<Fill> CacheCore::TakeFills(size_t bytes_max, absl::Duration period,
 void CacheCore::OnFillsAnswered(absl::Span<const FillResult> results, uint64_t record,
                                 bool is_in_doubt, MonoTime mono) {
   const bool has_failed = results.size() < pending_.in_flight();
-  PauseFills(has_failed, mono);
+  PauseFills(has_failed, /*was_cut_short=*/has_failed && !results.empty(), mono);
   size_t& limit = batch_size_.limit;
   limit = has_failed ? kFirstBatchBytesMax : std::max(limit, 2 * batch_size_.last);
   pending_.EndBatch(results, record, is_in_doubt);
 }
 
 // The pause also follows a success, so that the senders together stay below the group's capacity.
-void CacheCore::PauseFills(bool has_failed, MonoTime mono) {
+void CacheCore::PauseFills(bool has_failed, bool was_cut_short, MonoTime mono) {
   pause_.urgent_at = has_failed ? mono + kUrgentFillPause : mono;
   // The success of a few urgent fills does not show that there is room for the others.
   if (pause_.is_bypassed) return;
   absl::Duration& length = pause_.length;
-  length = has_failed ? std::clamp(2 * length, kFillPauseMin, kFillPauseMax) : length / 2;
+  // The master cuts short any batch that exceeds its window, even on an idle link. So only a batch of
+  // which the master has taken nothing shows that the senders are too fast.
+  const absl::Duration after_failure = was_cut_short ? length * 3 / 4 : length * 2;
+  length = has_failed ? std::clamp(after_failure, kFillPauseMin, kFillPauseMax) : length / 2;
   if (length < kFillPauseMin) length = absl::ZeroDuration();
   pause_.until = mono + length;
   pause_.urgent_bytes = 0;

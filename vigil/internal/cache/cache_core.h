@@ -236,7 +236,7 @@ class CacheCore {
   Backoff& BackoffOf(const Load& load);
   void AddFill(const Load& load, SharedEntry entry, const CacheLimits& limits, WallTime now,
                MonoTime mono);
-  void PauseFills(bool has_failed, MonoTime mono);
+  void PauseFills(bool has_failed, bool was_cut_short, MonoTime mono);
 
   uint64_t sequence_ = 1;     // A counter that orders loads, invalidations and changes.
   uint64_t replaced_at_ = 0;  // The value of `sequence_` at the last OnDataReplaced().
@@ -254,7 +254,7 @@ class CacheCore {
   // makes the read start again if that change came after Prepare().
   std::array<uint64_t, 1024> changed_at_ = {};
   struct {
-    absl::Duration length;  // Doubles after each failed batch, and halves after each other.
+    absl::Duration length;  // Doubles if a whole batch fails, and otherwise shrinks.
     MonoTime until;
     MonoTime urgent_at;        // When the next urgent fills may leave.
     size_t urgent_bytes = 0;   // The size of the urgent fills that have left during this pause.
