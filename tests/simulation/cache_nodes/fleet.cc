@@ -99,6 +99,7 @@ void Fleet::BeforeAction(Pod& pod, const Formation::Action& action) {
   clients_.BeforeAction(pod, action);
   const auto* replace = std::get_if<Formation::ReplaceNode>(&action);
   if (replace == nullptr || !replace->founds) return;
+  NoteCuts();
   // Another pod may be founding at this moment, and has opened its new node by then.
   world_.scheduler.After(Formation::kTick / 2, [this, &pod] { CheckFounding(pod); });
 }
@@ -144,13 +145,15 @@ void Fleet::CheckFounding(const Pod& founder) {
     }
     return nullptr;
   };
+  std::vector<const Pod*> pods(living_.begin(), living_.end());
+  if (!founder.alive()) pods.push_back(&founder);  // It was closing, and has ended meanwhile.
   for (const Pod* other : living_) {
     if (other == &founder || !other->has_node()) continue;
     const replication::Configuration& voters = other->node().member().core().configuration();
     if (!IsMajority(voters, [&](const auto& voter) { return pod_of(voter) != nullptr; })) continue;
     int cut_off = 0, replicas = 0;
     bool is_misled = false;
-    for (const Pod* pod : living_) {
+    for (const Pod* pod : pods) {
       Record& record = records_[pod];
       is_misled |= is_recent(record.misled_at);
       ++replicas;
