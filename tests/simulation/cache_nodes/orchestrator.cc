@@ -279,7 +279,8 @@ void Orchestrator::InterruptCopy() {
   AwaitOneGroup();
 }
 
-// The group first gets the time to remove the voters that earlier faults have killed.
+// The group first gets the time to remove the voters that earlier faults have killed. Each replica
+// must also have seen the end of those faults, because a replica without a quorum does not leave.
 void Orchestrator::StoreEntries() {
   Await(kOneGroupWithin, "the voters are not the living replicas", [&] {
     const Pod* const master = Master();
@@ -288,7 +289,12 @@ void Orchestrator::StoreEntries() {
     const auto living = std::ranges::count_if(fleet_.living(), [&](const Pod* pod) {
       return voters.Find(pod->node().name()) != nullptr;
     });
-    return !voters.joint() && living == voters.size() &&
+    const auto sees_all = [](const Pod* pod) {
+      return std::ranges::none_of(pod->node().monitor().status().peers,
+                                  &sentinel::PeerReport::sdown);
+    };
+    return std::ranges::all_of(fleet_.living(), sees_all) && !voters.joint() &&
+           living == voters.size() &&
            (living == replication::kMembersMax || living == std::ssize(fleet_.living()));
   });
   Pod* const master = Master();
@@ -486,7 +492,9 @@ void Orchestrator::AwaitOneGroup() {
 
 void Orchestrator::AwaitRest() {
   fleet_.clients().Rest(true);
-  Await(absl::Seconds(10), "the group does not last, or an invalidation is not delivered", [&] {
+  // A replica may need a full sync, for which the scenario has set the pace.
+  const absl::Duration timeout = absl::Seconds(10) + kLastingEntries * world_.streams.sync_gap();
+  Await(timeout, "the group does not last, or an invalidation is not delivered", [&] {
     const Pod* const master = Master();
     return master != nullptr && std::ranges::all_of(fleet_.living(), [&](const Pod* pod) {
              return fleet_.clients().HasDelivered(*pod) && pod->log_end() == master->log_end();

@@ -59,6 +59,7 @@ class Streams {
   void SetGap(absl::Duration gap) { gap_ = gap; }
   // The same for the entries of a full sync only.
   void SetSyncGap(absl::Duration gap) { sync_gap_ = gap; }
+  absl::Duration sync_gap() const { return sync_gap_; }
 
  private:
   struct Side {
