@@ -38,7 +38,7 @@ enum class Orchestrator::Fault {
   kRepair,
 };
 
-// A replica with any of these answers probes, but cannot found a group.
+// A replica with any of these answers probes, but cannot found a group that others can join.
 enum class Orchestrator::Sickness {
   kNoNameServer,
   kNotListedForItself,
@@ -46,6 +46,7 @@ enum class Orchestrator::Sickness {
   kCannotDial,
   kSlow,
   kStutters,
+  kDropsLargePackets,
   kFailingNode,
 };
 
@@ -133,11 +134,14 @@ void Orchestrator::StartBesideASickReplica() {
   std::ranges::sort(healthy, {}, [](const Pod* pod) { return pod->formation().id(); });
   Pod& sick = *healthy[OneIn(4) ? world_.random.Uniform(healthy.size()) : 0];
   std::erase(healthy, &sick);
-  const uint64_t sickness = world_.random.Uniform(static_cast<int>(Sickness::kFailingNode) + 1);
+  const auto sickness =
+      static_cast<Sickness>(world_.random.Uniform(static_cast<int>(Sickness::kFailingNode) + 1));
   world_.Fault("sick_replica", sick.node().name());
-  Sicken(sick, static_cast<Sickness>(sickness));
+  Sicken(sick, sickness);
   RunFor(fleet_.names.lag);
-  Await(kOneGroupWithin, "one sick replica keeps the others from forming a group", [&] {
+  // A replica that loses its large packets shows no fault until it has founded a group.
+  const int foundings = sickness == Sickness::kDropsLargePackets ? 2 : 1;
+  Await(foundings * kOneGroupWithin, "one sick replica keeps the others from forming a group", [&] {
     return std::ranges::all_of(healthy, [&](const Pod* pod) {
       return pod->ready() && pod->lineage() == healthy.front()->lineage();
     });
@@ -174,6 +178,9 @@ void Orchestrator::Sicken(Pod& pod, Sickness sickness) {
       pod.stutters = true;
       return Stutter(pod, world_.random.Between(absl::Milliseconds(100), absl::Seconds(1)),
                      world_.random.Between(absl::Milliseconds(500), absl::Seconds(3)));
+    case Sickness::kDropsLargePackets:
+      world_.Fault("black_hole", pod.node().name());
+      return world_.network.DropLargePackets(machine);
     case Sickness::kFailingNode:
       pod.node_fails = true;
       return;

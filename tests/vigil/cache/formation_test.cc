@@ -257,6 +257,41 @@ TEST(Formation, ANodeWhoseFoundingHasFailedLetsTheOthersTry) {
   EXPECT_EQ(replica.Pass(5), "found");
 }
 
+// Returns the only voter of a new group, in which `electors` nodes have yet to arrive.
+Replica FounderElectedBy(uint64_t electors) {
+  Replica replica;
+  for (uint64_t id = 51; id < 51 + electors; ++id)
+    replica.peers[std::to_string(id)] = Says({.id = id, .vote = kOwnId});
+  EXPECT_EQ(replica.Pass(3), "found");
+  replica.node = {.is_open = true, .lineage = {7}, .confirmed_at = MonoTime::InfiniteFuture()};
+  replica.peers = {{"51", Says({51, true})}, {"52", Says({52, true})}};
+  EXPECT_EQ(replica.Pass(8), "attach");
+  return replica;
+}
+
+TEST(Formation, AFounderThatNoElectorCanJoinLetsTheOthersTry) {
+  Replica replica = FounderElectedBy(2);
+  EXPECT_EQ(replica.Pass(4), "start-over");
+  EXPECT_THAT(replica.warnings, ::testing::Contains(HasSubstr("no other node could join")));
+  replica.peers = {{"51", Says({51})}, {"52", Says({52})}};
+  replica.Pass(15);
+  EXPECT_FALSE(IsCandidate(replica));
+}
+
+TEST(Formation, AFounderWaitsForTheLongCopiesOfNodesThatDidNotElectIt) {
+  EXPECT_EQ(FounderElectedBy(1).Pass(60), "");
+
+  Replica joined = FounderElectedBy(2);
+  joined.is_confirmed = true;
+  EXPECT_EQ(joined.Pass(60), "");
+
+  Replica deserted = FounderElectedBy(2);
+  const Peers latecomers = std::exchange(deserted.peers, {});
+  EXPECT_EQ(deserted.Pass(5), "");
+  deserted.peers = latecomers;
+  EXPECT_EQ(deserted.Pass(60), "");
+}
+
 TEST(Formation, ANewNodeWaitsForAFoundingThatWasDecidedWithoutIt) {
   Replica replica{{{"a", Says({.id = 51, .vote = kOwnId})}}};
   EXPECT_EQ(replica.Pass(1.4), "");

@@ -68,15 +68,10 @@ std::vector<Formation::Action> Formation::Tick(const InnerNodeFacts& node,
   if (is_closing_) return std::exchange(actions_, {});
 
   if (inner_.outage >= kOutageMax) {  // Rule 3.
-    ++counters_.restarts;
     if (inner_.is_founder && state_ == State::kJoining) candidate_from_ = now + kOutageMax;
-    Replace(
-        {}, {},
-        {LogSeverity::kWarning,
-         absl::StrCat("this node starts over with empty caches, because it has followed no "
-                      "master with a quorum for ",
-                      absl::FormatDuration(kOutageMax),
-                      inner_.refusal.empty() ? "" : "; the master refuses it: ", inner_.refusal)});
+    StartOver(absl::StrCat(
+        "it has followed no master with a quorum for ", absl::FormatDuration(kOutageMax),
+        inner_.refusal.empty() ? "" : "; the master refuses it: ", inner_.refusal));
   } else if (inner_.survey) {
     if (inner_.survey->HasEnded(now)) Conclude(*std::exchange(inner_.survey, std::nullopt), now);
   } else if (!inner_.surveyed_at || now - *inner_.surveyed_at >= SurveyPeriod()) {
@@ -93,6 +88,8 @@ std::vector<Formation::Action> Formation::Tick(const InnerNodeFacts& node,
 void Formation::Follow(const InnerNodeFacts& node, MonoTime now) {
   const bool is_confirmed_anew = std::min(node.confirmed_at, now) > inner_.confirmed_at;
   if (is_confirmed_anew) inner_.confirmed_at = std::min(node.confirmed_at, now);
+  if (is_confirmed_anew && node.confirmed_at != MonoTime::InfiniteFuture())
+    inner_.joined_by.reset();
   inner_.is_missing = !node.is_open;
   inner_.refusal = node.refusal;
   // A pause does not count as an outage, because the node has had no chance to hear its group.
@@ -147,6 +144,21 @@ bool Formation::ExpectsGroup() const {
 
 bool Formation::HasQuorum() const {
   return inner_.confirmed_at != MonoTime{} && inner_.outage < kQuorumValidity;
+}
+
+// The only voter is its own quorum, so a founder that nobody can copy from, as with a wrong MTU,
+// would keep its group for ever. Its electors began to copy an empty group, which takes no time. A
+// node that comes later may need a long copy, so the founder is judged only once.
+bool Formation::HasFailedAsFounder(const PeerSurvey& survey, MonoTime now) {
+  if (!inner_.joined_by || now < *inner_.joined_by) return false;
+  inner_.joined_by.reset();
+  return survey.CountWithoutQuorum() > 1;
+}
+
+void Formation::StartOver(const std::string& reason) {
+  Replace({}, {},
+          {LogSeverity::kWarning, "this node starts over with empty caches, because " + reason});
+  ++counters_.restarts;
 }
 
 // The actions come first, so that a failed allocation leaves the state unchanged.
@@ -225,6 +237,11 @@ void Formation::Conclude(const PeerSurvey& survey, MonoTime now) {
                                    "leaves lineage ",
                                    ToString(inner_.lineage), " for ", ToString(lowest))});
     }
+    if (HasFailedAsFounder(survey, now)) {  // Rule 3.
+      // The other nodes need kOutageMax to start over, and must then elect one of themselves.
+      candidate_from_ = now + 2 * kOutageMax;
+      return StartOver("no other node could join the group that it has founded");
+    }
     if (HasQuorum()) inner_.known_peers.merge(survey.NodesOf(inner_.lineage));
     return;
   }
@@ -251,6 +268,7 @@ void Formation::Conclude(const PeerSurvey& survey, MonoTime now) {
   }
   Replace({.founds = true}, {}, {LogSeverity::kNotice, std::move(notice)});
   inner_.is_founder = true;
+  if (survey.CountWithoutQuorum() > 1) inner_.joined_by = now + kOutageMax;
 }
 
 void Formation::JudgeOwnChances(const PeerSurvey& survey, MonoTime now) {
