@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <linux/tcp.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -119,6 +120,13 @@ std::string ConnectionTable::OwnEndpoint(const std::string& peer) {
 void ConnectionTable::Authenticated(std::string peer, Access access) {
   MutexLock lock(mu_);
   if (collects_) authenticated_.emplace(std::move(peer), access);
+}
+
+void ConnectionTable::CloseStalled() {
+  for (const Connection& each : connections_) {
+    pollfd writable{.fd = each.descriptor, .events = POLLOUT, .revents = 0};
+    if (poll(&writable, 1, /*timeout=*/0) == 0) ShutDown(each.descriptor, each.inode);
+  }
 }
 
 std::vector<ConnectionTable::Closed> ConnectionTable::Sweep(MonoTime now) {

@@ -111,6 +111,9 @@ class ConnectionTable {
   };
   // Closes the connections that exceed a limit, and returns their hosts and the reasons.
   std::vector<Closed> Sweep(MonoTime now);
+  // Closes the connections whose send buffers are full. Call this before the gRPC server shuts down,
+  // which would otherwise wait until those peers read again or time out.
+  void CloseStalled();
 
  private:
   enum class State { kUnauthenticated, kAuthenticated, kClient, kOperator, kClosing };

@@ -101,11 +101,13 @@ absl::Status GrpcServer::Listen(const std::string& address,
   }
   acceptor_ = std::make_unique<Acceptor>(std::move(sockets_), source_, connections,
                                          std::move(intakes), std::move(logger));
+  connections_ = &connections;
   return absl::OkStatus();
 }
 
 void GrpcServer::Shutdown() {
   acceptor_.reset();
+  if (connections_ != nullptr) std::exchange(connections_, nullptr)->CloseStalled();
   loop_->StopServer();
 }
 

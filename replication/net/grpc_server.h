@@ -63,6 +63,7 @@ class GrpcServer {
   std::unique_ptr<ListeningSockets> sockets_;  // Listen() moves these to the acceptor.
   ConnectionSource source_;
   std::unique_ptr<Acceptor> acceptor_;
+  ConnectionTable* connections_ = nullptr;  // Set from Listen() until Shutdown().
   int port_ = 0;
   std::vector<std::string> endpoints_;
 };

@@ -5,8 +5,11 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 
+#include <future>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -14,10 +17,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_loop.h"
+#include "replication/net/grpc_server.h"
 #include "replication/rpc/grpc_replication.h"
 #include "tests/support/process/unique_fd.h"
+#include "tests/support/temp_dir.h"
 
 namespace vigil::replication {
 namespace {
@@ -122,6 +128,71 @@ TEST_F(Silent, AConnectionThatACutHasStalledIsGivenUpSoon) {
   const int ms = UnacknowledgedMsMax(address_);
   EXPECT_GT(ms, 0);
   EXPECT_LE(ms, 5000);
+}
+
+class FirstLink final : public LinkAcceptor {
+ public:
+  LinkId OnAccepted(std::shared_ptr<Link> link) override {
+    accepted.set_value(std::move(link));
+    return 1;
+  }
+  void OnMessage(LinkId, Message) override {}
+  void OnClosed(LinkId, std::string) override {}
+
+  std::promise<std::shared_ptr<Link>> accepted;
+};
+
+process::UniqueFd ConnectTo(const std::string& path) {
+  process::UniqueFd connection(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  sockaddr_un name{.sun_family = AF_UNIX};
+  path.copy(name.sun_path, sizeof(name.sun_path) - 1);
+  EXPECT_EQ(connect(connection.get(), reinterpret_cast<sockaddr*>(&name), sizeof(name)), 0);
+  return connection;
+}
+
+// Passes on what arrives on either socket within 10 ms.
+void Relay(int a, int b) {
+  pollfd sockets[] = {{a, POLLIN, 0}, {b, POLLIN, 0}};
+  poll(sockets, 2, /*timeout=*/10);
+  for (const auto& [from, to] : {std::pair(a, b), std::pair(b, a)}) {
+    char bytes[4096];
+    if (const ssize_t size = recv(from, bytes, sizeof(bytes), MSG_DONTWAIT); size > 0) {
+      ASSERT_EQ(send(to, bytes, static_cast<size_t>(size), MSG_NOSIGNAL), size);
+    }
+  }
+}
+
+// The test relays a replica's connection until its stream is open, and then stops reading.
+TEST_F(Silent, AServerShutsDownAlthoughAPeerHasStoppedReading) {
+  const TempDir dir;
+  const std::string path = dir.path() + "/s", own = "unix:" + path;
+  const Credentials credentials(Security{});
+  const SystemClock clock;
+  FirstLink master;
+  const auto authenticator = MakeAuthenticator(credentials, own, clock, {});
+  const auto links = MakeLinkService(master, *authenticator);
+  GrpcServer server;
+  ASSERT_EQ(server.Bind(own), absl::OkStatus());
+  ASSERT_EQ(server.Listen(own, {authenticator.get(), links.get()}, authenticator->connections(),
+                          credentials, 1 << 20, {}),
+            absl::OkStatus());
+
+  const auto transport = MakeGrpcTransport(server.loop(), credentials, 1 << 20);
+  CountingHandler replica;
+  const std::unique_ptr<Link> dialled = transport->Dial(address(), LinkId(), replica);
+  const process::UniqueFd to_replica(accept(silent_.get(), nullptr, nullptr));
+  const process::UniqueFd to_master = ConnectTo(path);
+  std::future<std::shared_ptr<Link>> accepted = master.accepted.get_future();
+  while (accepted.wait_for(std::chrono::seconds(0)) != std::future_status::ready)
+    Relay(to_replica.get(), to_master.get());
+
+  accepted.get()->Send(Entries{std::string(900'000, 'x')});
+  for (int unread = 0; unread < 100'000; poll(nullptr, 0, /*timeout=*/1))
+    ioctl(to_master.get(), FIONREAD, &unread);
+  const auto shut_down = std::async(std::launch::async, [&] { server.Shutdown(); });
+  EXPECT_EQ(shut_down.wait_for(absl::ToChronoSeconds(kAtOnce)), std::future_status::ready);
+  shutdown(to_master.get(), SHUT_RDWR);  // Ends the wait if the test has failed.
+  dialled->Close();
 }
 
 }  // namespace
