@@ -59,11 +59,11 @@ class ActionExecutor {
     return false;
   }
 
-  bool CheckBarrier(const absl::Status& status) {
+  bool CheckBarrier(const absl::Status& status, StorageFailed failure = {}) {
     if (status.ok()) return true;
     failed_ = true;
     LogMessage(ports_.logger, LogSeverity::kWarning, std::string(status.message()));
-    outcomes_.push_back(StorageFailed{});
+    outcomes_.push_back(failure);
     return false;
   }
 
@@ -160,7 +160,7 @@ class ActionExecutor {
         publisher_.snapshot().SetHistory(action.state.history);
       }
     }
-    if (CheckBarrier(switched)) dropped_.Switched();
+    if (CheckBarrier(switched, {.in_commit_staging = true})) dropped_.Switched();
   }
 
   void Execute(DropStaging&) {

@@ -168,7 +168,8 @@ void ReplicationCore::On(const LogProgressed& event, MonoTime now) {
 
 void ReplicationCore::On(const GateClosed& event, MonoTime) { log_.last = event.last; }
 
-void ReplicationCore::On(const StorageFailed&, MonoTime) {
+void ReplicationCore::On(const StorageFailed& event, MonoTime) {
+  has_other_data_ |= event.in_commit_staging;
   // This member can no longer persist records or accepted epochs, so it must not be master. It
   // continues to serve reads.
   if (!healthy_ && !master_ && !replica_.following()) return;
@@ -632,7 +633,7 @@ void ReplicationCore::AdvanceReadsByReceipt() {
   if (LossesAreFinal()) reads_.FailLostRecords(state_.history, actions_);
   // Keep the reads waiting while the data are being replaced or loaded. The log may have the
   // awaited record, but a read would not see its effect.
-  if (!replica_.replacing() && !log_.loading)
+  if (!replica_.replacing() && !log_.loading && !has_other_data_)
     reads_.ConfirmRecords(state_.history, log_.last, actions_);
 }
 

@@ -158,6 +158,9 @@ class ReplicationCore {
   MemberState state_;
   LogProgressed log_;
   bool healthy_ = true;
+  // True if the commit of a full sync or a rewind has failed. The history in `state_` then does not
+  // describe the data.
+  bool has_other_data_ = false;
   std::optional<MonoTime> stalled_until_;
   Position announced_end_;  // the furthest log end that a master has announced
   uint64_t missing_records_ = 0;

@@ -56,7 +56,9 @@ struct LogProgressed {
 struct GateClosed {
   uint64_t last = 0;
 };
-struct StorageFailed {};
+struct StorageFailed {
+  bool in_commit_staging = false;  // True if the engine has kept its old data and history.
+};
 struct Ticked {
   // True if this node itself has stalled since the last tick. It could not read messages during
   // that time, so a silent peer may still be alive.

@@ -327,5 +327,13 @@ TEST_F(ReadsInAFullSync, FindsARecordInTheLogThatHasReplacedItsOwn) {
   EXPECT_EQ(b.Outcome(kRecord), ReadOutcome::kConfirmed);
 }
 
+TEST_F(ReadsInAFullSync, FindsNoRecordOfALogThatCouldNotReplaceItsOwn) {
+  b.Step(RecordAsked{kRecord, E(2), 10, kForever});
+  SyncTo(10);
+  b.Step(StorageFailed{.in_commit_staging = true});
+  b.TickAt(100);
+  EXPECT_EQ(b.Answer(kRecord), nullptr);
+}
+
 }  // namespace
 }  // namespace vigil::replication
