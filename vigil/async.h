@@ -53,6 +53,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 
 #include "absl/functional/any_invocable.h"
@@ -64,6 +65,7 @@
 #include "vigil/items.h"
 #include "vigil/operation.h"
 #include "vigil/procedure.h"
+#include "vigil/small_function.h"
 #include "vigil/transaction.h"
 #include "vigil/types/collections.h"
 
@@ -114,6 +116,19 @@ class Awaiter;
 template <typename T, typename Codec>
 class AsyncCache;
 
+namespace internal {
+
+// The type in which a Deferred<T> holds its call. A hit on a shared object must not allocate, so the
+// read of such an object is held inline, with a loader of up to 64 bytes. Other calls allocate
+// anyway, and inline bytes would only enlarge the frames of coroutines.
+template <typename T, typename Signature>
+struct FunctionOf : std::type_identity<std::function<Signature>> {};
+template <typename Object, typename Signature>
+struct FunctionOf<std::shared_ptr<const Object>, Signature>
+    : std::type_identity<SmallFunction<Signature, 288>> {};
+
+}  // namespace internal
+
 // A call that has not begun yet. The methods of async() return a Deferred<T> in place of an
 // absl::StatusOr<T>. The Deferred holds a copy of the arguments.
 // Lifetime: the call must not be begun after its store was destroyed.
@@ -135,10 +150,10 @@ class [[nodiscard]] Deferred {
   template <typename, typename>
   friend class AsyncCache;
 
-  Deferred() = default;
+  Deferred(std::in_place_t, auto begin) : begin_(std::move(begin)) {}
 
   // If `at_once` is true, a call that need not wait may call `done` on the caller's thread.
-  std::function<AsyncOperation(Done<T> done, bool at_once)> begin_;
+  typename internal::FunctionOf<T, AsyncOperation(Done<T> done, bool at_once)>::type begin_;
 };
 
 class Async : public Collections<Async> {

@@ -42,6 +42,7 @@
 #ifndef VIGIL_CACHE_H_
 #define VIGIL_CACHE_H_
 
+#include <array>
 #include <concepts>
 #include <cstddef>
 #include <functional>
@@ -271,8 +272,8 @@ class AsyncCache {
   // objects, a loader may also take a Done<Object>, and that of GetMany a Done of a map of objects.
   template <std::copy_constructible Loader>
   Deferred<T> Get(OneString key, Loader loader) const {
-    return Single(key, [loader = std::move(loader)](const std::vector<std::string>&,
-                                                    Done<internal::LoadedEntries> loaded) mutable {
+    auto load = [loader = std::move(loader)](const std::vector<std::string>&,
+                                             Done<internal::LoadedEntries> loaded) mutable {
       const auto entry = std::make_shared<CacheEntryOptions>();
       auto encode = Convert::template Callback<T>(
           [entry, loaded = std::move(loaded)](auto value) mutable -> void {
@@ -285,9 +286,12 @@ class AsyncCache {
       } else {
         loader(std::move(encode));
       }
-    });
+    };
+    return Defer<T>({{key}, ReadKind::kGet}, std::move(load));
   }
-  Deferred<T> GetIfPresent(OneString key) const { return Single(key, nullptr); }
+  Deferred<T> GetIfPresent(OneString key) const {
+    return Defer<T>({{key}, ReadKind::kGetIfPresent}, nullptr);
+  }
   // Calls loader(keys, Done<Loaded> loaded) or loader(keys, EntryOptions&, Done<Loaded> loaded).
   // `keys` stays valid until `loaded` is called.
   template <std::copy_constructible Loader>
@@ -306,8 +310,7 @@ class AsyncCache {
         loader(missing, std::move(encode));
       }
     };
-    return Read<Values>({keys.begin(), keys.end()}, /*many=*/true, std::move(load),
-                        [](Values& values) { return std::move(values); });
+    return Defer<Values>({keys, ReadKind::kGetMany}, std::move(load));
   }
 
   Deferred<Receipt> Set(OneString key, const Object& value,
@@ -330,30 +333,57 @@ class AsyncCache {
 
  private:
   friend Blocking;
+  using Read = internal::UntypedCache::Read;
+  using ReadKind = internal::UntypedCache::ReadKind;
 
   explicit AsyncCache(internal::UntypedCache cache) : cache_(std::move(cache)) {}
 
-  Deferred<T> Single(std::string_view key, internal::CacheLoader loader) const {
-    return Read<T>({std::string(key)}, /*many=*/false, std::move(loader),
-                   [](Values& values) { return *std::move(values[0]); });
-  }
+  // Collects the values of a read whose result is a `Result`, which is T or Values.
   template <typename Result>
-  Deferred<Result> Read(std::vector<std::string> keys, bool many, internal::CacheLoader loader,
-                        Result (*convert)(Values&)) const {
-    Deferred<Result> read;
-    read.begin_ = [cache = cache_, keys = std::move(keys), many, loader = std::move(loader),
-                   convert](Done<Result> done, bool at_once) {
-      const auto values = std::make_shared<Values>(keys.size());
+  class Collector {
+    static constexpr bool kIsMany = std::is_same_v<Result, Values>;
+
+   public:
+    explicit Collector(size_t count) {
+      if constexpr (kIsMany) values_.resize(count);
+    }
+    bool Parse(size_t index, internal::FoundValue& found) {
+      return Convert::Parse(found, values_[index]);
+    }
+    absl::StatusOr<Result> Take(const absl::Status& status) {
+      if (!status.ok()) return status;
+      if constexpr (kIsMany) {
+        return std::move(values_);
+      } else {
+        return *std::move(values_[0]);
+      }
+    }
+
+   private:
+    std::conditional_t<kIsMany, Values, std::array<std::optional<T>, 1>> values_;
+  };
+
+  // A hit that ends at once allocates nothing, so `load` becomes a CacheLoader only after a miss.
+  template <typename Result, typename Load>
+  Deferred<Result> Defer(Read read, Load load) const {
+    auto begin = [cache = cache_, read = std::move(read), load = std::move(load)](
+                     Done<Result> done, bool at_once) -> AsyncOperation {
+      Collector<Result> local(read.size());
+      const auto hits =
+          cache.TryHits(read, [&](size_t i, auto& found) { return local.Parse(i, found); });
+      if (at_once && hits.is_complete) {
+        done(local.Take(hits.status));
+        return {};
+      }
+      const auto values = std::make_shared<Collector<Result>>(std::move(local));
       return cache.BeginGet(
-          keys, many, at_once,
-          [values](size_t i, auto& found) { return Convert::Parse(found, (*values)[i]); }, loader,
-          [values, convert, done = std::move(done)](absl::Status status) mutable {
-            if (!done) return;
-            if (!status.ok()) return done(std::move(status));
-            done(convert(*values));
+          read, hits, [values](size_t i, auto& found) { return values->Parse(i, found); },
+          hits.missed.empty() ? internal::CacheLoader() : internal::CacheLoader(load),
+          [values, done = std::move(done)](const absl::Status& status) mutable {
+            if (done) done(values->Take(status));
           });
     };
-    return read;
+    return Deferred<Result>(std::in_place, std::move(begin));
   }
 
   internal::UntypedCache cache_;

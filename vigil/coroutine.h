@@ -50,14 +50,15 @@ class [[nodiscard]] Awaiter {
 
   bool await_ready() const { return false; }
   bool await_suspend(std::coroutine_handle<> coroutine) {
-    auto done = [this, coroutine, resume = resume_](absl::StatusOr<T> result) {
+    // These two captures fit into a Done, so a call that ends at once allocates nothing here.
+    auto done = [this, coroutine](absl::StatusOr<T> result) {
       result_ = std::move(result);
-      if (met_.exchange(true)) {
-        if (resume) {
-          resume(coroutine);
-        } else {
-          coroutine.resume();
-        }
+      if (!met_.exchange(true)) return;
+      // The coroutine may destroy this Awaiter before `resume` has returned.
+      if (const ResumeOn resume = std::move(resume_)) {
+        resume(coroutine);
+      } else {
+        coroutine.resume();
       }
     };
     const AsyncOperation begun = call_.begin_(std::move(done), /*at_once=*/!resume_);
@@ -65,12 +66,18 @@ class [[nodiscard]] Awaiter {
       result_ = begun.status();
       return false;
     }
-    on_cancel_.emplace(cancel_, [begun] { begun.Cancel(); });
+    on_cancel_.emplace(cancel_, CancelCall{begun});
     return !met_.exchange(true);
   }
   absl::StatusOr<T> await_resume() { return std::move(result_); }
 
  private:
+  struct CancelCall {
+    void operator()() const { call.Cancel(); }
+
+    AsyncOperation call;
+  };
+
   Deferred<T> call_;
   std::stop_token cancel_;
   ResumeOn resume_;
@@ -78,12 +85,12 @@ class [[nodiscard]] Awaiter {
   // The result callback and await_suspend both set this flag. Whichever comes second continues the
   // coroutine.
   std::atomic<bool> met_{false};
-  std::optional<std::stop_callback<std::function<void()>>> on_cancel_;
+  std::optional<std::stop_callback<CancelCall>> on_cancel_;
 };
 
 // Makes `call` awaitable. Without `resume`, the coroutine continues on the callback thread, and
-// must obey the rules for callbacks (node.h). However, if a node's cache has a fresh value for each
-// key of the call, the coroutine continues at once, on its own thread.
+// must obey the rules for callbacks (node.h). However, if each key of the call is a hit in a node's
+// cache, the coroutine continues at once, on its own thread.
 template <typename T>
 Awaiter<T> Await(Deferred<T> call, std::stop_token cancel = {}, ResumeOn resume = {}) {
   return {std::move(call), std::move(cancel), std::move(resume)};

@@ -3,6 +3,7 @@
 #ifndef VIGIL_UNTYPED_CACHE_H_
 #define VIGIL_UNTYPED_CACHE_H_
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -15,6 +16,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/types/span.h"
 #include "vigil/async.h"
 #include "vigil/cache_node.h"
 #include "vigil/cache_options.h"
@@ -77,12 +79,40 @@ class UntypedCache {
   absl::Status GetIfPresent(std::string_view key, absl::FunctionRef<Parse> parse) const;
   absl::Status GetMany(Items<std::string_view> keys, absl::FunctionRef<Parse> parse,
                        CacheLoader loader) const;
-  // Begins an asynchronous Get. If `many` is true, it acts as GetMany, where a missing key is not
-  // an error. If `loader` is empty, it acts as GetIfPresent. If `at_once` is true and all keys are
-  // hits on a node, it calls `done` on this thread.
-  AsyncOperation BeginGet(const std::vector<std::string>& keys, bool many, bool at_once,
-                          std::function<Parse> parse, CacheLoader loader,
-                          absl::AnyInvocable<void(absl::Status)> done) const;
+
+  // --- An asynchronous read calls TryHits(), and then BeginGet() unless it may end at once.
+
+  enum class ReadKind { kGet, kGetIfPresent, kGetMany };
+  // A copy of the arguments of a read. It allocates nothing for one key of up to 128 bytes.
+  class Read {
+   public:
+    Read(absl::Span<const std::string_view> keys, ReadKind kind);
+
+    ReadKind kind() const { return kind_; }
+    size_t size() const { return size_; }
+    std::string_view key(size_t index) const;
+
+   private:
+    // The keys follow each other in `short_bytes_` if they fit, and otherwise in `long_bytes_`.
+    std::array<char, 128> short_bytes_ = {};
+    std::vector<char> long_bytes_;
+    size_t first_end_ = 0;            // The offset at which the first key ends.
+    std::vector<size_t> later_ends_;  // The same for the other keys.
+    size_t size_;
+    ReadKind kind_;
+  };
+  struct Hits {
+    absl::Status status = {};         // The result of the read, unless a key was missed.
+    std::vector<size_t> missed = {};  // The indexes of the keys that were not hits.
+    bool is_complete = false;         // True if the read needs no BeginGet().
+  };
+  Hits TryHits(const Read& read, absl::FunctionRef<Parse> parse) const;
+  // Reads the missed keys, and calls `done` on the callback thread. `loader` is empty for
+  // kGetIfPresent.
+  AsyncOperation BeginGet(const Read& read, const Hits& hits, std::function<Parse> parse,
+                          CacheLoader loader, absl::AnyInvocable<void(absl::Status)> done) const;
+
+  // --- Writes.
 
   absl::StatusOr<Receipt> Set(std::string_view key, LoadedEntry entry) const;
   absl::StatusOr<Receipt> Invalidate(const CacheKey& key) const;

@@ -47,13 +47,13 @@ bool CacheReader::Read(std::string_view key, uint64_t cache, WallTime now, std::
   return true;
 }
 
-std::optional<CacheEntry> CacheReader::Find(std::string_view key, uint64_t cache, WallTime now,
-                                            bool omits_value) const {
+std::optional<CacheEntry> CacheReader::Find(std::string_view key, uint64_t cache,
+                                            WallTime now) const {
   CacheEntry entry;
   const auto choose = [&](const Cell& cell, const CacheEntryView&, ValueId id) {
     entry.DecodeHeader(StateOf(&cell));
     entry.id = id;
-    return omits_value ? WantedPart::kHeader : WantedPart::kHeaderAndValue;
+    return WantedPart::kHeaderAndValue;
   };
   if (!Read(key, cache, now, entry.value, choose)) return std::nullopt;
   return entry;
@@ -73,10 +73,23 @@ std::optional<CacheEntry> CacheReader::Find(std::string_view key, uint64_t cache
   return Read(key, cache, now, value, choose) ? found : ValueId{};
 }
 
-CacheReader::TaggedValue CacheReader::FindTags(std::string_view key, WallTime now) const {
-  TaggedValue found;
+ValueId CacheReader::FindValue(std::string_view key, uint64_t cache, WallTime now, ValueId known,
+                               std::string& value) const {
+  ValueId found;
+  const auto choose = [&](const Cell&, const CacheEntryView&, ValueId id) {
+    found = id;
+    return id == known ? WantedPart::kHeader : WantedPart::kHeaderAndValue;
+  };
+  return Read(key, cache, now, value, choose) ? found : ValueId{};
+}
+
+CacheReader::Header CacheReader::FindHeader(std::string_view key, WallTime now) const {
+  Header found;
   const auto choose = [&](const Cell&, const CacheEntryView& entry, ValueId id) {
     found.id = id;
+    found.kind = entry.kind;
+    found.load_index = entry.load_index;
+    found.fresh_until = entry.fresh_until;
     for (size_t i = 0; i < entry.tag_count; ++i) found.tags.emplace_back(entry.tag(i));
     return WantedPart::kNothing;
   };
@@ -103,16 +116,6 @@ uint64_t CacheReader::MarkOfTags(absl::Span<const uint64_t> tags) const {
   uint64_t last = 0;
   for (const uint64_t tag : tags) last = std::max(last, Mark({CacheScope::kTag, tag}));
   return last;
-}
-
-std::optional<CacheEntry> CacheReader::FindHeader(std::string_view key, WallTime now) const {
-  const uint64_t hash = data_.Hash(kCacheDatabase, key);
-  CacheEntry entry;
-  const bool found = data_.ReadHash(hash, [&](Shard& shard) {
-    return entry.DecodeHeader(StateOf(shard.Find(hash, kCacheDatabase, key, now))).has_value();
-  });
-  if (!found) return std::nullopt;
-  return entry;
 }
 
 bool CacheReader::IsMergedAfter(const MarkId& mark, uint64_t index) const {

@@ -30,35 +30,36 @@ class CacheReader {
   static constexpr uint64_t kUnknownMark = UINT64_MAX;
 
   using Tags = SmallVector<uint64_t, 64>;  // An application gives an entry at most 64 tags.
-  struct TaggedValue {
-    ValueId id;
+  // The fields of a CacheEntry that decide whether a read may serve it.
+  struct Header {
+    ValueId id;  // Unknown if there is no entry.
+    CacheEntry::Kind kind = CacheEntry::Kind::kTombstone;
+    uint64_t load_index = 0;
+    WallTime fresh_until;
     Tags tags;
   };
 
   explicit CacheReader(const DataSet& data) : data_(data) {}
 
   // Returns the entry of `key`, unless it has expired, or one of its tags or its cache was
-  // invalidated after its load began. `cache` is the MarkId::hash of that cache. If `omits_value`
-  // is true, the entry's value is left empty.
-  std::optional<CacheEntry> Find(std::string_view key, uint64_t cache, WallTime now,
-                                 bool omits_value = false) const;
+  // invalidated after its load began. `cache` is the MarkId::hash of that cache.
+  std::optional<CacheEntry> Find(std::string_view key, uint64_t cache, WallTime now) const;
   // Like Find(), for a hit: returns the id of the entry's value if the entry has a value that is
   // fresh at `now`, and otherwise an unknown id. Copies the value to `value` unless its id is
   // `known`. Nothing else is allocated.
   ValueId FindFresh(std::string_view key, uint64_t cache, WallTime now, ValueId known,
                     std::string& value) const;
-  // Returns the id and the tags of the entry of `key`, even if the entry was invalidated. The id is
-  // unknown if there is no entry. Allocates nothing.
-  TaggedValue FindTags(std::string_view key, WallTime now) const;
+  // Like FindFresh(), but for an entry of any kind and age.
+  ValueId FindValue(std::string_view key, uint64_t cache, WallTime now, ValueId known,
+                    std::string& value) const;
+  // Returns the header of the entry of `key`, even if the entry was invalidated. Allocates nothing.
+  Header FindHeader(std::string_view key, WallTime now) const;
   // Returns the index of the last invalidation, or 0 if there was none.
   uint64_t Mark(const MarkId& mark) const;
   // Returns the index of the last invalidation of any of `tags`, or 0 if there was none.
   uint64_t MarkOfTags(absl::Span<const uint64_t> tags) const;
-
-  // --- For statistics.
-  // Returns the entry of `key` without its value, even if the entry was invalidated.
-  std::optional<CacheEntry> FindHeader(std::string_view key, WallTime now) const;
-  // Returns true if Mark() is later than `index` only because its bucket has dropped marks.
+  // Returns true if Mark() is later than `index` only because its bucket has dropped marks. The
+  // result is meant for statistics.
   bool IsMergedAfter(const MarkId& mark, uint64_t index) const;
 
  private:

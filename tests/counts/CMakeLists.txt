@@ -8,8 +8,11 @@ if(NOT VIGIL_VALGRIND_INCLUDE OR NOT CMAKE_BUILD_TYPE MATCHES "^(Dev|Release)$" 
   return()
 endif()
 
-vigil_program(counted_operations SOURCES operations.cc
+vigil_program(counted_operations SOURCES operations.cc other_hits.cc
   LINK vigil_redis_parts vigil_recipes vigil_node vigil_process)
+# g++ -O1 inlines a function only if its file calls it once. In one file with the others, a new row
+# would thus change the counts of the old rows.
+set_target_properties(counted_operations PROPERTIES UNITY_BUILD OFF)
 target_link_options(counted_operations PRIVATE LINKER:--wrap=_ZN5vigil16RandomFromSystemEv)
 if(VIGIL_BUILD_TESTS)
   add_dependencies(counts_tests counted_operations)

@@ -1,20 +1,14 @@
 // Runs each common operation, for counts.py, which starts this program under callgrind.
 // Each row ends with a dump of the profile, named "ROW CALLS".
-#include <valgrind/callgrind.h>
-
 #include <array>
-#include <cstdio>
-#include <cstdlib>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "engine/command/requests.h"
-#include "engine/concurrency/signal.h"
 #include "engine/engine.h"
-#include "tests/support/process/free_port.h"
+#include "tests/counts/counting.h"
 #include "tests/support/temp_dir.h"
 #include "tests/vigil/redis/socket_client.h"
 #include "vigil/redis.h"
@@ -23,44 +17,9 @@
 namespace vigil {
 namespace {
 
-constexpr size_t kPresent = 20'000;  // keys or elements, before the count begins
-constexpr size_t kCalls = 4'096;
 constexpr size_t kPipeline = 32;
 constexpr size_t kSmall = 10;  // elements
 
-const std::string kValue(100, 'x');
-
-// Sixteen bytes each, in no order.
-const std::vector<std::string> kNames = [] {
-  std::vector<std::string> names;
-  for (uint64_t i = 0; i < kPresent + kCalls; ++i)
-    names.push_back(absl::StrCat(absl::Hex(i * 0x9e3779b97f4a7c15, absl::kZeroPad16)));
-  return names;
-}();
-
-std::set<std::string> wanted;  // empty: all rows
-
-using Call = absl::FunctionRef<bool(size_t i)>;
-
-void Repeat(size_t from, size_t to, Call call) {
-  for (size_t i = from; i < to; ++i) {
-    if (!call(i)) std::fputs("a call has failed\n", stderr), std::abort();
-  }
-}
-
-void Count(const std::string& row, absl::FunctionRef<void()> calls) {
-  if (!wanted.empty() && !wanted.contains(row)) return;
-  const std::string dump = absl::StrCat("dump ", row, ":", kCalls);
-  CALLGRIND_START_INSTRUMENTATION;
-  calls();
-  VALGRIND_MONITOR_COMMAND(dump.c_str());
-  CALLGRIND_STOP_INSTRUMENTATION;
-}
-
-// Calls it for names that are present.
-void Use(const std::string& row, Call call) {
-  Count(row, [&] { Repeat(0, kCalls, call); });
-}
 // Adds kPresent names, and counts the next.
 void Grow(const std::string& row, Call add) {
   Repeat(0, kPresent, add);
@@ -90,58 +49,12 @@ void Caches(const char* row, auto& node) {
   Use(row, [&](size_t i) { return cache.Get(kNames[i], miss).ok(); });
 }
 
-using SharedStrings = Cache<std::shared_ptr<const std::string>>;
-constexpr size_t kSharedKeys = 64;  // Few, so that large values fit, too.
-
-SharedStrings SharedStringsOf(CacheNode& node) {
-  return {node, "cache", {.ttl = absl::Hours(1), .max_staleness = absl::Hours(1)}};
-}
-
-// Counts a repeated hit on a shared object.
-void HitSharedObjects(const char* row, const SharedStrings& cache) {
-  const auto miss = [] { return absl::InternalError("a miss"); };
-  const auto get = [&](size_t i) { return cache.Get(kNames[i % kSharedKeys], miss).ok(); };
-  Repeat(0, kSharedKeys, get);
-  Use(row, get);
-}
-
 void StoredObjects(const char* row, size_t bytes) {
   const auto node = CacheNode::Open().value();
   const SharedStrings cache = SharedStringsOf(*node);
   Repeat(0, kSharedKeys,
          [&](size_t i) { return cache.Set(kNames[i], std::string(bytes, 'x')).ok(); });
   HitSharedObjects(row, cache);
-}
-
-// The invalidation of another tag stays in flight, because the callback thread is busy.
-void ObjectsBesideAnInvalidation() {
-  Signal released;
-  const auto node = CacheNode::Open().value();
-  const SharedStrings cache = SharedStringsOf(*node);
-  Repeat(0, kSharedKeys, [&](size_t i) {
-    return cache.Set(kNames[i], std::string(100'000, 'x'), {.tags = {"a", "b"}}).ok();
-  });
-  const auto block = [&](const auto&) { released.WaitPast(0, MonoTime::InfiniteFuture()); };
-  Repeat(0, 2, [&](size_t) { return cache.async().InvalidateTag("c").Then(block).accepted(); });
-  HitSharedObjects("shared_get_tagged", cache);
-  released.Notify();
-}
-
-// `peers` does not list this node. So it has no group, and all its values are pending fills.
-void PendingObjects() {
-  const std::string listen = absl::StrCat("127.0.0.1:", process::FreePorts(1).value()[0]);
-  const auto node = CacheNode::Open({.group = "g",
-                                     .peers = {"127.0.0.1:1"},
-                                     .listen = listen,
-                                     .logger = [](LogSeverity, std::string_view) {}})
-                        .value();
-  const SharedStrings cache = SharedStringsOf(*node);
-  const auto load = [](CacheEntryOptions& entry) {
-    entry.tags = {"a", "b"};
-    return std::string(100'000, 'x');
-  };
-  Repeat(0, kSharedKeys, [&](size_t i) { return cache.Get(kNames[i], load).ok(); });
-  HitSharedObjects("shared_get_pending", cache);
 }
 
 void Hashes(Node& node) {
@@ -269,7 +182,6 @@ int main(int argc, char** argv) {
   vigil::Caches("cache_node_get", *vigil::CacheNode::Open().value());
   vigil::StoredObjects("shared_get", 100);
   vigil::StoredObjects("shared_get_100kb", 100'000);
-  vigil::ObjectsBesideAnInvalidation();
-  vigil::PendingObjects();
+  vigil::OtherHits();
   vigil::Replica();
 }

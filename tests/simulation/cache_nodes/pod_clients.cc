@@ -53,7 +53,8 @@ void PodClients::Read(Application& application, size_t key) {
     CheckValue(application, call, std::stoull(TextOf(value)));
     return true;
   };
-  if (TryHit(*application.cache, pod, absl::StrCat(key), 0, parse)) return;
+  if (absl::Status unused; TryHit(*application.cache, pod, {absl::StrCat(key), parse}, unused))
+    return;
   const auto load = [this, &application, key](const auto&, auto loaded) {
     Load(application, key, std::move(loaded));
   };

@@ -182,7 +182,9 @@ void CacheClients::Read(Application& application, const CacheShape& cache,
   const engine::CacheReader& data = *process.caches().data();
   for (size_t i = 0; i < call->keys.size(); ++i) {
     const std::string& key = call->keys[i];
-    if (!TryHit(*ref, ref->service->backend(), data, key, i, parse)) {
+    const uint64_t stale_hits = ref->service->StatusOf(*ref->cache).stale_hits;
+    if (absl::Status unused;
+        !TryHit(*ref, ref->service->backend(), data, {key, parse, i}, unused)) {
       misses->AddKey(i, key).IgnoreError();  // this is not inside a loader
       continue;
     }
@@ -191,7 +193,9 @@ void CacheClients::Read(Application& application, const CacheShape& cache,
     const bool is_stored = ref->service->WithCore(
         [&](CacheCore& core) { return core.FindPending(stored_key, now).entry == nullptr; });
     world_.faults["cache_stored_hit"] += is_stored;
-    world_.faults["cache_pending_hit"] += !data.FindHeader(stored_key, now);
+    world_.faults["cache_fast_stale_hit"] +=
+        ref->service->StatusOf(*ref->cache).stale_hits - stale_hits;
+    world_.faults["cache_pending_hit"] += !data.FindHeader(stored_key, now).id;
     world_.faults["cache_hit_beside_invalidation"] +=
         is_stored && ref->cache->local_invalidations.MayCover(stored_key);
   }

@@ -74,11 +74,12 @@ std::string ReadSharedEntry(Process& process) {
                      {.max_staleness = absl::InfiniteDuration()},
                      kSharedStrings};
   std::string text = "nothing";
-  TryHit(ref, service->backend(), *process.caches().data(), "shared", 0,
-         [&](size_t, internal::FoundValue& value) {
-           text = TextOf(value);
-           return true;
-         });
+  const auto parse = [&](size_t, internal::FoundValue& value) {
+    text = TextOf(value);
+    return true;
+  };
+  absl::Status unused;
+  TryHit(ref, service->backend(), *process.caches().data(), {"shared", parse}, unused);
   return text;
 }
 

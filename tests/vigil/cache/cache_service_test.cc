@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
 #include "engine/engine.h"
@@ -93,7 +94,6 @@ class VirtualNode final : public CacheBackend {
   void NoteHit(std::string_view) override {}
   void Observe(absl::Span<const CacheQuery> queries, bool, Observed done) override {
     CacheBackend::Observe(queries, false, [&](std::vector<Observation> seen) {
-      for (const Observation& one : seen) copied_bytes += one.stored ? one.stored->value.size() : 0;
       if (is_unloaded) seen.assign(seen.size(), {.end = *log_end(), .confirmed_at = confirmed});
       if (after_observing) std::exchange(after_observing, nullptr)();
       if (!observes_late) return done(std::move(seen));
@@ -123,7 +123,6 @@ class VirtualNode final : public CacheBackend {
   // If true, a lookup is answered only when the test calls `answer_observation`, as on a client.
   bool observes_late = false;
   absl::AnyInvocable<void()> answer_observation;
-  size_t copied_bytes = 0;  // The size of the values that Observe() has returned.
   CacheLimits allowed;
   std::function<void()> after_observing;
   std::deque<Message> messages;
@@ -237,17 +236,18 @@ class ObjectsInVirtualTime : public CacheInVirtualTime {
     EXPECT_EQ(Get(), "load 1");
     node_.AnswerAll();
     EXPECT_EQ(Get(), "load 1");  // Decodes the stored value.
-    node_.copied_bytes = 0;
   }
 
-  // Returns the value that the fast path serves, or "(miss)".
-  std::string Hit(const std::string& key = "k") {
-    std::string result = "(miss)";
-    TryHit(Ref(), node_, *node_.data(), key, 0, [&](size_t, internal::FoundValue& value) {
-      result = *static_cast<const std::string*>(value.object.get());
+  // Returns the value that the fast path serves, the name of its error's code, or "(miss)".
+  std::string Hit(const std::string& key = "k", bool may_load = true) {
+    std::string text;
+    const auto parse = [&](size_t, internal::FoundValue& value) {
+      text = *static_cast<const std::string*>(value.object.get());
       return true;
-    });
-    return result;
+    };
+    absl::Status status;
+    if (!TryHit(Ref(), node_, *node_.data(), {key, parse, 0, may_load}, status)) return "(miss)";
+    return status.ok() ? text : absl::StatusCodeToString(status.code());
   }
 };
 
@@ -301,23 +301,66 @@ TEST_F(ObjectsInVirtualTime, TheFastPathServesNoPendingFillAfterItsTtlItsEpochOr
   EXPECT_EQ(Hit("v"), "(miss)");
 }
 
-TEST_F(ObjectsInVirtualTime, AStaleHitCopiesNoBytes) {
+TEST_F(ObjectsInVirtualTime, TheFastPathServesAStaleValueOnlyToAReadThatWouldStartNoLoad) {
   options_.stale_while_revalidate = absl::Hours(1);
   EXPECT_EQ(Get("v"), "load 2");
   node_.AnswerAll();
-  EXPECT_EQ(Hit("v"), "load 2");
   node_.Pass(options_.ttl);
-  EXPECT_EQ(*BeginGet("v"), "load 2");
-  EXPECT_EQ(status().stale_hits, 1u);
-  EXPECT_EQ(node_.copied_bytes, 0u);
+  EXPECT_EQ(Hit("v"), "(miss)");
+  EXPECT_EQ(*BeginGet("v"), "load 2");  // Starts the reload.
+  EXPECT_EQ(Hit("v"), "load 2");
+  EXPECT_EQ(Hit("v", /*may_load=*/false), "(miss)");
+  EXPECT_EQ(status().stale_hits, 2u);
 }
 
-TEST_F(ObjectsInVirtualTime, AReadFetchesTheBytesIfItsObjectIsOutdated) {
-  InvalidateOnAnotherNode(CacheKey::OfEntry("c", "k"));
-  EXPECT_EQ(Get(), "load 2");
-  node_.AnswerAll();  // The stored value has another id than the loaded one.
-  EXPECT_EQ(Get(), "load 2");
-  EXPECT_EQ(node_.copied_bytes, 6u);
+// After each random step, the fast path must give the answer of a CacheCall if that call needs no
+// load, and must otherwise miss.
+TEST_F(ObjectsInVirtualTime, TheFastPathAnswersLikeACacheCall) {
+  options_ = {.ttl = absl::Seconds(1),
+              .stale_while_revalidate = absl::Seconds(1),
+              .stale_if_error = absl::Seconds(8),
+              .not_found_ttl = absl::Seconds(1),
+              .timeout = absl::Seconds(2),
+              .abandon_load_after = absl::Seconds(2),
+              .max_staleness = absl::Seconds(3)};
+  const CacheKey covering[] = {CacheKey::OfEntry("c", "v"), CacheKey::OfTag("c", "t"),
+                               CacheKey::OfCache("c")};
+  const absl::Status errors[] = {absl::NotFoundError("gone"), absl::InternalError("down")};
+  Random random(1);
+  size_t ended = loads_.size();
+  std::map<std::string, int> answers;
+  for (int step = 0; step < 20'000; ++step) {
+    const uint64_t choice = random.Uniform(100);
+    if (choice < 40) {
+      node_.Pass(absl::Milliseconds(random.Uniform(600)));
+    } else if (choice < 70 && ended < loads_.size()) {
+      const uint64_t result = random.Uniform(4);
+      EndLoad(ended++,
+              result < 2 ? errors[result] : absl::StatusOr<std::string>(absl::StrCat(step)),
+              {.tags = {"t"}});
+    } else if (choice < 85) {
+      node_.AnswerAll();
+    } else if (choice < 95) {
+      node_.confirmed = node_.clock().Mono();
+    } else if (choice < 97) {
+      InvalidateOnAnotherNode(covering[random.Uniform(3)]);
+    } else if (choice < 99) {
+      InvalidateInVain(covering[random.Uniform(3)]);
+    } else {
+      ++node_.epoch.number;
+    }
+    node_.Pass({});
+    const uint64_t stale_hits = status().stale_hits;
+    const std::string fast = Hit("v");
+    ++answers[status().stale_hits > stale_hits ? "stale"
+              : absl::ascii_isdigit(fast[0])   ? "fresh"
+                                               : fast];
+    const size_t loads = loads_.size();
+    const std::string slow = *BeginGet("v");
+    ASSERT_EQ(fast, loads_.size() > loads || slow == "(waiting)" ? "(miss)" : slow) << step;
+  }
+  for (const char* kind : {"fresh", "stale", "NOT_FOUND", "(miss)"})
+    EXPECT_GT(answers[kind], 200) << kind;
 }
 
 // --- Loaders that give up

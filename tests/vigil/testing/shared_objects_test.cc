@@ -1,4 +1,5 @@
 // Cache<std::shared_ptr<const T>>, and hits in coroutines, on real nodes and clients.
+#include <array>
 #include <atomic>
 #include <future>
 #include <map>
@@ -105,6 +106,24 @@ TEST_F(SharedObjects, EachKindOfWriteEndsAnObject) {
   EXPECT_EQ(load("4"), "4");
   ASSERT_TRUE(Cache<int>(*node_, "c").Set("k", 5).ok());  // This overwrites the bytes in place.
   EXPECT_EQ(load("unused"), "5");
+}
+
+TEST_F(SharedObjects, EachCallGetsACachedNotFoundUntilTheKeyHasAValue) {
+  const Texts texts(*node_, "c", {.not_found_ttl = absl::Hours(1)});
+  const absl::Status missing = absl::NotFoundError("no such row");
+  const auto load_none = [](const Keys&, auto loaded) { loaded(absl::InternalError("a load")); };
+  for (const std::string& key : {std::string("k"), std::string(2000, 'k')}) {
+    EXPECT_EQ(texts.Get(key, [&] { return missing; }).status(), missing);
+    EXPECT_EQ(texts.Get(key, [] { return "unused"; }).status(), missing);
+    EXPECT_EQ(texts.GetIfPresent(key).status(), missing);
+    EXPECT_EQ(Cache<std::string>(*node_, "c").GetIfPresent(key).status(), missing);
+    EXPECT_EQ(ResultOf(texts.async().GetIfPresent(key)).status(), missing);
+    EXPECT_EQ(ResultOf(texts.async().GetMany({key}, load_none)).value()[0], std::nullopt);
+    ASSERT_TRUE(texts.Set(key, "v").ok());
+    for (int hit = 0; hit < 2; ++hit) EXPECT_EQ(*texts.GetIfPresent(key).value(), "v");
+  }
+  EXPECT_EQ(texts.status().loads, 2u);
+  EXPECT_EQ(texts.status().decodes, 2u);
 }
 
 TEST_F(SharedObjects, TypesAndCodecsUnderOneNameHaveTheirOwnObjectsAndSizes) {
@@ -325,6 +344,30 @@ TEST(AwaitedHit, ContinuesOnTheCallersThreadUnlessItHasAnEventLoop) {
   CacheNodeParts::Of(*node).supervisor.inner().Leave();
   EXPECT_FALSE(CompletesAtOnce(texts, texts.async().Get("pending", load)));
   EXPECT_TRUE(CompletesAtOnce(texts, texts.async().Get("pending", load)));
+}
+
+TEST(AwaitedHit, ReadsWhenItIsAwaitedAndOwnsItsKeyAndItsLoader) {
+  const auto node = CacheNode::Open().value();
+  const Texts texts(*node, "c");
+  // The key and the loader of the first call are stored inline, and those of the second are not.
+  const auto small = [text = std::string(100, 's')](auto loaded) { loaded(text); };
+  const auto large = [small, padding = std::array<char, 500>()](auto loaded) {
+    EXPECT_EQ(padding.back(), 0);
+    small(std::move(loaded));
+  };
+  const Keys keys = {"k", std::string(500, 'k')};
+  std::vector<Deferred<Text>> calls;
+  calls.push_back(texts.async().Get(std::string(keys[0]), small));
+  calls.push_back(texts.async().Get(std::string(keys[1]), large));
+  for (size_t i = 0; i < keys.size(); ++i) {
+    Deferred<Text> call = calls[1 - i];
+    call = calls[i];
+    ASSERT_TRUE(texts.Set(keys[i], "v").ok());
+    EXPECT_TRUE(CompletesAtOnce(texts, call));
+    ASSERT_TRUE(texts.Invalidate(keys[i]).ok());
+    EXPECT_FALSE(CompletesAtOnce(texts, call));
+    EXPECT_EQ(*ResultOf(calls[i]).value(), std::string(100, 's'));
+  }
 }
 
 TEST(SharedObjectsInAGroup, AReplicaSharesItsObjectsAndAClientDecodesEachTime) {

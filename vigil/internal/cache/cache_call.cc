@@ -24,23 +24,14 @@ bool HasGivenUp(const absl::Status& error) {
   return absl::IsCancelled(error) || absl::IsDeadlineExceeded(error);
 }
 
-// Returns the remembered object of the application's `key`, or an empty result.
-ObjectTable::Found FindObject(const CacheRef& ref, std::string_view key) {
-  if (ref.decoder == nullptr) return {};
-  return ref.service->objects().Find(*ref.cache, key, ref.decoder);
-}
-
-// Returns ParsesAsValue() for the value of `entry`, which the application's `key` names. `known` is
-// an earlier result of FindObject(). If it has the entry's id, the entry needs no bytes.
+// Returns ParsesAsValue() for the value of `entry`, which the application's `key` names.
 bool ParseEntry(const CacheRef& ref, std::string_view key, const engine::CacheEntry& entry,
-                ObjectTable::Found known, absl::FunctionRef<internal::UntypedCache::Parse> parse,
-                size_t index) {
-  // Another caller may have decoded the entry since `known` was looked up.
-  if (entry.id != known.id) known = FindObject(ref, key);
+                absl::FunctionRef<internal::UntypedCache::Parse> parse, size_t index) {
   internal::FoundValue value;
   if (ref.decoder == nullptr) {
     value.bytes = entry.value;
-  } else if (entry.id && entry.id == known.id) {
+  } else if (ObjectTable::Found known = ref.service->objects().Find(*ref.cache, key, ref.decoder);
+             entry.id && entry.id == known.id) {
     value.object = std::move(known.object);
   } else {
     internal::DecodedObject decoded = DecodeObject(ref, entry.value);
@@ -95,14 +86,11 @@ absl::Status CacheCall::AddKey(size_t index, std::string_view key) {
         "this thread is in the loader of the same key. A loader must not ask for its own key, and "
         "fibers that share a thread must load through async()");
   }
-  const ObjectTable::Found known = FindObject(*ref_, key);
   keys_.push_back({index,
                    {.cache = cache,
                     .options = ref_->options,
                     .query = {std::move(name)},
-                    .may_load = may_load,
-                    .decoded = known.id},
-                   known});
+                    .may_load = may_load}});
   return absl::OkStatus();
 }
 
@@ -164,10 +152,7 @@ void CacheCall::Cancel(uint64_t) {
 }
 
 void CacheCall::End() {
-  for (Key& key : keys_) {
-    Leave(key);
-    key.known = {};  // Any thread may destroy this call, and must not run an object's destructor.
-  }
+  for (Key& key : keys_) Leave(key);
   ref_->service->RemoveCall(number_);
 }
 
@@ -385,7 +370,7 @@ bool CacheCall::Serve(Key& key, const engine::CacheEntry& entry, NamedCache::Ans
     return true;
   }
   const auto name = std::string_view(key.read.query.key).substr(ref_->cache->entry_prefix.size());
-  if (!ParseEntry(*ref_, name, entry, key.known, request_.parse, key.index)) return false;
+  if (!ParseEntry(*ref_, name, entry, request_.parse, key.index)) return false;
   Conclude(key, absl::OkStatus(), counted_as);
   return true;
 }

@@ -89,7 +89,6 @@ class CacheCall final : public Cancellable, public std::enable_shared_from_this<
   struct Key {
     size_t index;
     KeyRead read;
-    ObjectTable::Found known = {};  // The key's shared object when the call began, if any.
     State state = State::kToObserve;
     CacheDecision decision = {};
     bool owns_load = false;

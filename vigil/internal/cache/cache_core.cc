@@ -82,6 +82,16 @@ MonoTime PendingValue::TrustedUntil(const Observation& seen, absl::Duration max_
   return vigil::TrustedUntil(std::max(seen.confirmed_at, loaded_at), max_staleness);
 }
 
+WallTime StaleValue::UsableUntil(const CacheOptions& options) const {
+  if (is_trusted) return StaleUntil(version.fresh_until, options);
+  if (options.stale_if_error == absl::ZeroDuration()) return {};
+  return After(version.fresh_until, options.stale_if_error);
+}
+
+bool StaleValue::Revalidates(const CacheOptions& options, WallTime now) const {
+  return is_trusted && now < After(version.fresh_until, options.stale_while_revalidate);
+}
+
 bool CacheCore::HidesEntry(const Marks& marks, const LogEnd& end) const {
   return marks.AnyOf([&](uint64_t hash) { return invalidations_.IsMissingAt(hash, end); });
 }
@@ -95,12 +105,21 @@ PendingValue CacheCore::FindPending(std::string_view key, WallTime now) {
   return {fill->entry, fill->stamp.end, fill->loaded_at};
 }
 
+bool CacheCore::ServesStale(std::string_view key, const CacheOptions& options,
+                            const StaleValue& value, const Observation& seen, WallTime now,
+                            MonoTime mono) const {
+  const auto running = loads_.find(key);
+  const bool may_join = running != loads_.end() && mono < running->second->hung_at &&
+                        IsCurrent(*running->second, seen);
+  return now < value.UsableUntil(options) &&
+         SkipsLoad(HashOfCacheKey(key), value, value.Revalidates(options, now), may_join, mono);
+}
+
 void CacheCore::Prepare(KeyRead& read) {
   if (read.began == 0) read.began = sequence_;
   read.prepared = sequence_;
   const Fill* const fill = pending_.Find(read.query.key);
   read.query.tags = fill ? fill->entry->tags : std::vector<uint64_t>();
-  read.query.omits_value = read.decoded && read.unparsable.empty();
 }
 
 CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, MonoTime mono) {
@@ -115,11 +134,6 @@ CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, M
 
   CacheDecision decision;
   if (!is_outdated) decision = FindEntry(read, hash, seen, now, mono);
-  if (read.query.omits_value && decision.entry != nullptr && !decision.is_pending &&
-      decision.entry->id != read.decoded) {
-    read.decoded = {};
-    return {CacheDecision::kObserveAgain};
-  }
   if (decision.kind == CacheDecision::kFresh) return decision;
   const bool is_stopgap = decision.cause == MissCause::kUnconfirmed;
   if (!is_stopgap) decision.cause = seen.cause;
@@ -133,21 +147,15 @@ CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, M
   const auto running = loads_.find(read.query.key);
   const Load* const load = running == loads_.end() ? nullptr : running->second.get();
   assert(load == nullptr || !load->ended);
-  const bool may_join = load != nullptr && mono < load->hung_at &&
-                        (load->stamp.sequence > read.began ||
-                         (!is_outdated && seen.Allows(load->stamp.end, seen.last_mark) &&
-                          !HasInvalidatedSince({hash, cache}, load->stamp.sequence)));
+  const bool may_join =
+      load != nullptr && mono < load->hung_at &&
+      (load->stamp.sequence > read.began || (!is_outdated && IsCurrent(*load, seen)));
 
   const EntryVersion version = decision.entry ? EntryVersion::Of(*decision.entry) : EntryVersion{};
   if (decision.entry != nullptr) {
-    const auto found = backoffs_.find(hash);
-    const bool has_backoff = found != backoffs_.end() && found->second.stale_version == version;
-    const Backoff backoff = has_backoff ? found->second : Backoff{};
-    const bool is_trusted = mono < decision.trusted_until;
-    decision.revalidates =
-        is_trusted && now < After(decision.entry->fresh_until, read.options.stale_while_revalidate);
-    const bool backs_off = mono < backoff.until && (is_trusted || backoff.failures > 0);
-    if (backs_off || (may_join && (decision.revalidates || backoff.failures > 0))) {
+    const StaleValue stale{version, mono < decision.trusted_until};
+    decision.revalidates = stale.Revalidates(read.options, now);
+    if (SkipsLoad(hash, stale, decision.revalidates, may_join, mono)) {
       decision.kind = CacheDecision::kStale;
       return decision;
     }
@@ -200,14 +208,27 @@ CacheDecision CacheCore::FindEntry(const KeyRead& read, uint64_t hash, Observati
     return found;
   }
   if (is_stored || is_within_ttl()) found.cause = MissCause::kUnconfirmed;
-  if (is_trusted()) {
-    found.stale_until = StaleUntil(*found.entry, options);
-  } else if (options.stale_if_error > absl::ZeroDuration()) {
-    found.stale_until = After(found.entry->fresh_until, options.stale_if_error);
-  }
+  found.stale_until = StaleValue{EntryVersion::Of(*found.entry), is_trusted()}.UsableUntil(options);
   if (found.entry->kind != CacheEntry::Kind::kValue || now >= found.stale_until)
     found.entry = nullptr;
   return found;
+}
+
+// Returns true if neither the key of `load` nor its cache has been invalidated since the load began.
+bool CacheCore::IsCurrent(const Load& load, const Observation& seen) const {
+  return seen.Allows(load.stamp.end, seen.last_mark) &&
+         !HasInvalidatedSince({HashOfCacheKey(load.key), load.cache.hash}, load.stamp.sequence);
+}
+
+// Returns true if a read takes `value` at once, and neither starts a load nor waits for one.
+// `may_join` is true if a load of the key is running whose result the read could take.
+bool CacheCore::SkipsLoad(uint64_t hash, const StaleValue& value, bool revalidates, bool may_join,
+                          MonoTime mono) const {
+  const auto found = backoffs_.find(hash);
+  const bool has_backoff = found != backoffs_.end() && found->second.stale_version == value.version;
+  const Backoff backoff = has_backoff ? found->second : Backoff{};
+  const bool backs_off = mono < backoff.until && (value.is_trusted || backoff.failures > 0);
+  return backs_off || (may_join && (revalidates || backoff.failures > 0));
 }
 
 bool CacheCore::HasChangedSince(const Marks& marks, uint64_t sequence) const {

@@ -3,6 +3,7 @@
 // by number. A "fill" is the write that stores a loaded value.
 //
 //   a hit            HidesEntry or FindPending ─▶ the caller reads the stored data (hit_path.h)
+//   a stale hit      the same, and ServesStale
 //   any other read   Prepare ─▶ the caller observes the stored data ─▶ Decide
 //   a load           Decide ─▶ the caller runs the loader ─▶ Finish or Abandon
 //   its fill         TakeFills ─▶ the master ─▶ OnFillsAnswered ─▶ RemoveArrivedFills
@@ -70,10 +71,6 @@ struct KeyRead {
   bool may_load = true;
   // The entries whose values the caller could not parse. The read treats these values as missing.
   std::vector<SharedEntry> unparsable = {};
-  // Identifies a value whose object the caller has. Lookups then copy no bytes, unless a value is
-  // `unparsable`. If the caller needs the stored bytes, Decide() resets this field, and asks for
-  // another lookup.
-  engine::ValueId decoded = {};
 
   // The remaining fields are maintained by CacheCore. `began` and `prepared` are its sequence
   // numbers at the first and the latest Prepare(). `repeats` counts consecutive kObserveAgain
@@ -117,6 +114,17 @@ struct PendingValue {
   MonoTime loaded_at = {};
 };
 
+// A value that has exceeded its TTL or max_staleness.
+struct StaleValue {
+  // Returns the time up to which a caller with these options may get the value.
+  WallTime UsableUntil(const CacheOptions& options) const;
+  // Returns true if the value is within stale_while_revalidate.
+  bool Revalidates(const CacheOptions& options, WallTime now) const;
+
+  EntryVersion version;
+  bool is_trusted = false;  // False if the value has exceeded max_staleness.
+};
+
 class CacheCore {
  public:
   // The hashes of an entry's key, of its cache and of its tags. Invalidating any of these
@@ -140,6 +148,9 @@ class CacheCore {
   // result has no entry if there is no fill, if the fill has expired, or if this process has
   // invalidated the value.
   PendingValue FindPending(std::string_view key, WallTime now);
+  // Returns true if Decide() would answer a read that may load with `value`, and start no load.
+  bool ServesStale(std::string_view key, const CacheOptions& options, const StaleValue& value,
+                   const Observation& seen, WallTime now, MonoTime mono) const;
   void Prepare(KeyRead& read);
   CacheDecision Decide(KeyRead& read, Observation seen, WallTime now, MonoTime mono);
   // Returns whether a caller of `load` may take its result. If not, the caller reads again.
@@ -230,6 +241,9 @@ class CacheCore {
 
   CacheDecision FindEntry(const KeyRead& read, uint64_t hash, Observation& seen, WallTime now,
                           MonoTime mono);
+  bool IsCurrent(const Load& load, const Observation& seen) const;
+  bool SkipsLoad(uint64_t hash, const StaleValue& value, bool revalidates, bool may_join,
+                 MonoTime mono) const;
   bool HasChangedSince(const Marks& marks, uint64_t sequence) const;
   bool HasInvalidatedSince(const Marks& marks, uint64_t sequence) const;
   void NoteChange(uint64_t hash) { changed_at_[hash % changed_at_.size()] = ++sequence_; }

@@ -1,114 +1,128 @@
-// The fast path of a node, which serves a fresh value from the stored data or from a pending fill.
-// Every read tries this path before creating a CacheCall. A repeated hit on a shared object
-// allocates nothing.
+// The fast path of a node, which answers each read that neither starts a load nor waits for one. Its
+// answer is a fresh value, a stale value or a cached kNotFound, from the stored data or from a
+// pending fill. Every read tries this path before creating a CacheCall. In a cache of shared
+// objects, a repeated hit allocates nothing.
 //
 // The path asks CacheCore first, and reads the stored data afterwards. In this order it misses no
 // invalidation, because CacheCore keeps each one until the data reflect it (rule 6 in README.md).
 //
-// Thread-safety: thread-safe. A hit on a stored value takes CacheCore's lock only if the
+// Thread-safety: thread-safe. A hit on a fresh stored value takes CacheCore's lock only if the
 // InvalidationFilter covers its key.
 #ifndef VIGIL_INTERNAL_CACHE_HIT_PATH_H_
 #define VIGIL_INTERNAL_CACHE_HIT_PATH_H_
 
 #include <cstddef>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
 #include "vigil/internal/cache/cache_call.h"
 #include "vigil/internal/cache/replaceable_backend.h"
 
 namespace vigil {
 
-// The next four functions act like CacheReader::FindFresh(), with further conditions. `key` is a full
-// key in kCacheDatabase. `data` is backend.data(), which is null on a CacheNode without a group.
+// The read of one key.
+struct HitRequest {
+  std::string_view key;  // The application's key.
+  absl::FunctionRef<internal::UntypedCache::Parse> parse;
+  size_t index = 0;      // Is passed to `parse`.
+  bool may_load = true;  // A read that may not load gets no stale value.
+};
 
-// Finds a stored value that no invalidation of this process hides (rule 6 in README.md).
-engine::ValueId FindUnhiddenValue(const CacheRef& ref, const CacheBackend& backend,
-                                  const engine::CacheReader& data, std::string_view key,
-                                  engine::ValueId known, std::string& bytes);
-// Finds the value of a pending fill, if this node may serve it.
-engine::ValueId FindPendingValue(const CacheRef& ref, const CacheBackend& backend,
-                                 const engine::CacheReader* data, std::string_view key,
-                                 engine::ValueId known, std::string& bytes);
+// The content of an entry that a read may serve.
+struct Hit {
+  internal::FoundValue value = {};
+  bool is_not_found = false;
+  bool is_stale = false;
+};
 
-// Finds a stored value that this node may serve.
-[[gnu::always_inline]] inline engine::ValueId FindStoredValue(
-    const CacheRef& ref, CacheBackend& backend, const engine::CacheReader& data,
-    std::string_view key, engine::ValueId known, std::string& bytes) {
+// The next two functions return the id of the entry that a read may serve, and fill in `hit`. They
+// return an unknown id if there is no such entry, and copy no bytes if its id is `known`. `key` is a
+// full key in kCacheDatabase. `data` is backend.data(), which is null on a CacheNode without a group.
+
+// Finds any hit.
+engine::ValueId FindAnyHit(const CacheRef& ref, CacheBackend& backend,
+                           const engine::CacheReader* data, std::string_view key, bool may_load,
+                           engine::ValueId known, Hit& hit);
+
+// Like FindAnyHit(), but first tries the usual hit, which is a fresh stored value.
+[[gnu::always_inline]] inline engine::ValueId FindHit(const CacheRef& ref, CacheBackend& backend,
+                                                      const engine::CacheReader& data,
+                                                      std::string_view key, bool may_load,
+                                                      engine::ValueId known, Hit& hit) {
   const Clock& clock = backend.clock();
   const MonoTime confirmed_at = backend.confirmed_at();
-  if (confirmed_at != MonoTime::InfiniteFuture() &&
-      clock.Mono() >= TrustedUntil(confirmed_at, ref.options.max_staleness))
-    return {};
-  const engine::ValueId id = ref.cache->local_invalidations.MayCover(key)
-                                 ? FindUnhiddenValue(ref, backend, data, key, known, bytes)
-                                 : data.FindFresh(key, ref.cache->hash, clock.Wall(), known, bytes);
-  if (id) backend.NoteHit(key);
-  return id;
-}
-
-// Finds a stored value, or else a pending one.
-[[gnu::always_inline]] inline engine::ValueId FindFreshValue(
-    const CacheRef& ref, CacheBackend& backend, const engine::CacheReader& data,
-    std::string_view key, engine::ValueId known, std::string& bytes) {
-  const engine::ValueId id = FindStoredValue(ref, backend, data, key, known, bytes);
-  return id ? id : FindPendingValue(ref, backend, &data, key, known, bytes);
-}
-
-// Returns true if find(key, known, bytes), which acts like FindFreshValue(), finds a value, and
-// parse(index, value) succeeds.
-[[gnu::always_inline]] inline bool TryHitBy(
-    const auto& find, const CacheRef& ref, std::string_view key, size_t index,
-    absl::FunctionRef<internal::UntypedCache::Parse> parse) {
-  internal::SmallBuffer<1024> stored_key(ref.cache->entry_prefix);
-  stored_key.append(key);
-  internal::FoundValue value;
-  if (ref.decoder == nullptr) {
-    if (!find(stored_key.view(), engine::ValueId{}, value.bytes)) return false;
-  } else {
-    // The object is looked up first, so that the bytes are copied only if they are other ones.
-    ObjectTable::Found known = ref.service->objects().Find(*ref.cache, key, ref.decoder);
-    const engine::ValueId id = find(stored_key.view(), known.id, value.bytes);
-    if (!id) return false;
-    if (id == known.id) {
-      value.object = std::move(known.object);
-    } else {
-      internal::DecodedObject decoded = DecodeObject(ref, std::move(value.bytes));
-      if (decoded.object == nullptr) return false;
-      RememberObject(ref, key, id, decoded);
-      value.object = std::move(decoded.object);
+  const bool is_trusted = confirmed_at == MonoTime::InfiniteFuture() ||
+                          clock.Mono() < TrustedUntil(confirmed_at, ref.options.max_staleness);
+  if (is_trusted && !ref.cache->local_invalidations.MayCover(key)) {
+    if (const auto id =
+            data.FindFresh(key, ref.cache->hash, clock.Wall(), known, hit.value.bytes)) {
+      backend.NoteHit(key);
+      return id;
     }
   }
-  if (!ParsesAsValue(parse, index, value)) return false;
-  ref.cache->answers.Add(NamedCache::kHit);
+  return FindAnyHit(ref, backend, &data, key, may_load, known, hit);
+}
+
+// Makes and remembers the shared object of `hit`, whose bytes it consumes. Returns null if the bytes
+// do not parse. The object of a cached kNotFound is its absl::Status.
+std::shared_ptr<const void> MakeObject(const CacheRef& ref, std::string_view key,
+                                       engine::ValueId id, Hit& hit);
+// Counts the hit on a cached kNotFound, and returns that error.
+absl::Status ServeNotFound(const CacheRef& ref, const internal::FoundValue& value);
+
+// Implements TryHit(). find(key, known, hit) acts like FindHit().
+[[gnu::always_inline]] inline bool TryHitBy(const auto& find, const CacheRef& ref,
+                                            const HitRequest& read, absl::Status& result) {
+  internal::SmallBuffer<ObjectTable::kShortKeyBytesMax> key(ref.cache->entry_prefix);
+  Hit hit;
+  if (ref.decoder == nullptr) {
+    key.append(read.key);
+    if (!find(key.view(), engine::ValueId{}, hit)) return false;
+  } else {
+    // The object is looked up first, so that the bytes are copied only if they are other ones.
+    ObjectTable::Found known = ref.service->objects().Find(*ref.cache, read.key, ref.decoder);
+    if (known.long_key == nullptr) key.append(read.key);
+    const engine::ValueId id = find(known.long_key ? *known.long_key : key.view(), known.id, hit);
+    if (!id) return false;
+    if (id != known.id) known.object = MakeObject(ref, read.key, id, hit);
+    if (known.object == nullptr) return false;
+    hit.value.object.swap(known.object);
+  }
+  if (hit.is_not_found) {
+    result = ServeNotFound(ref, hit.value);
+    return true;
+  }
+  if (!ParsesAsValue(read.parse, read.index, hit.value)) return false;
+  ref.cache->answers.Add(hit.is_stale ? NamedCache::kStaleHit : NamedCache::kHit);
   return true;
 }
 
-// Returns true if the application's `key` has a fresh value, and parse(index, value) succeeds.
-// `data` is backend.data().
+// Returns false if the read needs a CacheCall. Otherwise `read` has parsed a value, or `result` is set
+// to a cached kNotFound. `data` is
+// backend.data().
 [[gnu::always_inline]] inline bool TryHit(const CacheRef& ref, CacheBackend& backend,
-                                          const engine::CacheReader& data, std::string_view key,
-                                          size_t index,
-                                          absl::FunctionRef<internal::UntypedCache::Parse> parse) {
-  const auto find = [&](std::string_view stored_key, engine::ValueId known, std::string& bytes) {
-    return FindFreshValue(ref, backend, data, stored_key, known, bytes);
+                                          const engine::CacheReader& data, const HitRequest& read,
+                                          absl::Status& result) {
+  const auto find = [&](std::string_view key, engine::ValueId known, Hit& hit) {
+    return FindHit(ref, backend, data, key, read.may_load, known, hit);
   };
-  return TryHitBy(find, ref, key, index, parse);
+  return TryHitBy(find, ref, read, result);
 }
 
 // The same for a CacheNode. Its inner node cannot be replaced during the lookup, but the
 // replacement does not wait for the codec.
-[[gnu::always_inline]] inline bool TryHit(const CacheRef& ref, const ReplaceableBackend& backend,
-                                          std::string_view key, size_t index,
-                                          absl::FunctionRef<internal::UntypedCache::Parse> parse) {
-  const auto find = [&](std::string_view stored_key, engine::ValueId known, std::string& bytes) {
+[[gnu::always_inline]] inline bool TryHit(const CacheRef& ref, ReplaceableBackend& backend,
+                                          const HitRequest& read, absl::Status& result) {
+  const auto find = [&](std::string_view key, engine::ValueId known, Hit& hit) {
     const auto inner = backend.inner();
-    return inner ? FindFreshValue(ref, *inner, *inner->data(), stored_key, known, bytes)
-                 : FindPendingValue(ref, backend, nullptr, stored_key, known, bytes);
+    return inner ? FindHit(ref, *inner, *inner->data(), key, read.may_load, known, hit)
+                 : FindAnyHit(ref, backend, nullptr, key, read.may_load, known, hit);
   };
-  return TryHitBy(find, ref, key, index, parse);
+  return TryHitBy(find, ref, read, result);
 }
 
 }  // namespace vigil

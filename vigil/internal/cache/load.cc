@@ -65,8 +65,8 @@ WallTime After(WallTime now, absl::Duration period) {
   return end;
 }
 
-WallTime StaleUntil(const engine::CacheEntry& entry, const CacheOptions& options) {
-  return After(entry.fresh_until, std::max(options.stale_while_revalidate, options.stale_if_error));
+WallTime StaleUntil(WallTime fresh_until, const CacheOptions& options) {
+  return After(fresh_until, std::max(options.stale_while_revalidate, options.stale_if_error));
 }
 
 absl::StatusOr<engine::CacheEntry> MakeEntry(const NamedCache& cache, const CacheOptions& options,
@@ -82,7 +82,7 @@ absl::StatusOr<engine::CacheEntry> MakeEntry(const NamedCache& cache, const Cach
   entry.fresh_until = entry.expires_at = After(now, ttl);
   if (found) {
     entry.value = *std::move(loaded.value);
-    if (ttl > absl::ZeroDuration()) entry.expires_at = StaleUntil(entry, options);
+    if (ttl > absl::ZeroDuration()) entry.expires_at = StaleUntil(entry.fresh_until, options);
   } else {
     entry.kind = engine::CacheEntry::Kind::kNotFound;
     entry.value = std::string(loaded.value.status().message());

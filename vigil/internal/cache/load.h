@@ -81,8 +81,8 @@ absl::Status CheckEntryOptions(const CacheEntryOptions& options);
 // Returns `now` + `period`, or CacheEntry::kNever on overflow.
 WallTime After(WallTime now, absl::Duration period);
 
-// Returns the time up to which a caller with these options may get `entry` as a stale value.
-WallTime StaleUntil(const engine::CacheEntry& entry, const CacheOptions& options);
+// Returns the time up to which a caller with these options may get an entry as a stale value.
+WallTime StaleUntil(WallTime fresh_until, const CacheOptions& options);
 
 // Returns the entry for a loaded value or a kNotFound result, with `load_index` unset. Returns any
 // other error of the loader unchanged. An entry that must not be cached expires at `now`. `random`

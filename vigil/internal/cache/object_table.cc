@@ -92,6 +92,10 @@ void ObjectTable::Remember(const NamedCache& cache, std::string_view key,
     slot.found = {id, decoded.object};
     // A codec may report any size, and the sum must not overflow.
     slot.bytes = std::min(decoded.space_used(), SIZE_MAX / 4) + key.size() + kOverheadBytes;
+    if (cache.entry_prefix.size() + key.size() > kShortKeyBytesMax) {
+      slot.found.long_key = std::make_shared<const std::string>(cache.entry_prefix + slot.key);
+      slot.bytes += slot.found.long_key->capacity();
+    }
     slot.cache_bytes = cache.object_bytes;
   } catch (const std::exception&) {
     return;  // Memory has run out, or the codec cannot measure the object.

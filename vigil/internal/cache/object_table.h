@@ -40,10 +40,14 @@ class ObjectTable {
   // What the table's own structures and the object's reference count take for each object, with
   // the allocator's overhead. These bytes and the key count towards the bound.
   static constexpr size_t kOverheadBytes = 256;
+  // A read builds a full key of up to this size on its stack.
+  static constexpr size_t kShortKeyBytesMax = 1024;
 
   struct Found {
     engine::ValueId id;  // Identifies the bytes from which `object` was decoded.
     std::shared_ptr<const void> object = nullptr;
+    // The full key in kCacheDatabase, if it is longer than kShortKeyBytesMax. Otherwise null.
+    std::shared_ptr<const std::string> long_key = nullptr;
   };
 
   // `seed` must be secret, because it seeds the hash of keys that an attacker may choose.

@@ -14,12 +14,11 @@ auto NumbersOf(MaybeConst<Observation> auto& seen) {
 
 MissCause WhyMissing(const engine::CacheReader& data, std::string_view key, uint64_t cache,
                      WallTime now) {
-  const std::optional<engine::CacheEntry> entry = data.FindHeader(key, now);
-  if (!entry) return MissCause::kOrdinary;
-  if (data.Mark({engine::CacheScope::kCache, cache}) > entry->load_index)
-    return MissCause::kCleared;
-  const bool is_merged = std::ranges::any_of(entry->tags, [&](uint64_t tag) {
-    return data.IsMergedAfter({engine::CacheScope::kTag, tag}, entry->load_index);
+  const engine::CacheReader::Header entry = data.FindHeader(key, now);
+  if (!entry.id) return MissCause::kOrdinary;
+  if (data.Mark({engine::CacheScope::kCache, cache}) > entry.load_index) return MissCause::kCleared;
+  const bool is_merged = std::ranges::any_of(entry.tags, [&](uint64_t tag) {
+    return data.IsMergedAfter({engine::CacheScope::kTag, tag}, entry.load_index);
   });
   return is_merged ? MissCause::kOtherTags : MissCause::kOrdinary;
 }
@@ -47,7 +46,7 @@ Observation Observe(const engine::CacheReader& data, const LogEnd& end, MonoTime
       engine::CacheKeyOf(engine::CacheNameIn(query.key), engine::CacheScope::kCache);
   const uint64_t cache = engine::MarkId::Of(clear_key).hash;
   Observation seen = ObserveMarks(data, end, confirmed_at, query.key, cache, query.tags);
-  seen.stored = data.Find(query.key, cache, now, query.omits_value);
+  seen.stored = data.Find(query.key, cache, now);
   if (!seen.stored) seen.cause = WhyMissing(data, query.key, cache, now);
   return seen;
 }

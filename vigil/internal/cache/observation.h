@@ -29,7 +29,6 @@ struct CacheQuery {
 
   std::string key;                  // The full key in kCacheDatabase.
   std::vector<uint64_t> tags = {};  // The tags of the key's loaded but not yet stored value.
-  bool omits_value = false;         // Leaves the stored entry's value empty. Not encoded.
 };
 
 struct Observation {

@@ -14,15 +14,10 @@ namespace vigil {
 // The state shared by all copies of a Cache object.
 struct CacheHandle {
   absl::Status Check() const { return guard.refuses() ? guard.Refusal() : valid; }
-  bool TryHit(std::string_view key, size_t index,
-              absl::FunctionRef<internal::UntypedCache::Parse> parse) const;
+  bool TryHit(const HitRequest& read, absl::Status& result) const;
   // Returns what a read that may not load would serve. `key` is a full key in kCacheDatabase. On a
   // client this waits for the master.
   CacheDecision LookUp(std::string key, WallTime now, MonoTime mono) const;
-  // Tries TryHit() on each key. Returns a call for the keys that missed, or null if every key was a
-  // hit.
-  absl::StatusOr<std::shared_ptr<CacheCall>> CallFor(absl::Span<const std::string_view> keys,
-                                                     CacheCall::Request request) const;
   absl::Status Miss(std::string_view key, CacheCall::Request request) const;
 
   Ack ResolveAck() const;
@@ -73,11 +68,9 @@ absl::Status InvalidateIn(Transaction& transaction, std::string_view name, const
 
 // --- Reads
 
-bool CacheHandle::TryHit(std::string_view key, size_t index,
-                         absl::FunctionRef<internal::UntypedCache::Parse> parse) const {
-  if (data != nullptr)
-    return vigil::TryHit(*ref, ref->service->backend(), *data, key, index, parse);
-  return store == nullptr && vigil::TryHit(*ref, cache_node(), key, index, parse);
+bool CacheHandle::TryHit(const HitRequest& read, absl::Status& result) const {
+  if (data != nullptr) return vigil::TryHit(*ref, ref->service->backend(), *data, read, result);
+  return store == nullptr && vigil::TryHit(*ref, cache_node(), read, result);
 }
 
 CacheDecision CacheHandle::LookUp(std::string key, WallTime now, MonoTime mono) const {
@@ -95,20 +88,6 @@ CacheDecision CacheHandle::LookUp(std::string key, WallTime now, MonoTime mono) 
         [&](CacheCore& core) { return core.Decide(read, std::move(seen), now, mono); });
   }
   return found;
-}
-
-absl::StatusOr<std::shared_ptr<CacheCall>> CacheHandle::CallFor(
-    absl::Span<const std::string_view> keys, CacheCall::Request request) const {
-  std::vector<size_t> missed;
-  for (size_t i = 0; i < keys.size(); ++i) {
-    if (!TryHit(keys[i], i, request.parse)) missed.push_back(i);
-  }
-  if (missed.empty()) return nullptr;
-  auto call = std::make_shared<CacheCall>(ref, std::move(request));
-  for (const size_t i : missed) {
-    if (absl::Status s = call->AddKey(i, keys[i]); !s.ok()) return s;
-  }
-  return call;
 }
 
 [[gnu::noinline]] absl::Status CacheHandle::Miss(std::string_view key,
@@ -242,49 +221,95 @@ UntypedCache::UntypedCache(Store* store, const std::shared_ptr<CacheService>& se
 [[gnu::flatten]] absl::Status UntypedCache::Get(
     std::string_view key, absl::FunctionRef<Parse> parse,
     absl::FunctionRef<absl::StatusOr<std::string>(CacheEntryOptions&)> loader) const {
-  if (handle_->guard.refuses() || !handle_->valid.ok()) return handle_->Check();
-  if (handle_->TryHit(key, 0, parse)) return absl::OkStatus();
-  return handle_->Miss(key, {parse, [loader](const auto&, Done<LoadedEntries> loaded) {
-                               LoadedEntries entries(1);
-                               entries[0].value = loader(entries[0].options);
-                               loaded(std::move(entries));
-                             }});
+  absl::Status status;
+  if (handle_->guard.refuses() || !handle_->valid.ok()) {
+    status = handle_->Check();
+  } else if (!handle_->TryHit({key, parse}, status)) {
+    status = handle_->Miss(key, {parse, [loader](const auto&, Done<LoadedEntries> loaded) {
+                                   LoadedEntries entries(1);
+                                   entries[0].value = loader(entries[0].options);
+                                   loaded(std::move(entries));
+                                 }});
+  }
+  return status;
 }
 
 absl::Status UntypedCache::GetIfPresent(std::string_view key,
                                         absl::FunctionRef<Parse> parse) const {
-  if (absl::Status s = handle_->Check(); !s.ok()) return s;
-  if (handle_->TryHit(key, 0, parse)) return absl::OkStatus();
-  return handle_->Miss(key, {parse});
+  absl::Status status = handle_->Check();
+  if (status.ok() && !handle_->TryHit({.key = key, .parse = parse, .may_load = false}, status))
+    status = handle_->Miss(key, {parse});
+  return status;
 }
 
 absl::Status UntypedCache::GetMany(Items<std::string_view> keys, absl::FunctionRef<Parse> parse,
                                    CacheLoader loader) const {
   if (absl::Status s = handle_->Check(); !s.ok()) return s;
-  const auto call = handle_->CallFor(keys, {parse, std::move(loader), /*many=*/true});
-  return call.ok() && *call != nullptr ? (*call)->Run() : call.status();
+  std::vector<size_t> missed;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    if (absl::Status not_found; !handle_->TryHit({keys[i], parse, i}, not_found))
+      missed.push_back(i);
+  }
+  if (missed.empty()) return absl::OkStatus();
+  CacheCall call(handle_->ref, {parse, std::move(loader), /*many=*/true});
+  for (const size_t i : missed) {
+    if (absl::Status s = call.AddKey(i, keys[i]); !s.ok()) return s;
+  }
+  return call.Run();
 }
 
-AsyncOperation UntypedCache::BeginGet(const std::vector<std::string>& keys, bool many, bool at_once,
+UntypedCache::Read::Read(absl::Span<const std::string_view> keys, ReadKind kind)
+    : size_(keys.size()), kind_(kind) {
+  if (keys.empty()) return;
+  size_t bytes = first_end_ = keys[0].size();
+  later_ends_.reserve(keys.size() - 1);
+  for (const std::string_view key : keys.subspan(1)) later_ends_.push_back(bytes += key.size());
+  if (bytes > short_bytes_.size()) long_bytes_.resize(bytes);
+  char* end = long_bytes_.empty() ? short_bytes_.data() : long_bytes_.data();
+  for (const std::string_view key : keys) end = CopyBytes(key, end);
+}
+
+std::string_view UntypedCache::Read::key(size_t index) const {
+  const auto end_of = [this](size_t i) { return i == 0 ? first_end_ : later_ends_[i - 1]; };
+  const char* const bytes = long_bytes_.empty() ? short_bytes_.data() : long_bytes_.data();
+  return {bytes + (index == 0 ? 0 : end_of(index - 1)), bytes + end_of(index)};
+}
+
+UntypedCache::Hits UntypedCache::TryHits(const Read& read, absl::FunctionRef<Parse> parse) const {
+  Hits hits{handle_->Check()};
+  if (!hits.status.ok()) return hits;
+  // A closing store must refuse the call, or a coroutine that loops over hits would never end.
+  const bool is_open = !handle_->ref->service->stopped();
+  for (size_t i = 0; i < read.size(); ++i) {
+    const bool may_load = read.kind() != ReadKind::kGetIfPresent;
+    if (!handle_->TryHit({read.key(i), parse, i, may_load}, hits.status)) hits.missed.push_back(i);
+  }
+  if (read.kind() == ReadKind::kGetMany)
+    hits.status = absl::OkStatus();  // kNotFound is no error there.
+  hits.is_complete = is_open && hits.missed.empty();
+  return hits;
+}
+
+AsyncOperation UntypedCache::BeginGet(const Read& read, const Hits& hits,
                                       std::function<Parse> parse, CacheLoader loader,
                                       absl::AnyInvocable<void(absl::Status)> done) const {
   if (absl::Status s = handle_->Check(); !s.ok()) return OperationOf(s);
-  const std::vector<std::string_view> views(keys.begin(), keys.end());
-  // A closing store must refuse the call, or a coroutine that loops over hits would never end.
-  at_once = at_once && !handle_->ref->service->stopped();
-  const auto call = handle_->CallFor(views, {std::move(parse), std::move(loader), many});
-  if (at_once && call.ok() && *call == nullptr) {
-    done(absl::OkStatus());
-    return {};
+  absl::Status status = hits.status;
+  std::shared_ptr<CacheCall> call;
+  if (!hits.missed.empty()) {
+    call = std::make_shared<CacheCall>(
+        handle_->ref,
+        CacheCall::Request{std::move(parse), std::move(loader), read.kind() == ReadKind::kGetMany});
+    for (const size_t i : hits.missed) status.Update(call->AddKey(i, read.key(i)));
   }
   absl::StatusOr<HookedAsync::Answer> answer = handle_->Accept(std::move(done));
   if (!answer.ok()) return OperationOf(answer.status());
-  if (!call.ok() || *call == nullptr) {
-    (*answer)(call.status());
+  if (call == nullptr || !status.ok()) {
+    (*answer)(status);
     return {};
   }
-  (*call)->Begin(*std::move(answer));
-  return OperationOf(*call, 0);
+  call->Begin(*std::move(answer));
+  return OperationOf(call, 0);
 }
 
 absl::StatusOr<Receipt> UntypedCache::Set(std::string_view key, LoadedEntry entry) const {
