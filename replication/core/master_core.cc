@@ -79,6 +79,7 @@ bool MasterCore::OnAck(NodeId from, const ReplicaAck& ack, MonoTime now) {
   replica.heard = now_ = now;
   if (!replica.formed) replica.caught_up_at = std::max(point_.index, first_index_);
   replica.formed = ack.formed;
+  replica.starved = ack.starved;
   // Decide whether the stream delivers data. Normally it does if the replica makes progress or is
   // up to date. During a full sync, it does if the replica has read any Records message, because
   // the master sends the first one only after some snapshot data.
@@ -104,6 +105,7 @@ void MasterCore::OnLinked(NodeId id, MonoTime now, bool continues) {
   if (id == self_) return;
   ReplicaProgress& replica = replicas_[id];
   replica.linked = true;
+  replica.starved = true;
   replica.formed = replica.formed && continues;
   replica.heard = now;
 }

@@ -49,6 +49,7 @@ struct ReplicaProgress {
   // date.
   int fruitless_streams = 0;
   MonoTime linked_at;
+  bool starved = false;  // ReplicaAck::starved. It is also true before a stream's first ack.
   bool in_sync = false;  // See InSyncReplicas.
 
   // True if at least one whole stream delivered nothing. The count includes the current stream.

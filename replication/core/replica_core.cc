@@ -15,6 +15,8 @@ namespace {
 // The replica answers a heartbeat if its last acknowledgement is at least this old. The value is
 // half the default heartbeat interval.
 constexpr absl::Duration kAnswerAfter = absl::Milliseconds(50);
+// A stream that has delivered this much carries large packets, because no MTU is higher.
+constexpr size_t kStarvedBelowBytes = 64 << 10;
 
 // Until the first membership change, the members in this node's options must match the group's.
 // Returns a description of a mismatch, or "".
@@ -191,6 +193,9 @@ void ReplicaCore::OnMessage(MessageReceived& event, const LogProgressed& progres
   constexpr size_t kHalfStep = SendWindow::kBytesMin / SendWindow::kSteps / 2;
   if (replacing() && stream_.bytes_since_ack >= kHalfStep) Acknowledge(progress, now, actions);
   stream_.bytes_since_ack += RecordBytes(*message);
+  // Arriving stands for a large part of a still larger message.
+  stream_.bytes +=
+      std::holds_alternative<Arriving>(*message) ? kStarvedBelowBytes : RecordBytes(*message);
   if (auto* records = std::get_if<Records>(message)) {
     OnRecords(std::move(*records), event.configurations, progress, now, actions);
   } else if (const auto* welcome = std::get_if<Welcome>(message)) {
@@ -434,6 +439,7 @@ void ReplicaCore::Acknowledge(const LogProgressed& progress, MonoTime now, Actio
   stream_.owes_ack = false;
   stream_.bytes_since_ack = 0;
   stream_.acked_durable = progress.durable;
+  const bool starved = stream_.bytes < kStarvedBelowBytes && !HasCaughtUp(progress.last);
   actions.push_back(SendAck{link(),
                             {.epoch = epoch(),
                              .held = progress.held,
@@ -442,7 +448,8 @@ void ReplicaCore::Acknowledge(const LogProgressed& progress, MonoTime now, Actio
                              .round = stream_.round,
                              .read = stream_.read,
                              .seen = stream_.seen,
-                             .leaving = options_.leaving}});
+                             .leaving = options_.leaving,
+                             .starved = starved}});
 }
 
 }  // namespace vigil::replication

@@ -178,6 +178,7 @@ class ReplicaCore {
     bool ack_later = false;  // True if the last message allows deferring the acknowledgement.
     bool owes_ack = false;   // True if the log has progressed since the last acknowledgement.
     uint64_t acked_durable = 0;
+    uint64_t bytes = 0;  // A lower bound of the data that have arrived, for ReplicaAck::starved.
     size_t bytes_since_ack = 0;
     bool asked_for_repair = false;  // True if this stream's Hello had `damaged` set.
     QueueingDelay delay;

@@ -25,7 +25,7 @@ VIGIL_PROTO_FIELDS(v1::Hello, F(protocol), F(group, ReadWord), F(name, ReadWord)
                    AS(autopilot, opened.autopilot), AS(policy, opened.policy), F(damaged),
                    F(unverified), F(rollback_ms), AS(zone, opened.zone, ReadSentence))
 VIGIL_PROTO_FIELDS(v1::Ack, F(epoch), F(held), F(durable), F(formed), F(round), F(read), F(seen),
-                   F(leaving))
+                   F(leaving), F(starved))
 VIGIL_PROTO_FIELDS(v1::RewindKeys, F(records), F(more))
 VIGIL_PROTO_FIELDS(v1::DigestReport, F(epoch), F(round), F(id), F(digest), F(unverified))
 VIGIL_PROTO_FIELDS(v1::FromReplica, ONE_OF(hello, value, Hello), ONE_OF(ack, value, ReplicaAck),

@@ -346,6 +346,28 @@ TEST_F(NewReplica, SaysWhatItHasReadOfAFullSyncWithoutATick) {
   EXPECT_EQ(Find<SendAck>(Receive(Log(36, 37))), nullptr);
 }
 
+TEST_F(NewReplica, IsStarvedUntilItsStreamHasDeliveredMoreThanSmallPackets) {
+  EXPECT_TRUE(Find<SendAck>(Receive(Full()))->ack.starved);
+  Receive(Log(31, 33));
+  Receive(Entries{"entries", {}, 33});
+  EXPECT_TRUE(Find<SendAck>(Tick(200))->ack.starved);
+  Receive(Entries{std::string(64 << 10, 'e'), {}, 33}, 201);
+  EXPECT_FALSE(Find<SendAck>(Tick(400))->ack.starved);
+}
+
+TEST_F(NewReplica, IsNotStarvedWhileALargeValueIsArriving) {
+  Receive(Full());
+  Receive(Arriving{});
+  EXPECT_FALSE(Find<SendAck>(Tick(200))->ack.starved);
+}
+
+TEST_F(ReplicaTest, IsNotStarvedOnceItHasCaughtUp) {
+  Receive(Continue());
+  EXPECT_TRUE(Find<SendAck>(Tick(200))->ack.starved);
+  last = 30;
+  EXPECT_FALSE(Find<SendAck>(Tick(400))->ack.starved);
+}
+
 TEST_F(DivergedReplica, ResumesAFullSyncWhoseStreamBroke) {
   const engine::SnapshotCursor begin{.shard = 3, .table_cursor = 5};
   const engine::SnapshotCursor at{.shard = 7, .table_cursor = 9};
