@@ -232,6 +232,18 @@ def replicas_restart_at_their_addresses(fleet):
         fleet.await_group()
 
 
+@case("long")
+def a_first_replica_that_loses_large_packets_does_not_block_the_others(fleet):
+    fleet.scale(1)
+    first = fleet.replicas[0]
+    for product in range(3000):  # This many entries travel as a snapshot.
+        first.get(f"early{product}")
+    first.filter("filter hook output", "tcp sport 7001 meta length > 1000 drop")
+    fleet.await_group(fleet.start(2))
+    first.await_log("failed to copy from it")
+    fleet.await_group()
+
+
 @case("short")
 def a_replica_that_was_cut_off_delivers_its_invalidations(fleet):
     fleet.scale(2)

@@ -61,7 +61,7 @@ std::string Orchestrator::Run() {
   if (OneIn(12)) {
     StartBesideVacantAddresses();
   } else if (OneIn(5)) {
-    StartBesideASickReplica();
+    OneIn(10) ? StartAfterASickReplica() : StartBesideASickReplica();
   } else {
     const absl::Duration pace = AnyPace();
     for (size_t n = AnySize(); n > 0; --n) {
@@ -138,16 +138,32 @@ void Orchestrator::StartBesideASickReplica() {
       static_cast<Sickness>(world_.random.Uniform(static_cast<int>(Sickness::kFailingNode) + 1));
   world_.Fault("sick_replica", sick.node().name());
   Sicken(sick, sickness);
-  RunFor(fleet_.names.lag);
   // A replica that loses its large packets shows no fault until it has founded a group.
-  const int foundings = sickness == Sickness::kDropsLargePackets ? 2 : 1;
+  AwaitGroupOf(healthy, /*foundings=*/sickness == Sickness::kDropsLargePackets ? 2 : 1);
+  sick.is_slow = sick.stutters = sick.node_fails = false;
+  EndFaults();
+}
+
+// The first replica is a group of one, from which the later ones cannot copy.
+void Orchestrator::StartAfterASickReplica() {
+  Pod& sick = *fleet_.Start();
+  AwaitOneGroup();
+  if (OneIn(2)) StoreEntries();
+  world_.Fault("sick_first_replica", sick.node().name());
+  Sicken(sick, Sickness::kDropsLargePackets);
+  std::vector<Pod*> healthy;
+  for (uint64_t n = 2 + world_.random.Uniform(3); n > 0; --n) healthy.push_back(fleet_.Start());
+  AwaitGroupOf(healthy, /*foundings=*/2);
+  EndFaults();
+}
+
+void Orchestrator::AwaitGroupOf(const std::vector<Pod*>& healthy, int foundings) {
+  RunFor(fleet_.names.lag);
   Await(foundings * kOneGroupWithin, "one sick replica keeps the others from forming a group", [&] {
     return std::ranges::all_of(healthy, [&](const Pod* pod) {
       return pod->ready() && pod->lineage() == healthy.front()->lineage();
     });
   });
-  sick.is_slow = sick.stutters = sick.node_fails = false;
-  EndFaults();
 }
 
 void Orchestrator::Sicken(Pod& pod, Sickness sickness) {

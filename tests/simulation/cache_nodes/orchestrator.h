@@ -37,6 +37,8 @@ class Orchestrator {
   void OverfillGroup();
   void StartBesideVacantAddresses();
   void StartBesideASickReplica();
+  void StartAfterASickReplica();
+  void AwaitGroupOf(const std::vector<Pod*>& healthy, int foundings);
   void Sicken(Pod& pod, Sickness sickness);
   void Stutter(Pod& pod, absl::Duration run, absl::Duration pause);
   void Deploy();

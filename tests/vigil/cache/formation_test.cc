@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -257,39 +258,50 @@ TEST(Formation, ANodeWhoseFoundingHasFailedLetsTheOthersTry) {
   EXPECT_EQ(replica.Pass(5), "found");
 }
 
-// Returns the only voter of a new group, in which `electors` nodes have yet to arrive.
-Replica FounderElectedBy(uint64_t electors) {
+// Returns the only voter of a group. `starved` of its `replicas` have received almost nothing.
+Replica OnlyVoterWith(const std::set<std::string>& replicas, size_t starved) {
   Replica replica;
-  for (uint64_t id = 51; id < 51 + electors; ++id)
-    replica.peers[std::to_string(id)] = Says({.id = id, .vote = kOwnId});
   EXPECT_EQ(replica.Pass(3), "found");
   replica.node = {.is_open = true, .lineage = {7}, .confirmed_at = MonoTime::InfiniteFuture()};
-  replica.peers = {{"51", Says({51, true})}, {"52", Says({52, true})}};
-  EXPECT_EQ(replica.Pass(8), "attach");
+  EXPECT_EQ(replica.Pass(60), "attach");
+  replica.node.replicas = replicas;
+  replica.node.starved_replicas = starved;
   return replica;
 }
 
-TEST(Formation, AFounderThatNoElectorCanJoinLetsTheOthersTry) {
-  Replica replica = FounderElectedBy(2);
-  EXPECT_EQ(replica.Pass(4), "start-over");
-  EXPECT_THAT(replica.warnings, ::testing::Contains(HasSubstr("no other node could join")));
-  replica.peers = {{"51", Says({51})}, {"52", Says({52})}};
+TEST(Formation, TheOnlyVoterStartsOverIfSeveralNodesCannotCopyFromIt) {
+  Replica replica = OnlyVoterWith({"a", "b"}, 2);
+  EXPECT_EQ(replica.Pass(9), "");
+  const InnerNodeFacts connected = replica.node;
+  replica.node.replicas = {};
+  replica.node.starved_replicas = 0;
+  EXPECT_EQ(replica.Pass(1), "");
+  replica.node = connected;
+  EXPECT_EQ(replica.Pass(2), "start-over");
+  EXPECT_THAT(replica.warnings, ::testing::Contains(HasSubstr("failed to copy from it")));
+  replica.peers = {{"a", Says({51})}, {"b", Says({52})}};
   replica.Pass(15);
   EXPECT_FALSE(IsCandidate(replica));
 }
 
-TEST(Formation, AFounderWaitsForTheLongCopiesOfNodesThatDidNotElectIt) {
-  EXPECT_EQ(FounderElectedBy(1).Pass(60), "");
+TEST(Formation, ReplicasThatWereStarvedLongAgoDoNotCountAgainstTheOnlyVoter) {
+  Replica replica = OnlyVoterWith({"a", "b"}, 2);
+  EXPECT_EQ(replica.Pass(9), "");
+  const InnerNodeFacts connected = replica.node;
+  replica.node.replicas = {};
+  replica.node.starved_replicas = 0;
+  EXPECT_EQ(replica.Pass(10), "");
+  replica.node = connected;
+  EXPECT_EQ(replica.Pass(9), "");
+}
 
-  Replica joined = FounderElectedBy(2);
-  joined.is_confirmed = true;
-  EXPECT_EQ(joined.Pass(60), "");
+TEST(Formation, AGroupGoesOnBesideStarvedReplicasIfAnotherNodeFollows) {
+  EXPECT_EQ(OnlyVoterWith({"a"}, 1).Pass(60), "");
+  EXPECT_EQ(OnlyVoterWith({"a", "b", "c"}, 2).Pass(60), "");
 
-  Replica deserted = FounderElectedBy(2);
-  const Peers latecomers = std::exchange(deserted.peers, {});
-  EXPECT_EQ(deserted.Pass(5), "");
-  deserted.peers = latecomers;
-  EXPECT_EQ(deserted.Pass(60), "");
+  Replica one_of_several_voters = OnlyVoterWith({"a", "b"}, 2);
+  one_of_several_voters.is_confirmed = true;
+  EXPECT_EQ(one_of_several_voters.Pass(60), "");
 }
 
 TEST(Formation, ANewNodeWaitsForAFoundingThatWasDecidedWithoutIt) {

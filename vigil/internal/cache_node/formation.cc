@@ -42,7 +42,9 @@ InnerNodeFacts InnerNodeFacts::Of(const replication::ReplicatorStatus& status,
   facts.confirmed_at = confirmed_at;
   facts.refusal = status.refusal;
   for (const auto& [replica, progress] : status.replicas) {
-    if (progress.linked) facts.replicas.insert(replica.address);
+    if (!progress.linked) continue;
+    facts.replicas.insert(replica.address);
+    facts.starved_replicas += progress.starved;
   }
   return facts;
 }
@@ -72,6 +74,12 @@ std::vector<Formation::Action> Formation::Tick(const InnerNodeFacts& node,
     StartOver(absl::StrCat(
         "it has followed no master with a quorum for ", absl::FormatDuration(kOutageMax),
         inner_.refusal.empty() ? "" : "; the master refuses it: ", inner_.refusal));
+  } else if (inner_.starvation >= kOutageMax) {  // Rule 3.
+    // The other nodes need kOutageMax to start over, and must then elect one of themselves.
+    candidate_from_ = now + 2 * kOutageMax;
+    StartOver(
+        "it is the only voter, and several nodes have failed to copy from it. Check whether the "
+        "network drops large packets, as it does with a wrong MTU");
   } else if (inner_.survey) {
     if (inner_.survey->HasEnded(now)) Conclude(*std::exchange(inner_.survey, std::nullopt), now);
   } else if (!inner_.surveyed_at || now - *inner_.surveyed_at >= SurveyPeriod()) {
@@ -88,12 +96,12 @@ std::vector<Formation::Action> Formation::Tick(const InnerNodeFacts& node,
 void Formation::Follow(const InnerNodeFacts& node, MonoTime now) {
   const bool is_confirmed_anew = std::min(node.confirmed_at, now) > inner_.confirmed_at;
   if (is_confirmed_anew) inner_.confirmed_at = std::min(node.confirmed_at, now);
-  if (is_confirmed_anew && node.confirmed_at != MonoTime::InfiniteFuture())
-    inner_.joined_by.reset();
   inner_.is_missing = !node.is_open;
   inner_.refusal = node.refusal;
   // A pause does not count as an outage, because the node has had no chance to hear its group.
-  inner_.outage += std::min(now - ticked_at_, kTickGapMax);
+  const absl::Duration elapsed = std::min(now - ticked_at_, kTickGapMax);
+  inner_.outage += elapsed;
+  NoteStarvedReplicas(node, elapsed);
   if (node.follows_quorum || is_confirmed_anew) inner_.outage = absl::ZeroDuration();
   if (std::exchange(inner_.epoch, node.epoch) != node.epoch || !HasQuorum())
     inner_.known_peers.clear();
@@ -146,13 +154,19 @@ bool Formation::HasQuorum() const {
   return inner_.confirmed_at != MonoTime{} && inner_.outage < kQuorumValidity;
 }
 
-// The only voter is its own quorum, so a founder that nobody can copy from, as with a wrong MTU,
-// would keep its group for ever. Its electors began to copy an empty group, which takes no time. A
-// node that comes later may need a long copy, so the founder is judged only once.
-bool Formation::HasFailedAsFounder(const PeerSurvey& survey, MonoTime now) {
-  if (!inner_.joined_by || now < *inner_.joined_by) return false;
-  inner_.joined_by.reset();
-  return survey.CountWithoutQuorum() > 1;
+// The only voter is its own quorum. If nobody can copy from it, as with a wrong MTU, it would keep its
+// group for ever, and so keep a healthy majority from founding one. The voter therefore measures how
+// long all its replicas are starved, if it has several. Starved replicas keep reconnecting, so a gap
+// only reduces the measured time by the length of the gap.
+void Formation::NoteStarvedReplicas(const InnerNodeFacts& node, absl::Duration elapsed) {
+  const bool is_only_voter = node.confirmed_at == MonoTime::InfiniteFuture();
+  if (!is_only_voter || node.replicas.size() > node.starved_replicas) {
+    inner_.starvation = absl::ZeroDuration();
+  } else if (node.starved_replicas > 1) {
+    inner_.starvation += elapsed;
+  } else {
+    inner_.starvation -= std::min(inner_.starvation, elapsed);
+  }
 }
 
 void Formation::StartOver(const std::string& reason) {
@@ -237,11 +251,6 @@ void Formation::Conclude(const PeerSurvey& survey, MonoTime now) {
                                    "leaves lineage ",
                                    ToString(inner_.lineage), " for ", ToString(lowest))});
     }
-    if (HasFailedAsFounder(survey, now)) {  // Rule 3.
-      // The other nodes need kOutageMax to start over, and must then elect one of themselves.
-      candidate_from_ = now + 2 * kOutageMax;
-      return StartOver("no other node could join the group that it has founded");
-    }
     if (HasQuorum()) inner_.known_peers.merge(survey.NodesOf(inner_.lineage));
     return;
   }
@@ -268,7 +277,6 @@ void Formation::Conclude(const PeerSurvey& survey, MonoTime now) {
   }
   Replace({.founds = true}, {}, {LogSeverity::kNotice, std::move(notice)});
   inner_.is_founder = true;
-  if (survey.CountWithoutQuorum() > 1) inner_.joined_by = now + kOutageMax;
 }
 
 void Formation::JudgeOwnChances(const PeerSurvey& survey, MonoTime now) {

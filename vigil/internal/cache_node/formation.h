@@ -14,7 +14,7 @@
 //   kJoining   The node is confirmed, in another lineage.                    kClearing  4
 //   kClearing  The group has acknowledged the clear, and this node has it.   kMember    4
 //   not kLocal The node has had no quorum for kOutageMax.                    kLocal     3
-//   kMember    None of several electors has joined this founder in time.     kLocal     3
+//   kMember    Several nodes keep failing to copy from this only voter.      kLocal     3
 //   kLocal     The node could not be opened, and kOutageMax has passed.      kLocal     3
 //   not kLocal A survey finds a lower lineage with a quorum.                 kJoining   4
 //
@@ -54,6 +54,7 @@ struct InnerNodeFacts {
   bool follows_quorum = false;
   MonoTime confirmed_at = {};           // Replicator::confirmed_at(), or {} if the node has failed.
   std::set<std::string> replicas = {};  // The addresses of the nodes that follow this node.
+  size_t starved_replicas = 0;          // How many of those nodes report ReplicaAck::starved.
   std::string refusal = {};             // Why the master refuses this node, or empty.
 };
 
@@ -137,7 +138,7 @@ class Formation {
   void Conclude(const PeerSurvey& survey, MonoTime now);
   void JudgeOwnChances(const PeerSurvey& survey, MonoTime now);
   void Vote(uint64_t candidate, MonoTime now);
-  bool HasFailedAsFounder(const PeerSurvey& survey, MonoTime now);
+  void NoteStarvedReplicas(const InnerNodeFacts& node, absl::Duration elapsed);
   void StartOver(const std::string& reason);
   void Replace(ReplaceNode next, Lineage lineage, Log log);
   void WarnIfLocal(MonoTime now);
@@ -171,8 +172,7 @@ class Formation {
     bool is_complete = false;   // False if that survey has left out an address.
     std::optional<MonoTime> surveyed_at;  // The beginning of the last survey.
     bool is_founder = false;
-    // Set if several nodes have elected this founder, until its group has a second voter.
-    std::optional<MonoTime> joined_by;
+    absl::Duration starvation;     // See NoteStarvedReplicas().
     bool could_be_elected = true;  // True unless the last survey has shown otherwise.
     std::optional<MonoTime> passed_over_since;
     uint64_t vote = 0;

@@ -85,14 +85,6 @@ Lineage PeerSurvey::LowestLineage() const {
   return lowest;
 }
 
-size_t PeerSurvey::CountWithoutQuorum() const {
-  std::set<uint64_t> nodes;
-  for (const auto& [address, answer] : answers_) {
-    if (!answer.note.lineage) nodes.insert(NodeBehind(answer.note.id));
-  }
-  return nodes.size();
-}
-
 PeerSurvey::Tally PeerSurvey::Count(absl::FunctionRef<bool(uint64_t vote)> is_in_favor) const {
   std::set<uint64_t> in_favor = {NodeBehind(id_)};
   std::set<uint64_t> against;

@@ -73,8 +73,6 @@ class PeerSurvey {
   Refusals ContinuedRefusals(const Refusals& so_far) const;
   // Returns the lowest lineage that has a quorum, or zero.
   Lineage LowestLineage() const;
-  // Returns how many nodes answer, and are in no group that has a quorum.
-  size_t CountWithoutQuorum() const;
   // Returns true if this node is listed, and the nodes that answer are enough to elect it.
   bool ReachesMajority() const;
   // Returns true if the nodes that vote for no higher id are too few to elect this node. If that
