@@ -219,6 +219,29 @@ TEST(Formation, OnlyANodeThatCouldFoundIsACandidate) {
   }
 }
 
+TEST(Formation, OneSurveyWithoutAMajorityChangesNeitherVoteNorCandidacy) {
+  Replica replica{{{"a", Says({49})}, {"b", Says({52})}}};
+  replica.Pass(3);
+  replica.peers = {{"a", Refuses()}, {"b", Refuses()}};
+  replica.Pass(0.3);
+  EXPECT_EQ(replica.formation.note(), (PeerNote{.id = kOwnId, .vote = 49}));
+  replica.Pass(0.3);
+  EXPECT_EQ(replica.formation.note(), (PeerNote{.id = kOwnId | PeerNote::kNoCandidate}));
+}
+
+TEST(Formation, ACandidateFoundsAGroupAlthoughEverySecondSurveyMissesItsPeers) {
+  const Peers electors = {{"a", Says({.id = 51, .vote = kOwnId})},
+                          {"b", Says({.id = 52, .vote = kOwnId})}};
+  const Peers absent = {{"a", Refuses()}, {"b", Refuses()}};
+  Replica replica;
+  std::string done;
+  for (int survey = 0; survey < 20 && done.empty(); ++survey) {
+    replica.peers = survey % 2 == 0 ? electors : absent;
+    done = replica.Pass(0.3);
+  }
+  EXPECT_EQ(done, "found");
+}
+
 TEST(Formation, ANewCandidateGivesItsPeersTheTimeToSeeIt) {
   Replica replica{{{"a", Says({.id = 51, .vote = 51})}}};
   for (int tick = 0; tick < 40; ++tick, replica.Pass(0.1)) ASSERT_TRUE(IsCandidate(replica));

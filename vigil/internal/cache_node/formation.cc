@@ -234,7 +234,7 @@ void Formation::OnProbed(uint64_t request, const std::string& address,
 
 void Formation::Conclude(const PeerSurvey& survey, MonoTime now) {
   const bool was_elected = std::exchange(inner_.was_elected, false);
-  inner_.could_be_elected = false;
+  const bool could_be_elected = std::exchange(inner_.could_be_elected, false);
   refusals_ = survey.ContinuedRefusals(refusals_);
   has_surveyed_ |= inner_.is_complete && !inner_.is_resolving;
   // The answers are outdated if this process was paused meanwhile.
@@ -261,6 +261,14 @@ void Formation::Conclude(const PeerSurvey& survey, MonoTime now) {
   if (!inner_.is_complete) {
     inner_.could_be_elected = true;
     return Vote(0, now);
+  }
+  // A single survey may miss most peers, because they start over at the same time. Ignore that survey,
+  // or the founding would have to wait until the votes have changed twice.
+  if (std::exchange(inner_.reached_majority, survey.ReachesMajority()) &&
+      !inner_.reached_majority) {
+    inner_.could_be_elected = could_be_elected;
+    inner_.was_elected = was_elected;
+    return;
   }
   JudgeOwnChances(survey, now);  // Rule 2.
   Vote(survey.Candidate(IsCandidate()), now);

@@ -172,8 +172,9 @@ class Formation {
     bool is_complete = false;   // False if that survey has left out an address.
     std::optional<MonoTime> surveyed_at;  // The beginning of the last survey.
     bool is_founder = false;
-    absl::Duration starvation;     // See NoteStarvedReplicas().
-    bool could_be_elected = true;  // True unless the last survey has shown otherwise.
+    absl::Duration starvation;      // See NoteStarvedReplicas().
+    bool could_be_elected = true;   // True unless the recent surveys have shown otherwise.
+    bool reached_majority = false;  // PeerSurvey::ReachesMajority() of the last complete survey.
     std::optional<MonoTime> passed_over_since;
     uint64_t vote = 0;
     bool was_elected = false;  // True if the last survey allowed a founding.
