@@ -142,7 +142,8 @@ TEST(Simulation, CachesServeNoInvalidatedValueAndWaitForLoadsOnly) {
   std::map<std::string, uint64_t> seen = {
       {"cache_stored_hit", 0},     {"cache_pending_hit", 0},   {"cache_hit_beside_invalidation", 0},
       {"cache_fast_stale_hit", 0}, {"cache_stale_hit", 0},     {"cache_dropped_fill", 0},
-      {"cache_redelivery", 0},     {"cache_in_sync_check", 0}, {"cache_unconfirmed_miss", 0}};
+      {"cache_redelivery", 0},     {"cache_in_sync_check", 0}, {"cache_unconfirmed_miss", 0},
+      {"cache_not_found_hit", 0}};
   RunSeeds(kRuns, {"caches", "partitions"}, [&](const Outcome& outcome) {
     for (auto& [kind, times] : seen) times += Count(outcome, kind);
   });

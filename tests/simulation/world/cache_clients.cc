@@ -59,6 +59,9 @@ constexpr char kSetSuffix[] = " set";
 
 absl::Status SourceIsDown() { return absl::UnknownError("the source is down"); }
 
+// The source lacks these keys in their odd versions. The message of the kNotFound is the version.
+bool MayBeAbsent(const std::string& key) { return key.back() == '2'; }
+
 // One key in three has no tag.
 std::vector<std::string> TagsOf(const std::string& key) {
   const int tag = (key.back() - '0') % 3;
@@ -130,6 +133,7 @@ CacheClients::Application& CacheClients::ApplicationIn(Process& process) {
                  {.ttl = absl::Minutes(1),
                   .stale_while_revalidate = absl::Milliseconds(300),
                   .stale_if_error = absl::Seconds(2),
+                  .not_found_ttl = absl::Minutes(1),
                   .timeout = kCacheTimeout,
                   .abandon_load_after = 2 * kCacheTimeout,
                   .once_per_group = cache.once_per_group,
@@ -159,6 +163,10 @@ std::string CacheClients::AnyKey(const CacheShape& cache) {
 // As UntypedCache::BeginGet.
 void CacheClients::Read(Application& application, const CacheShape& cache,
                         std::vector<std::string> keys) {
+  // A read of several keys would not return the message of a kNotFound.
+  if (keys.size() > 1 && std::erase_if(keys, MayBeAbsent) > 0)
+    Read(application, cache, {cache.Key(2)});
+  if (keys.empty()) return;
   Process& process = application.process;
   const std::shared_ptr<const CacheRef>& ref = application.caches[cache.name];
   const auto call = std::make_shared<Call>(
@@ -183,11 +191,13 @@ void CacheClients::Read(Application& application, const CacheShape& cache,
   for (size_t i = 0; i < call->keys.size(); ++i) {
     const std::string& key = call->keys[i];
     const uint64_t stale_hits = ref->service->StatusOf(*ref->cache).stale_hits;
-    if (absl::Status unused;
-        !TryHit(*ref, ref->service->backend(), data, {key, parse, i}, unused)) {
+    absl::Status not_found;
+    if (!TryHit(*ref, ref->service->backend(), data, {key, parse, i}, not_found)) {
       misses->AddKey(i, key).IgnoreError();  // this is not inside a loader
       continue;
     }
+    if (!not_found.ok()) call->values[i] = std::string(not_found.message());
+    world_.faults["cache_not_found_hit"] += !not_found.ok();
     const std::string stored_key = ref->cache->entry_prefix + key;
     const WallTime now = process.clock().Wall();
     const bool is_stored = ref->service->WithCore(
@@ -200,7 +210,10 @@ void CacheClients::Read(Application& application, const CacheShape& cache,
         is_stored && ref->cache->local_invalidations.MayCover(stored_key);
   }
   misses->Begin([this, call, ref](const absl::Status& status) {
-    if (!ref->service->stopped()) OnAnswer(*call, status);
+    if (ref->service->stopped()) return;
+    if (!absl::IsNotFound(status)) return OnAnswer(*call, status);
+    call->values[0] = std::string(status.message());
+    OnAnswer(*call, absl::OkStatus());
   });
 }
 
@@ -211,31 +224,35 @@ void CacheClients::Load(const Call& call, const std::vector<std::string>& keys,
   Application& application = call.application;
   Random& random = world_.random;
   absl::StatusOr<internal::LoadedEntries> entries = internal::LoadedEntries();
+  std::vector<uint64_t> versions;
   for (const std::string& key : keys) {
     ++application.loads_running[key];
     world_.trace.Say(application.process.name(), absl::StrCat("loads ", key, " = ", source_[key]));
-    entries->push_back({absl::StrCat(source_[key]), {.tags = TagsOf(key)}});
+    const uint64_t version = versions.emplace_back(source_[key]);
+    entries->push_back({absl::StrCat(version), {.tags = TagsOf(key)}});
+    if (MayBeAbsent(key) && version % 2 == 1)
+      entries->back().value = absl::NotFoundError(absl::StrCat(version));
     if (random.Uniform(3) == 0) entries->back().options.ttl = absl::Milliseconds(100);
   }
   if (!has_healed_ && random.Uniform(8) == 0) entries = SourceIsDown();
   const absl::Duration longest =
       !has_healed_ && random.Uniform(5) == 0 ? 3 * kCacheTimeout : absl::Milliseconds(40);
-  application.process.Post(
-      random.Between(absl::Microseconds(1), longest),
-      [this, &application, keys, entries,
-       loaded = std::make_shared<decltype(loaded)>(std::move(loaded))] {
-        const MonoTime now = world_.scheduler.now();
-        for (size_t i = 0; i < keys.size(); ++i) {
-          const std::string& key = keys[i];
-          --application.loads_running[key];
-          application.load_ended[key] = now;
-          MonoTime& fails_until = application.fails_until[key];
-          fails_until = entries.ok() ? std::min(fails_until, now) : MonoTime::InfiniteFuture();
-          if (entries.ok())
-            application.version_loaded[{key, std::stoull(*(*entries)[i].value)}] = now;
-        }
-        (*loaded)(entries);
-      });
+  application.process.Post(random.Between(absl::Microseconds(1), longest),
+                           [this, &application, keys, versions, entries,
+                            loaded = std::make_shared<decltype(loaded)>(std::move(loaded))] {
+                             const MonoTime now = world_.scheduler.now();
+                             for (size_t i = 0; i < keys.size(); ++i) {
+                               const std::string& key = keys[i];
+                               --application.loads_running[key];
+                               application.load_ended[key] = now;
+                               MonoTime& fails_until = application.fails_until[key];
+                               fails_until = entries.ok() ? std::min(fails_until, now)
+                                                          : MonoTime::InfiniteFuture();
+                               if (entries.ok())
+                                 application.version_loaded[{key, versions[i]}] = now;
+                             }
+                             (*loaded)(entries);
+                           });
 }
 
 void CacheClients::OnAnswer(const Call& call, const absl::Status& status) {
