@@ -31,9 +31,11 @@ class WaitingMaster : public testing::Test {
     Acknowledge(name, 11);
   }
   void Acknowledge(const std::string& name, uint64_t held) {
-    master.Receive(
-        links_[name],
-        ReplicaAck{.epoch = E(2), .held = held, .formed = !needs_full_syncs, .seen = seen});
+    master.Receive(links_[name], ReplicaAck{.epoch = E(2),
+                                            .held = held,
+                                            .formed = !needs_full_syncs,
+                                            .seen = seen,
+                                            .starved = starved});
   }
   // The replicas in `dialling` dial again and again, and those in `waiting` only answer.
   void Pass(int seconds, const std::vector<std::string>& dialling,
@@ -51,7 +53,8 @@ class WaitingMaster : public testing::Test {
 
   TestMember master;
   bool needs_full_syncs = false;
-  uint64_t seen = 0;  // as in ReplicaAck
+  uint64_t seen = 0;     // as in ReplicaAck
+  bool starved = false;  // likewise
   int seconds_per_stream = 2;
 
  private:
@@ -113,6 +116,13 @@ TEST_F(WaitingMaster, ResignsIfNoChunkOfItsFullSyncsArrives) {
   seen = 1;
   Pass(1, {}, {"b"});
   EXPECT_FALSE(Resigns());
+}
+
+TEST_F(WaitingMaster, ResignsIfOnlyTheSmallMessagesOfItsFullSyncsArrive) {
+  needs_full_syncs = starved = true;
+  seen = 1;
+  Pass(5, {"b", "c"});
+  EXPECT_TRUE(Resigns());
 }
 
 TEST_F(WaitingMaster, OnlyReportsIfTheReplicasGiveUpAtOnce) {
