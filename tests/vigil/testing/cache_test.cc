@@ -222,6 +222,17 @@ TEST_P(CacheOnAnyStore, TheExceptionOfACodecInAnAsynchronousLoadBecomesAnError) 
   EXPECT_TRUE(absl::IsUnknown(many.Get().status()));
 }
 
+TEST_P(CacheOnAnyStore, TheExceptionOfACodecInAnAsynchronousHitBecomesAnError) {
+  struct ThrowingCodec : NumberCodec<int> {
+    static std::optional<int> Decode(std::string_view) { throw 7; }
+  };
+  const Cache<int, ThrowingCodec> numbers(store(), pages_.name(), kPatientCache);
+  ASSERT_TRUE(numbers.Set("k", 1).ok());
+  Promised<int> number;
+  ASSERT_TRUE(numbers.async().GetIfPresent("k").Then(number.done()).accepted());
+  EXPECT_EQ(number.Get().status(), absl::UnknownError("the codec threw an exception"));
+}
+
 TEST_P(CacheOnAnyStore, ALoaderThatAsksForItsOwnKeyGetsAClearError) {
   EXPECT_TRUE(absl::IsFailedPrecondition(
       pages_.Get("k", [&] { return pages_.Get("k", [] { return "inner"; }); }).status()));

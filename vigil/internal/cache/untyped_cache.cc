@@ -282,7 +282,13 @@ UntypedCache::Hits UntypedCache::TryHits(const Read& read, absl::FunctionRef<Par
   const bool is_open = !handle_->ref->service->stopped();
   for (size_t i = 0; i < read.size(); ++i) {
     const bool may_load = read.kind() != ReadKind::kGetIfPresent;
-    if (!handle_->TryHit({read.key(i), parse, i, may_load}, hits.status)) hits.missed.push_back(i);
+    bool is_hit = false;
+    try {
+      is_hit = handle_->TryHit({read.key(i), parse, i, may_load}, hits.status);
+    } catch (...) {
+      // The CacheCall calls the codec again, and passes its exception to the callback as an error.
+    }
+    if (!is_hit) hits.missed.push_back(i);
   }
   if (read.kind() == ReadKind::kGetMany)
     hits.status = absl::OkStatus();  // kNotFound is no error there.
