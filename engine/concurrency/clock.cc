@@ -1,5 +1,7 @@
 #include "engine/concurrency/clock.h"
 
+#include <time.h>
+
 #include <chrono>
 
 namespace vigil {
@@ -9,9 +11,11 @@ MonoTime SystemClock::Mono() const {
   return {std::chrono::duration_cast<std::chrono::nanoseconds>(since).count()};
 }
 
+// Each cache hit reads this clock. std::chrono would add a call, and convert to nanoseconds and back.
 WallTime SystemClock::Wall() const {
-  const auto since = std::chrono::system_clock::now().time_since_epoch();
-  return {std::chrono::duration_cast<std::chrono::milliseconds>(since).count()};
+  timespec now;
+  clock_gettime(CLOCK_REALTIME, &now);
+  return {int64_t{now.tv_sec} * 1000 + now.tv_nsec / 1'000'000};
 }
 
 absl::Time SteadyNow() {

@@ -1,4 +1,4 @@
-// The fast path of a node, which answers each read that neither starts a load nor waits for one. Its
+// The fast path of a node, which answers each hit that neither starts a load nor waits for one. Its
 // answer is a fresh value, a stale value or a cached kNotFound, from the stored data or from a
 // pending fill. Every read tries this path before creating a CacheCall. In a cache of shared
 // objects, a repeated hit allocates nothing.
@@ -57,9 +57,9 @@ engine::ValueId FindAnyHit(const CacheRef& ref, CacheBackend& backend,
   const MonoTime confirmed_at = backend.confirmed_at();
   const bool is_trusted = confirmed_at == MonoTime::InfiniteFuture() ||
                           clock.Mono() < TrustedUntil(confirmed_at, ref.options.max_staleness);
-  if (is_trusted && !ref.cache->local_invalidations.MayCover(key)) {
-    if (const auto id =
-            data.FindFresh(key, ref.cache->hash, clock.Wall(), known, hit.value.bytes)) {
+  const NamedCache& cache = *ref.cache;
+  if (is_trusted && !cache.local_invalidations.MayCover(key)) {
+    if (const auto id = data.FindFresh(key, cache.hash, clock.Wall(), known, hit.value.bytes)) {
       backend.NoteHit(key);
       return id;
     }
@@ -74,18 +74,26 @@ std::shared_ptr<const void> MakeObject(const CacheRef& ref, std::string_view key
 // Counts the hit on a cached kNotFound, and returns that error.
 absl::Status ServeNotFound(const CacheRef& ref, const internal::FoundValue& value);
 
+// Appends both parts of a key in kCacheDatabase, with a single check of the buffer's capacity.
+inline void AppendFullKey(std::string_view prefix, std::string_view key,
+                          internal::ByteBuffer& out) {
+  char* const begin = out.Reserve(prefix.size() + key.size());
+  out.EndAt(internal::CopyBytes(key, internal::CopyBytes(prefix, begin)));
+}
+
 // Implements TryHit(). find(key, known, hit) acts like FindHit().
 [[gnu::always_inline]] inline bool TryHitBy(const auto& find, const CacheRef& ref,
                                             const HitRequest& read, absl::Status& result) {
-  internal::SmallBuffer<ObjectTable::kShortKeyBytesMax> key(ref.cache->entry_prefix);
+  internal::SmallBuffer<ObjectTable::kShortKeyBytesMax> key;
   Hit hit;
   if (ref.decoder == nullptr) {
-    key.append(read.key);
+    AppendFullKey(ref.cache->entry_prefix, read.key, key);
     if (!find(key.view(), engine::ValueId{}, hit)) return false;
   } else {
-    // The object is looked up first, so that the bytes are copied only if they are other ones.
+    // Look up the object first, so that the stored bytes are copied only if the object was decoded
+    // from different bytes.
     ObjectTable::Found known = ref.service->objects().Find(*ref.cache, read.key, ref.decoder);
-    if (known.long_key == nullptr) key.append(read.key);
+    if (known.long_key == nullptr) AppendFullKey(ref.cache->entry_prefix, read.key, key);
     const engine::ValueId id = find(known.long_key ? *known.long_key : key.view(), known.id, hit);
     if (!id) return false;
     if (id != known.id) known.object = MakeObject(ref, read.key, id, hit);
@@ -101,9 +109,8 @@ absl::Status ServeNotFound(const CacheRef& ref, const internal::FoundValue& valu
   return true;
 }
 
-// Returns false if the read needs a CacheCall. Otherwise `read` has parsed a value, or `result` is set
-// to a cached kNotFound. `data` is
-// backend.data().
+// Returns false if the read needs a CacheCall. Otherwise `read.parse` has received a value, or
+// `result` is set to a cached kNotFound. `data` is backend.data().
 [[gnu::always_inline]] inline bool TryHit(const CacheRef& ref, CacheBackend& backend,
                                           const engine::CacheReader& data, const HitRequest& read,
                                           absl::Status& result) {

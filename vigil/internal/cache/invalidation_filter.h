@@ -43,9 +43,10 @@ class InvalidationFilter {
     return mark.scope == engine::CacheScope::kEntry ? mark.hash % kEntryCounters : kAllKeys;
   }
   // LocalInvalidations may add a clear of the cache, and then remove the keys that the clear
-  // replaces. Reading the key's counter first sees one of the two.
+  // replaces. Reading the key's counter first sees one of the two. The first test only avoids
+  // hashing the key.
   [[gnu::noinline]] bool IsCounted(std::string_view key) const {
-    return counters_[CounterOf(key)] != 0 || counters_[kAllKeys] != 0;
+    return counters_[kAllKeys] != 0 || counters_[CounterOf(key)] != 0 || counters_[kAllKeys] != 0;
   }
 
   std::atomic<size_t> size_{0};

@@ -69,8 +69,8 @@ absl::Status InvalidateIn(Transaction& transaction, std::string_view name, const
 // --- Reads
 
 bool CacheHandle::TryHit(const HitRequest& read, absl::Status& result) const {
-  if (data != nullptr) return vigil::TryHit(*ref, ref->service->backend(), *data, read, result);
-  return store == nullptr && vigil::TryHit(*ref, cache_node(), read, result);
+  if (store == nullptr) return vigil::TryHit(*ref, cache_node(), read, result);
+  return data != nullptr && vigil::TryHit(*ref, ref->service->backend(), *data, read, result);
 }
 
 CacheDecision CacheHandle::LookUp(std::string key, WallTime now, MonoTime mono) const {
