@@ -119,8 +119,8 @@ class AsyncCache;
 namespace internal {
 
 // The type in which a Deferred<T> holds its call. A hit on a shared object must not allocate, so the
-// read of such an object is held inline, with a loader of up to 64 bytes. Other calls allocate
-// anyway, and inline bytes would only enlarge the frames of coroutines.
+// read of such an object is held inline, with a loader of up to 64 bytes whose move cannot throw.
+// Other calls allocate anyway, and inline bytes would only enlarge the frames of coroutines.
 template <typename T, typename Signature>
 struct FunctionOf : std::type_identity<std::function<Signature>> {};
 template <typename Object, typename Signature>
