@@ -385,6 +385,21 @@ TEST(Formation, ALongFullSyncIsNoReasonToStartOverOrToWarn) {
   EXPECT_THAT(replica.warnings, IsEmpty());
 }
 
+TEST(Formation, AnOutageThatTheSentinelNoticesLateCountsFromTheLastConfirmation) {
+  for (const bool is_catching_up : {false, true}) {
+    Replica replica;
+    replica.BecomeMemberOf(7);
+    replica.peers = {{"a", Silent()}};
+    replica.is_confirmed = false;
+    replica.node.follows_quorum = true;
+    replica.node.is_catching_up = is_catching_up;
+    EXPECT_EQ(replica.Pass(7), "");
+    replica.node.follows_quorum = replica.node.is_catching_up = false;
+    EXPECT_EQ(replica.Pass(is_catching_up ? 9.9 : 4.9), "");
+    EXPECT_EQ(replica.Pass(0.1), "start-over");
+  }
+}
+
 TEST(Formation, APauseOfTheProcessIsNoReasonToStartOver) {
   Replica replica;
   replica.BecomeMemberOf(7);

@@ -39,6 +39,8 @@ InnerNodeFacts InnerNodeFacts::Of(const replication::ReplicatorStatus& status,
   if (!view.healthy) return facts;
   const bool has_stream = view.linked || status.syncing;
   facts.follows_quorum = reaches_quorum && (facts.is_master ? !status.isolated : has_stream);
+  facts.is_catching_up =
+      status.syncing || (view.linked && view.position.index < status.master_last);
   facts.confirmed_at = confirmed_at;
   facts.refusal = status.refusal;
   for (const auto& [replica, progress] : status.replicas) {
@@ -69,7 +71,7 @@ std::vector<Formation::Action> Formation::Tick(const InnerNodeFacts& node,
   ticked_at_ = now;
   if (is_closing_) return std::exchange(actions_, {});
 
-  if (inner_.outage >= kOutageMax) {  // Rule 3.
+  if (HasLostQuorum()) {  // Rule 3.
     if (inner_.is_founder && state_ == State::kJoining) candidate_from_ = now + kOutageMax;
     StartOver(absl::StrCat(
         "it has followed no master with a quorum for ", absl::FormatDuration(kOutageMax),
@@ -101,8 +103,10 @@ void Formation::Follow(const InnerNodeFacts& node, MonoTime now) {
   // A pause does not count as an outage, because the node has had no chance to hear its group.
   const absl::Duration elapsed = std::min(now - ticked_at_, kTickGapMax);
   inner_.outage += elapsed;
-  NoteStarvedReplicas(node, elapsed);
+  inner_.unconfirmed += elapsed;
   if (node.follows_quorum || is_confirmed_anew) inner_.outage = absl::ZeroDuration();
+  if (node.is_catching_up || is_confirmed_anew) inner_.unconfirmed = absl::ZeroDuration();
+  NoteStarvedReplicas(node, elapsed);
   if (std::exchange(inner_.epoch, node.epoch) != node.epoch || !HasQuorum())
     inner_.known_peers.clear();
   if (state_ == State::kMember || !node.lineage) return;
@@ -152,6 +156,13 @@ bool Formation::ExpectsGroup() const {
 
 bool Formation::HasQuorum() const {
   return inner_.confirmed_at != MonoTime{} && inner_.outage < kQuorumValidity;
+}
+
+// A node without a vote pings one voter a second, so its sentinel can notice the loss of the quorum
+// several seconds late. The missing confirmations then show when the outage has really begun.
+bool Formation::HasLostQuorum() const {
+  return inner_.outage >= kOutageMax ||
+         (inner_.outage >= kQuorumValidity && inner_.unconfirmed >= kQuorumValidity + kOutageMax);
 }
 
 // The only voter is its own quorum. If nobody can copy from it, as with a wrong MTU, it would keep its

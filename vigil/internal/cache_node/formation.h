@@ -52,6 +52,8 @@ struct InnerNodeFacts {
   bool is_master = false;
   // True if the node is a master with a quorum, or has a stream from one, even for a full sync.
   bool follows_quorum = false;
+  bool is_catching_up =
+      false;  // True if the node has a stream, and lacks some of the master's data.
   MonoTime confirmed_at = {};           // Replicator::confirmed_at(), or {} if the node has failed.
   std::set<std::string> replicas = {};  // The addresses of the nodes that follow this node.
   size_t starved_replicas = 0;          // How many of those nodes report ReplicaAck::starved.
@@ -143,6 +145,7 @@ class Formation {
   void Replace(ReplaceNode next, Lineage lineage, Log log);
   void WarnIfLocal(MonoTime now);
   bool HasQuorum() const;
+  bool HasLostQuorum() const;
   bool IsCandidate() const;
 
   const uint64_t id_;
@@ -157,6 +160,7 @@ class Formation {
     Epoch epoch;
     MonoTime confirmed_at;
     absl::Duration outage;
+    absl::Duration unconfirmed;  // The time since the node was last confirmed, or catching up.
     bool is_missing = false;     // True if the node could not be opened.
     std::string refusal;         // InnerNodeFacts::refusal
     uint64_t clear_request = 0;  // The clear that is in flight or has succeeded, or 0.
