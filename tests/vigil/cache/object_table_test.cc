@@ -110,6 +110,17 @@ TEST_F(ObjectTableTest, NewPopularObjectsDisplaceFormerOnes) {
   EXPECT_EQ(ReadAll("new", kFitting / 2), kFitting / 2);
 }
 
+TEST_F(ObjectTableTest, AFewLargeObjectsThatAreReadInTurnDisplaceUnreadOnes) {
+  for (const int count : {2, 4, 20}) {
+    const size_t bytes = bytes_max_ * 6 / 10 / count;
+    for (int generation = 0; generation < 8; ++generation) {
+      const std::string prefix = absl::StrCat(count, ":", generation, ":");
+      for (int round = 0; round < 500; ++round) ReadAll(prefix, count, bytes);
+      EXPECT_EQ(ReadAll(prefix, count, bytes), count) << prefix;
+    }
+  }
+}
+
 TEST_F(ObjectTableTest, APopularObjectMayTakeMostOfTheBound) {
   for (int round = 0; round < 2; ++round) ReadAll("small", kFitting);
   for (int round = 0; round < 2; ++round) Read("large", bytes_max_ * 9 / 10);

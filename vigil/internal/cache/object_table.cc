@@ -14,9 +14,11 @@ namespace {
 
 // The small queue may keep one part in kSmallQueueShare of the bound, as S3-FIFO's authors advise.
 constexpr size_t kSmallQueueShare = 10;
-// A full table still takes one in so many new objects. Keys that overwrite each other's ghosts would
-// otherwise never get in.
+// A full table still takes one in so many new objects into the small queue.
 constexpr uint64_t kNewcomerSample = 8;
+// It takes one in so many directly into the main queue. Popular keys may overwrite each other's
+// ghosts, and be too large for the small queue. They would then never displace unread objects.
+constexpr uint64_t kMainSample = 16 * kNewcomerSample;
 
 }  // namespace
 
@@ -114,9 +116,13 @@ bool ObjectTable::IsCandidate(const Name& name, size_t bytes_max) {
   const size_t bytes = small_.bytes + main_.bytes;
   // Above the bound, which has then been lowered, Admit() must evict.
   const bool is_full = bytes <= bytes_max && bytes + newest_bytes_ > bytes_max;
-  const bool is_candidate = !is_full || ghosts_.empty() || GhostOf(name.hash) == name.hash ||
-                            SlotOf(name) || ++newcomers_ % kNewcomerSample == 0;
-  if (!is_candidate) GhostOf(name.hash) = name.hash;
+  bool is_candidate =
+      !is_full || ghosts_.empty() || GhostOf(name.hash) == name.hash || SlotOf(name);
+  if (!is_candidate) {
+    is_candidate = ++newcomers_ % kNewcomerSample == 0;
+    // Admit() puts an object that has a ghost into the main queue.
+    if (!is_candidate || newcomers_ % kMainSample == 0) GhostOf(name.hash) = name.hash;
+  }
   queues_mu_.Unlock();
   return is_candidate;
 }
