@@ -31,7 +31,8 @@
 // costs the same for any value. The codec is that of Product, and the stored bytes and the promise
 // are the same. Loaders and Set may pass a Product or a smart pointer to one; a null pointer is
 // kInvalidArgument. An object that a caller holds stays valid, even after the store is destroyed.
-// The store releases its objects under no lock, during reads and in its own destructor.
+// The store releases its objects under no lock, during reads and in its own destructor. An object's
+// destructor may call the cache, whose loads and writes are kCancelled once the store is closing.
 //
 // A Cache is a handle, which is cheap to copy. Handles with the same name on one store share their
 // entries, loads and statistics. A name has 1 to 128 bytes, and no control characters. A store has

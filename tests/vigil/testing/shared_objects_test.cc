@@ -1,6 +1,7 @@
 // Cache<std::shared_ptr<const T>>, and hits in coroutines, on real nodes and clients.
 #include <array>
 #include <atomic>
+#include <functional>
 #include <future>
 #include <map>
 #include <memory>
@@ -225,6 +226,40 @@ TEST_F(SharedObjects, OnlyAnObjectThatACallerHoldsOutlivesTheNode) {
   node_.reset();
   EXPECT_EQ(Counted::alive, 1);
   EXPECT_EQ(held->text, "held");
+}
+
+// Destroys `node` while it has an object whose destructor calls the cache.
+void DestroyWithAnObjectThatCallsTheCache(auto node) {
+  static std::function<void()> on_release;
+  struct Calling {
+    std::shared_ptr<void> hook;
+  };
+  struct CallingCodec {
+    static std::string Encode(const Calling&) { return ""; }
+    static std::optional<Calling> Decode(std::string_view) {
+      return Calling{{nullptr, [](void*) { on_release(); }}};
+    }
+  };
+  const Cache<std::shared_ptr<const Calling>, CallingCodec> calling(*node, "calling");
+  const Messages messages(*node, "messages");
+  int releases = 0;
+  on_release = [&] {
+    ++releases;
+    messages.GetIfPresent("k").IgnoreError();
+    EXPECT_TRUE(absl::IsCancelled(messages.Get("new", [] { return Counted(); }).status()));
+    EXPECT_FALSE(messages.Invalidate("k").ok());
+  };
+  ASSERT_TRUE(messages.Set("k", Counted()).ok());
+  ASSERT_TRUE(calling.Set("k", Calling()).ok());
+  ASSERT_TRUE(calling.GetIfPresent("k").ok());
+  node.reset();
+  EXPECT_EQ(releases, 1);
+  EXPECT_EQ(Counted::alive, 0);
+}
+
+TEST(SharedObjectsAtTheEnd, AnObjectsDestructorMayCallTheCacheOfANodeThatIsDestroyed) {
+  DestroyWithAnObjectThatCallsTheCache(Node::Open({}).value());
+  DestroyWithAnObjectThatCallsTheCache(CacheNode::Open().value());
 }
 
 // The writer publishes each version after its write has returned, so no later read may be older.

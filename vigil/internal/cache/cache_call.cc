@@ -70,6 +70,8 @@ bool ParsesAsValue(absl::FunctionRef<internal::UntypedCache::Parse> parse, size_
 
 [[gnu::noinline]] void RememberObject(const CacheRef& ref, std::string_view key, engine::ValueId id,
                                       const internal::DecodedObject& decoded) {
+  // A destructor may read a cache while the store releases its objects. No new object must remain.
+  if (ref.service->stopped()) return;
   ref.service->objects().Remember(*ref.cache, key, ref.decoder, id, decoded,
                                   ref.service->backend().limits().object_bytes_max);
 }

@@ -165,9 +165,11 @@ NodeImpl::~NodeImpl() {
   const auto gate = parts_->callbacks.gate;
   const Logger logger = parts_->callbacks.logger;
   const Reporter reporter = parts_->callbacks.reporter;
-  const std::shared_ptr<CacheService> caches = parts_->caches;
   const absl::Duration timeout = close_timeout() - parts_->DrainWrites();
   parts_->EndCallbacks();
+  // A Cache handle may keep the table alive, so the objects are released here. Their destructors may
+  // call a cache, which needs the parts. `caches` is null if Open() has failed.
+  if (parts_->caches) parts_->caches->objects().Clear();
   const MonoTime deadline = SystemClock().Mono() + timeout;
   EndWithin(timeout, logger, [parts = parts_, closer = closer_] {
     if (closer) closer->AwaitEnd();
@@ -175,9 +177,6 @@ NodeImpl::~NodeImpl() {
   });
   gate->Close();
   reporter.Close(std::max(deadline - SystemClock().Mono(), kReportGrace));
-  // A Cache handle may keep the service alive. The objects' destructors run last and on this thread,
-  // so that they neither delay the final sync nor outlast this call.
-  if (caches) caches->objects().Clear();  // `caches` is null if Open() has failed.
 }
 
 absl::Status Node::Close() { return NodeImpl::Of(*this).Stop(); }
