@@ -90,7 +90,8 @@ class [[nodiscard]] Awaiter {
 
 // Makes `call` awaitable. Without `resume`, the coroutine continues on the callback thread, and
 // must obey the rules for callbacks (node.h). However, if each key of the call is a hit in a node's
-// cache, the coroutine continues at once, on its own thread.
+// cache, the coroutine continues at once, on its own thread. On the callback thread, one such hit
+// in 256 first lets the waiting callbacks run.
 template <typename T>
 Awaiter<T> Await(Deferred<T> call, std::stop_token cancel = {}, ResumeOn resume = {}) {
   return {std::move(call), std::move(cancel), std::move(resume)};

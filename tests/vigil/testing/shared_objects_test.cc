@@ -381,6 +381,30 @@ TEST(AwaitedHit, ContinuesOnTheCallersThreadUnlessItHasAnEventLoop) {
   EXPECT_TRUE(CompletesAtOnce(texts, texts.async().Get("pending", load)));
 }
 
+// Reads a key until a callback that waits for the callback thread has run.
+Begun PollUntilACallbackHasRun(const Texts& texts) {
+  const auto has_run = std::make_shared<std::atomic<bool>>(false);
+  const auto note = [has_run](const auto&) { *has_run = true; };
+  EXPECT_TRUE(texts.async().GetIfPresent("k").Then(note).accepted());
+  for (int hits = 0; hits < 1000 && !*has_run; ++hits) {
+    const absl::StatusOr<Text> text = co_await texts.async().GetIfPresent("k");
+    EXPECT_TRUE(text.ok());
+  }
+  EXPECT_TRUE(*has_run);
+}
+
+TEST(AwaitedHit, ALoopOfHitsOnTheCallbackThreadLetsOtherCallbacksRun) {
+  const auto node = Node::Open({}).value();
+  const auto cache_node = CacheNode::Open().value();
+  for (const Texts& texts : {Texts(*node, "c"), Texts(*cache_node, "c")}) {
+    ASSERT_TRUE(texts.Set("k", "v").ok());
+    std::promise<Begun> polling;
+    const auto poll = [&](const auto&) { polling.set_value(PollUntilACallbackHasRun(texts)); };
+    ASSERT_TRUE(texts.async().GetIfPresent("k").Then(poll).accepted());
+    polling.get_future().get().ended.get();
+  }
+}
+
 TEST(AwaitedHit, ReadsWhenItIsAwaitedAndOwnsItsKeyAndItsLoader) {
   const auto node = CacheNode::Open().value();
   const Texts texts(*node, "c");

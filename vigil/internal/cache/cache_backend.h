@@ -43,6 +43,8 @@ class CacheBackend {
   // Runs `task` on the callback thread after `delay`, unless the store closes first. The caller of
   // Post() may hold a lock.
   virtual void Post(absl::Duration delay, std::function<void()> task) = 0;
+  // Returns true on the callback thread. Only the backend of a node needs to know.
+  virtual bool IsCallbackThread() const { return false; }
 
   // --- The stored data. A client stores no data, so its data() returns null and its log_end()
   // returns nullopt.

@@ -64,6 +64,14 @@ absl::Status InvalidateIn(Transaction& transaction, std::string_view name, const
       outcome);
 }
 
+// Returns true if an awaited hit must let other callbacks run first. A coroutine that loops over hits
+// would otherwise keep the callback thread for ever. Tokio's cooperative budget works in this way.
+bool MustYield(const CacheBackend& backend) {
+  constexpr unsigned kHitsPerTurn = 256;
+  static thread_local unsigned hits = 0;
+  return ++hits % kHitsPerTurn == 0 && backend.IsCallbackThread();
+}
+
 }  // namespace
 
 // --- Reads
@@ -292,7 +300,7 @@ UntypedCache::Hits UntypedCache::TryHits(const Read& read, absl::FunctionRef<Par
   }
   if (read.kind() == ReadKind::kGetMany)
     hits.status = absl::OkStatus();  // kNotFound is no error there.
-  hits.is_complete = is_open && hits.missed.empty();
+  hits.is_complete = is_open && hits.missed.empty() && !MustYield(handle_->ref->service->backend());
   return hits;
 }
 

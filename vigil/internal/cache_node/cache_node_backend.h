@@ -53,6 +53,7 @@ class CacheNodeBackend final : public ReplaceableBackend {
   void Post(absl::Duration delay, std::function<void()> task) override {
     executor_.PostAfter(delay, std::move(task));
   }
+  bool IsCallbackThread() const override { return executor_.IsCurrentThread(); }
   void NoteLocalInvalidation(std::string_view key) override {
     const bool is_entry = engine::MarkId::Of(key).scope == engine::CacheScope::kEntry;
     listeners_->OnCacheChange(is_entry ? key : engine::kAnyCacheEntry);

@@ -23,7 +23,7 @@ class CacheNodeParts {
       : backend(options), supervisor(options, backend), close_timeout_(options.close_timeout) {}
 
   const CallGuard& guard() const { return backend.caches()->guard(); }
-  bool InCallback() { return backend.executor().IsCurrentThread(); }
+  bool InCallback() const { return backend.IsCallbackThread(); }
 
   // A callback cannot wait for the callback thread, so it passes false.
   absl::Status Close(bool ends_callbacks) {

@@ -44,6 +44,7 @@ class NodeCacheBackend final : public CacheBackend {
   void Post(absl::Duration delay, std::function<void()> task) override {
     ports_.callbacks.PostAfter(delay, std::move(task));
   }
+  bool IsCallbackThread() const override { return ports_.callbacks.IsCurrentThread(); }
 
   const engine::CacheReader* data() const override { return &ports_.engine.caches(); }
   std::optional<LogEnd> log_end() const override { return ports_.replicator.log_end(); }
