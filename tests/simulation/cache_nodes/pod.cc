@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "replication/core/autopilot.h"
 #include "vigil/internal/cache_node/inner_options.h"
+#include "vigil/internal/write/log_position.h"
 
 namespace vigil::simulation {
 namespace {
@@ -113,7 +114,8 @@ void Pod::Perform(const Formation::ReplaceNode& action) {
 
 void Pod::Perform(const Formation::ClearCaches& action) {
   const auto done = [this, action](const absl::StatusOr<internal::Outcome>& outcome) {
-    formation_.OnCleared(action.request, outcome.ok(), clock().Mono());
+    const auto epoch = outcome.ok() ? std::optional(EpochOf(outcome->receipt)) : std::nullopt;
+    formation_.OnCleared(action.request, epoch, clock().Mono());
   };
   node_.caches().Send(*ClearAllCommand(node_.caches()), done);
 }

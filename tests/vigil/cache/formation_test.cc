@@ -431,17 +431,33 @@ TEST(Formation, ANodeMergesIntoALowerLineageAndServesItOnlyAfterTheClear) {
   replica.peers["b"] = InLineage(8);
   EXPECT_EQ(replica.Pass(5), "");
   replica.peers["b"] = InLineage(6);
-  EXPECT_EQ(replica.Pass(3), "join(b)");
+  EXPECT_EQ(replica.Pass(3), "join(b) clear");
   EXPECT_EQ(replica.formation.counters().merges, 1u);
-  EXPECT_EQ(replica.ArriveIn(6), "clear");
-  replica.formation.OnCleared(replica.clear, false, replica.now);
+  EXPECT_EQ(replica.ArriveIn(6), "");
+  replica.formation.OnCleared(replica.clear, std::nullopt, replica.now);
   EXPECT_EQ(replica.Pass(1), "clear");
   EXPECT_TRUE(replica.formation.DelaysClose(replica.node));
 
-  replica.formation.OnCleared(replica.clear, true, replica.now);
+  replica.formation.OnCleared(replica.clear, replica.node.epoch, replica.now);
   replica.is_confirmed = false;
   EXPECT_EQ(replica.Pass(1), "") << "the node's own data may lack the clear";
   EXPECT_EQ(replica.ArriveIn(6), "attach");
+}
+
+TEST(Formation, AMergeClearsBeforeTheCopyAndAgainOnlyUnderAnotherMaster) {
+  const Epoch first{1, {0xa}}, other{1, {0xb}};
+  for (const Epoch& at_arrival : {first, other}) {
+    Replica replica;
+    replica.BecomeMemberOf(7);
+    replica.peers["b"] = InLineage(6);
+    EXPECT_EQ(replica.Pass(3), "join(b) clear");
+    replica.formation.OnCleared(replica.clear, first, replica.now);
+    replica.node.follows_quorum = replica.node.is_catching_up = true;
+    EXPECT_EQ(replica.Pass(60), "");
+    EXPECT_FALSE(replica.formation.owes_clear());
+    replica.node.epoch = at_arrival;
+    EXPECT_EQ(replica.ArriveIn(6), at_arrival == first ? "attach" : "clear");
+  }
 }
 
 TEST(Formation, ASettledNodeAsksOnlyAddressesOutsideItsGroup) {
@@ -455,7 +471,7 @@ TEST(Formation, ASettledNodeAsksOnlyAddressesOutsideItsGroup) {
   EXPECT_EQ(replica.Pass(60), "");
   EXPECT_EQ(replica.probes, 0);
   replica.node.replicas.clear();
-  EXPECT_EQ(replica.Pass(3), "join(a)");
+  EXPECT_EQ(replica.Pass(3), "join(a) clear");
 }
 
 Peers NinetyNine(const sentinel::AskResult& answer) {
@@ -517,7 +533,7 @@ TEST(Formation, InAFleetOfAHundredAMemberAsksInTurnAndStillFindsAnotherGroup) {
       done = replica.Pass(2);
       ASSERT_LE(replica.probes, done.empty() ? 2 : 4);
     }
-    EXPECT_EQ(done, "join(" + std::to_string(other) + ")");
+    EXPECT_EQ(done, "join(" + std::to_string(other) + ") clear");
   }
 }
 

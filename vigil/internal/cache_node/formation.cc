@@ -109,17 +109,26 @@ void Formation::Follow(const InnerNodeFacts& node, MonoTime now) {
   NoteStarvedReplicas(node, elapsed);
   if (std::exchange(inner_.epoch, node.epoch) != node.epoch || !HasQuorum())
     inner_.known_peers.clear();
-  if (state_ == State::kMember || !node.lineage) return;
-  inner_.lineage = node.lineage;
-  if (node.confirmed_at != MonoTime{}) Arrive(node);
+  if (state_ == State::kMember) return;
+  if (node.lineage) inner_.lineage = node.lineage;
+  if (node.lineage && node.confirmed_at != MonoTime{}) Arrive(node);
+  // Rule 4. The group serves old values until it has the clear, so the clear awaits no copy.
+  if (owes_clear() && inner_.clear_request == 0) {
+    inner_.clear_request = ++last_request_;
+    actions_.push_back(ClearCaches{inner_.clear_request});
+  }
 }
 
 void Formation::Arrive(const InnerNodeFacts& node) {
-  if (owes_clear()) {  // Rule 4.
+  // A node learns its lineage only at the end of its copy. Until then it may change from one group to
+  // another, so a clear counts only if it has reached the present master.
+  if (inner_.cleared_at && inner_.cleared_in != node.epoch) {
+    inner_.cleared_at.reset();
+    inner_.clear_request = 0;
+  }
+  if (owes_clear()) {
     state_ = State::kClearing;
-    if (inner_.clear_request != 0) return;
-    inner_.clear_request = ++last_request_;
-    return actions_.push_back(ClearCaches{inner_.clear_request});
+    return;
   }
   // Data that were confirmed after the acknowledgement contain the clear.
   if (inner_.cleared_at && node.confirmed_at <= *inner_.cleared_at) return;
@@ -131,11 +140,11 @@ void Formation::Arrive(const InnerNodeFacts& node) {
                                       inner_.cleared_at ? ", which this node has cleared" : "")});
 }
 
-void Formation::OnCleared(uint64_t request, bool is_acknowledged, MonoTime now) {
+void Formation::OnCleared(uint64_t request, std::optional<Epoch> acknowledged_in, MonoTime now) {
   if (request != inner_.clear_request) return;
-  assert(state_ == State::kClearing);
-  if (is_acknowledged) {
+  if (acknowledged_in) {
     inner_.cleared_at = now;
+    inner_.cleared_in = *acknowledged_in;
   } else {
     inner_.clear_request = 0;
   }

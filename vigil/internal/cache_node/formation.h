@@ -3,15 +3,16 @@
 //
 //   kLocal     The inner node has no group, and only answers probes.
 //   kJoining   The inner node joins or founds a group. No quorum has confirmed its data yet.
-//   kClearing  The inner node is in another lineage than the last one that the caches have used,
-//              and clears all caches there.
+//   kClearing  The inner node is in another lineage than the last one that the caches have used. It
+//              waits for its clear of all caches, which it has already sent in kJoining.
 //   kMember    The caches read the inner node's data. In all other states their reads are local.
 //
 //   From       Event                                                         To         Rule
 //   kLocal     A survey finds a group with a quorum.                         kJoining   1
 //   kLocal     The node has a majority of the votes in two surveys in a row. kJoining   2
 //   kJoining   The node is confirmed, in its first or its last lineage.      kMember
-//   kJoining   The node is confirmed, in another lineage.                    kClearing  4
+//   kJoining   The node is confirmed in another lineage, and has its clear.  kMember    4
+//   kJoining   The node is confirmed in another lineage, but owes the clear. kClearing  4
 //   kClearing  The group has acknowledged the clear, and this node has it.   kMember    4
 //   not kLocal The node has had no quorum for kOutageMax.                    kLocal     3
 //   kMember    Several nodes keep failing to copy from this only voter.      kLocal     3
@@ -105,7 +106,8 @@ class Formation {
   std::vector<Action> Tick(const InnerNodeFacts& node, absl::FunctionRef<PeerListing()> list,
                            MonoTime now);
   void OnProbed(uint64_t request, const std::string& address, const sentinel::AskResult& result);
-  void OnCleared(uint64_t request, bool is_acknowledged, MonoTime now);
+  // `acknowledged_in` is the epoch of the clear's receipt, or nullopt if the clear has failed.
+  void OnCleared(uint64_t request, std::optional<Epoch> acknowledged_in, MonoTime now);
 
   // Begins rule 5. From now on, the node neither joins a group nor invites others into its own.
   void Close() { is_closing_ = true; }
@@ -165,6 +167,7 @@ class Formation {
     std::string refusal;         // InnerNodeFacts::refusal
     uint64_t clear_request = 0;  // The clear that is in flight or has succeeded, or 0.
     std::optional<MonoTime> cleared_at;
+    Epoch cleared_in;
     // Maps each listed address that has answered for this group in `epoch` to the address that the
     // node there advertises.
     std::map<std::string, std::string> known_peers;

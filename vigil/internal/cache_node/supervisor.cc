@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/out_of_memory.h"
 #include "vigil/internal/cache_node/inner_options.h"
+#include "vigil/internal/write/log_position.h"
 
 namespace vigil {
 namespace {
@@ -137,8 +138,9 @@ void Supervisor::Execute(const Formation::ReplaceNode& action) {
 void Supervisor::Execute(const Formation::ClearCaches& action) {
   if (inner_.parts() == nullptr) return;
   const auto done = [this, action](const absl::StatusOr<Outcome>& outcome) {
+    const auto epoch = outcome.ok() ? std::optional(EpochOf(outcome->receipt)) : std::nullopt;
     const MutexLock lock(mu_);
-    formation_.OnCleared(action.request, outcome.ok(), backend_.clock().Mono());
+    formation_.OnCleared(action.request, epoch, backend_.clock().Mono());
   };
   CacheBackend& group = *inner_.parts()->cache_backend;
   if (absl::Status begun = group.Begin(*ClearAllCommand(group), done).status(); !begun.ok())
