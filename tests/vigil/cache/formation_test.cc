@@ -460,6 +460,28 @@ TEST(Formation, AMergeClearsBeforeTheCopyAndAgainOnlyUnderAnotherMaster) {
   }
 }
 
+TEST(Formation, ANodeThatKeepsFailingToJoinClearsTheGroupOnce) {
+  Replica replica;
+  replica.BecomeMemberOf(7);
+  replica.peers = {{"b", InLineage(6)}};
+  EXPECT_EQ(replica.Pass(3), "join(b) clear");
+  replica.formation.OnCleared(replica.clear, Epoch{1, {0xa}}, replica.now);
+  EXPECT_EQ(replica.Pass(22), "start-over join(b) start-over join(b)");
+}
+
+TEST(Formation, ANodeThatClosesInItsCopyClearsAgainUnderAnotherMaster) {
+  Replica replica;
+  replica.BecomeMemberOf(7);
+  replica.peers = {{"b", InLineage(6)}};
+  EXPECT_EQ(replica.Pass(3), "join(b) clear");
+  replica.formation.OnCleared(replica.clear, Epoch{1, {0xa}}, replica.now);
+  replica.node.epoch = {1, {0xb}};
+  EXPECT_EQ(replica.Pass(1), "");
+  replica.formation.Close();
+  EXPECT_TRUE(replica.formation.DelaysClose(replica.node));
+  EXPECT_EQ(replica.Pass(1), "clear");
+}
+
 TEST(Formation, ASettledNodeAsksOnlyAddressesOutsideItsGroup) {
   Replica replica;
   replica.BecomeMemberOf(7);

@@ -120,38 +120,36 @@ void Formation::Follow(const InnerNodeFacts& node, MonoTime now) {
 }
 
 void Formation::Arrive(const InnerNodeFacts& node) {
-  // A node learns its lineage only at the end of its copy. Until then it may change from one group to
-  // another, so a clear counts only if it has reached the present master.
-  if (inner_.cleared_at && inner_.cleared_in != node.epoch) {
-    inner_.cleared_at.reset();
-    inner_.clear_request = 0;
-  }
   if (owes_clear()) {
     state_ = State::kClearing;
     return;
   }
   // Data that were confirmed after the acknowledgement contain the clear.
-  if (inner_.cleared_at && node.confirmed_at <= *inner_.cleared_at) return;
+  const bool has_cleared = clear_ && clear_->lineage == inner_.lineage;
+  if (has_cleared && node.confirmed_at <= clear_->acknowledged_at) return;
   state_ = State::kMember;
   last_lineage_ = inner_.lineage;
+  clear_.reset();
   actions_.push_back(AttachCaches{});
   actions_.push_back(Log{LogSeverity::kNotice,
                          absl::StrCat("the caches are shared in lineage ", ToString(inner_.lineage),
-                                      inner_.cleared_at ? ", which this node has cleared" : "")});
+                                      has_cleared ? ", which this node has cleared" : "")});
 }
 
 void Formation::OnCleared(uint64_t request, std::optional<Epoch> acknowledged_in, MonoTime now) {
   if (request != inner_.clear_request) return;
-  if (acknowledged_in) {
-    inner_.cleared_at = now;
-    inner_.cleared_in = *acknowledged_in;
-  } else {
-    inner_.clear_request = 0;
-  }
+  inner_.clear_request = 0;
+  if (acknowledged_in) clear_ = {inner_.lineage, *acknowledged_in, now};
 }
 
 bool Formation::owes_clear() const {
-  return last_lineage_ && inner_.lineage && inner_.lineage != last_lineage_ && !inner_.cleared_at;
+  const bool is_elsewhere = last_lineage_ && inner_.lineage && inner_.lineage != last_lineage_;
+  if (!is_elsewhere) return false;
+  if (!clear_ || clear_->lineage != inner_.lineage) return true;
+  // Until its copy ends, a node may follow another group than the expected one. So before the node
+  // attaches or closes, its present master must be the one that has acknowledged the clear.
+  const bool is_due = inner_.confirmed_at != MonoTime{} || (is_closing_ && inner_.epoch);
+  return is_due && inner_.epoch != clear_->epoch;
 }
 
 bool Formation::DelaysClose(const InnerNodeFacts& node) const {

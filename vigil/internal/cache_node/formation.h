@@ -156,6 +156,14 @@ class Formation {
   bool is_closing_ = false;
   bool has_surveyed_ = false;  // True once a survey has asked all that `peers` stands for.
   Lineage last_lineage_;       // The lineage of the last kMember, or zero.
+  // The last acknowledged clear since the last kMember. It outlives the inner node, so that a node
+  // which keeps failing to join does not keep emptying the group.
+  struct Clear {
+    Lineage lineage;
+    Epoch epoch;
+    MonoTime acknowledged_at;
+  };
+  std::optional<Clear> clear_;
   // The state that ends with the inner node.
   struct Inner {
     Lineage lineage;  // In kJoining, this may be the lineage that the node expects.
@@ -165,9 +173,7 @@ class Formation {
     absl::Duration unconfirmed;  // The time since the node was last confirmed, or catching up.
     bool is_missing = false;     // True if the node could not be opened.
     std::string refusal;         // InnerNodeFacts::refusal
-    uint64_t clear_request = 0;  // The clear that is in flight or has succeeded, or 0.
-    std::optional<MonoTime> cleared_at;
-    Epoch cleared_in;
+    uint64_t clear_request = 0;  // The clear that is in flight, or 0.
     // Maps each listed address that has answered for this group in `epoch` to the address that the
     // node there advertises.
     std::map<std::string, std::string> known_peers;
