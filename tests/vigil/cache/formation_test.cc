@@ -386,16 +386,21 @@ TEST(Formation, ALongFullSyncIsNoReasonToStartOverOrToWarn) {
 }
 
 TEST(Formation, AnOutageThatTheSentinelNoticesLateCountsFromTheLastConfirmation) {
-  for (const bool is_catching_up : {false, true}) {
+  const struct {
+    bool is_voter, is_catching_up;
+    double seconds_left;
+  } cases[] = {{false, false, 5}, {false, true, 10}, {true, false, 10}};
+  for (const auto& [is_voter, is_catching_up, seconds_left] : cases) {
     Replica replica;
     replica.BecomeMemberOf(7);
     replica.peers = {{"a", Silent()}};
     replica.is_confirmed = false;
     replica.node.follows_quorum = true;
+    replica.node.is_voter = is_voter;
     replica.node.is_catching_up = is_catching_up;
     EXPECT_EQ(replica.Pass(7), "");
     replica.node.follows_quorum = replica.node.is_catching_up = false;
-    EXPECT_EQ(replica.Pass(is_catching_up ? 9.9 : 4.9), "");
+    EXPECT_EQ(replica.Pass(seconds_left - 0.1), "");
     EXPECT_EQ(replica.Pass(0.1), "start-over");
   }
 }

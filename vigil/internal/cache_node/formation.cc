@@ -39,6 +39,7 @@ InnerNodeFacts InnerNodeFacts::Of(const replication::ReplicatorStatus& status,
   if (!view.healthy) return facts;
   const bool has_stream = view.linked || status.syncing;
   facts.follows_quorum = reaches_quorum && (facts.is_master ? !status.isolated : has_stream);
+  facts.is_voter = view.configuration.Find(view.id) != nullptr;
   facts.is_catching_up =
       status.syncing || (view.linked && view.position.index < status.master_last);
   facts.confirmed_at = confirmed_at;
@@ -105,7 +106,8 @@ void Formation::Follow(const InnerNodeFacts& node, MonoTime now) {
   inner_.outage += elapsed;
   inner_.unconfirmed += elapsed;
   if (node.follows_quorum || is_confirmed_anew) inner_.outage = absl::ZeroDuration();
-  if (node.is_catching_up || is_confirmed_anew) inner_.unconfirmed = absl::ZeroDuration();
+  if (node.is_voter || node.is_catching_up || is_confirmed_anew)
+    inner_.unconfirmed = absl::ZeroDuration();
   NoteStarvedReplicas(node, elapsed);
   if (std::exchange(inner_.epoch, node.epoch) != node.epoch || !HasQuorum())
     inner_.known_peers.clear();

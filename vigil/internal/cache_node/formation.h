@@ -51,6 +51,7 @@ struct InnerNodeFacts {
   Lineage lineage = {};
   Epoch epoch = {};
   bool is_master = false;
+  bool is_voter = false;
   // True if the node is a master with a quorum, or has a stream from one, even for a full sync.
   bool follows_quorum = false;
   bool is_catching_up =
@@ -170,7 +171,7 @@ class Formation {
     Epoch epoch;
     MonoTime confirmed_at;
     absl::Duration outage;
-    absl::Duration unconfirmed;  // The time since the node was last confirmed, or catching up.
+    absl::Duration unconfirmed;  // How long a caught-up node without a vote has been unconfirmed.
     bool is_missing = false;     // True if the node could not be opened.
     std::string refusal;         // InnerNodeFacts::refusal
     uint64_t clear_request = 0;  // The clear that is in flight, or 0.
