@@ -32,7 +32,7 @@
 // are the same. Loaders and Set may pass a Product or a smart pointer to one; a null pointer is
 // kInvalidArgument. An object that a caller holds stays valid, even after the store is destroyed.
 // The store releases its objects under no lock, during reads and in its own destructor. An object's
-// destructor may call the cache, whose loads and writes are kCancelled once the store is closing.
+// destructor may call the cache, whose loads and writes fail once the store is closing.
 //
 // A Cache is a handle, which is cheap to copy. Handles with the same name on one store share their
 // entries, loads and statistics. A name has 1 to 128 bytes, and no control characters. A store has
@@ -370,9 +370,9 @@ class AsyncCache {
     auto begin = [cache = cache_, read = std::move(read), load = std::move(load)](
                      Done<Result> done, bool at_once) -> AsyncOperation {
       Collector<Result> local(read.size());
-      const auto hits =
-          cache.TryHits(read, [&](size_t i, auto& found) { return local.Parse(i, found); });
-      if (at_once && hits.is_complete) {
+      const auto hits = cache.TryHits(read, at_once,
+                                      [&](size_t i, auto& found) { return local.Parse(i, found); });
+      if (hits.is_complete) {
         done(local.Take(hits.status));
         return {};
       }

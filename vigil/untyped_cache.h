@@ -106,7 +106,8 @@ class UntypedCache {
     std::vector<size_t> missed = {};  // The indexes of the keys that were not hits.
     bool is_complete = false;         // True if the read needs no BeginGet().
   };
-  Hits TryHits(const Read& read, absl::FunctionRef<Parse> parse) const;
+  // `at_once` is true if the read may end on the caller's thread.
+  Hits TryHits(const Read& read, bool at_once, absl::FunctionRef<Parse> parse) const;
   // Reads the missed keys, and calls `done` on the callback thread. `loader` is empty for
   // kGetIfPresent.
   AsyncOperation BeginGet(const Read& read, const Hits& hits, std::function<Parse> parse,

@@ -389,6 +389,8 @@ Begun PollUntilACallbackHasRun(const Texts& texts) {
   for (int hits = 0; hits < 1000 && !*has_run; ++hits) {
     const absl::StatusOr<Text> text = co_await texts.async().GetIfPresent("k");
     EXPECT_TRUE(text.ok());
+    // A hit with a callback cannot yield, and so must not use up the turn.
+    EXPECT_TRUE(texts.async().GetIfPresent("k").Then({}).accepted());
   }
   EXPECT_TRUE(*has_run);
 }

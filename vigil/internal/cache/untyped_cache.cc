@@ -67,9 +67,11 @@ absl::Status InvalidateIn(Transaction& transaction, std::string_view name, const
 // Returns true if an awaited hit must let other callbacks run first. A coroutine that loops over hits
 // would otherwise keep the callback thread for ever. Tokio's cooperative budget works in this way.
 bool MustYield(const CacheBackend& backend) {
-  constexpr unsigned kHitsPerTurn = 256;
-  static thread_local unsigned hits = 0;
-  return ++hits % kHitsPerTurn == 0 && backend.IsCallbackThread();
+  constexpr uint64_t kHitsPerTurn = 256;
+  static thread_local uint64_t hits = 0;
+  if (++hits < kHitsPerTurn || !backend.IsCallbackThread()) return false;
+  hits = 0;
+  return true;
 }
 
 }  // namespace
@@ -283,7 +285,8 @@ std::string_view UntypedCache::Read::key(size_t index) const {
   return {bytes + (index == 0 ? 0 : end_of(index - 1)), bytes + end_of(index)};
 }
 
-UntypedCache::Hits UntypedCache::TryHits(const Read& read, absl::FunctionRef<Parse> parse) const {
+UntypedCache::Hits UntypedCache::TryHits(const Read& read, bool at_once,
+                                         absl::FunctionRef<Parse> parse) const {
   Hits hits{handle_->Check()};
   if (!hits.status.ok()) return hits;
   // A closing store must refuse the call, or a coroutine that loops over hits would never end.
@@ -300,7 +303,8 @@ UntypedCache::Hits UntypedCache::TryHits(const Read& read, absl::FunctionRef<Par
   }
   if (read.kind() == ReadKind::kGetMany)
     hits.status = absl::OkStatus();  // kNotFound is no error there.
-  hits.is_complete = is_open && hits.missed.empty() && !MustYield(handle_->ref->service->backend());
+  hits.is_complete =
+      at_once && is_open && hits.missed.empty() && !MustYield(handle_->ref->service->backend());
   return hits;
 }
 
