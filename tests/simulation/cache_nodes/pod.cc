@@ -124,7 +124,7 @@ void Pod::OpenNode(const Formation::ReplaceNode& plan) {
   const std::string& address = world_.network.AddressOf(machine());
   const MemberAddress self{absl::StrCat(address, node_.starts()), address};
   node_.StartInner(InnerOptionsOf(OptionsOfPod(), self, plan));
-  node_.monitor().note = [this] { return formation_.note().Encode(); };
+  node_.monitor().note = [this] { return formation_.note(clock().Mono()).Encode(); };
   if (!plan.has_group()) return;
   observer_.BeforeConnect(*this);
   Connect(node_.caches(), *service_);

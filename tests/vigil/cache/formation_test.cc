@@ -65,6 +65,7 @@ struct Replica {
     ASSERT_EQ(Pass(0.1), "start-over");
   }
 
+  PeerNote note() const { return formation.note(now); }
   PeerListing List() const {
     PeerListing all = listing;
     for (const auto& [address, answer] : peers) all.others.insert(address);
@@ -107,7 +108,7 @@ TEST(Formation, ANodeJoinsTheLowestLineageEvenIfItIsNotListed) {
   Replica replica{{{"a", InLineage(8)}, {"b", InLineage(7)}, {"c", InLineage(7)}}, {.own = 0}};
   EXPECT_EQ(replica.Pass(1), "join(b,c)");
   EXPECT_EQ(replica.ArriveIn(7), "attach");
-  EXPECT_EQ(replica.formation.note(), (PeerNote{kOwnId, true, {7}}));
+  EXPECT_EQ(replica.note(), (PeerNote{kOwnId, true, {7}}));
 }
 
 TEST(Formation, WritesWaitForTheFirstSurveyAndForAJoinButNotForAFounding) {
@@ -191,7 +192,7 @@ TEST(Formation, RefusalsCountAcrossAStartOverButNotDuringAPause) {
 
 // Release 0.6 votes for the lowest id that it sees, so the id alone must tell.
 bool IsCandidate(const Replica& replica) {
-  const uint64_t id = replica.formation.note().id;
+  const uint64_t id = replica.note().id;
   EXPECT_TRUE(id == kOwnId || id >> 32 == 0xffff'ffff) << id;
   return id == kOwnId;
 }
@@ -224,9 +225,9 @@ TEST(Formation, OneSurveyWithoutAMajorityChangesNeitherVoteNorCandidacy) {
   replica.Pass(3);
   replica.peers = {{"a", Refuses()}, {"b", Refuses()}};
   replica.Pass(0.3);
-  EXPECT_EQ(replica.formation.note(), (PeerNote{.id = kOwnId, .vote = 49}));
+  EXPECT_EQ(replica.note(), (PeerNote{.id = kOwnId, .vote = 49}));
   replica.Pass(0.3);
-  EXPECT_EQ(replica.formation.note(), (PeerNote{.id = kOwnId | PeerNote::kNoCandidate}));
+  EXPECT_EQ(replica.note(), (PeerNote{.id = kOwnId | PeerNote::kNoCandidate}));
 }
 
 TEST(Formation, ACandidateFoundsAGroupAlthoughEverySecondSurveyMissesItsPeers) {
@@ -330,7 +331,7 @@ TEST(Formation, AGroupGoesOnBesideStarvedReplicasIfAnotherNodeFollows) {
 TEST(Formation, ANewNodeWaitsForAFoundingThatWasDecidedWithoutIt) {
   Replica replica{{{"a", Says({.id = 51, .vote = kOwnId})}}};
   EXPECT_EQ(replica.Pass(1.4), "");
-  EXPECT_EQ(replica.formation.note().vote, 0u);
+  EXPECT_EQ(replica.note().vote, 0u);
   replica.peers["a"] = InLineage(7);
   EXPECT_EQ(replica.Pass(1), "join(a)");
 }
@@ -338,12 +339,12 @@ TEST(Formation, ANewNodeWaitsForAFoundingThatWasDecidedWithoutIt) {
 TEST(Formation, ANodeVotesForAnotherCandidateOnlyAfterItsFormerVoteHasExpired) {
   Replica replica{{{"a", Says({49})}}};
   replica.Pass(2);
-  ASSERT_EQ(replica.formation.note().vote, 49u);
+  ASSERT_EQ(replica.note().vote, 49u);
   replica.peers["b"] = Says({48});
   replica.Pass(1.5);
-  EXPECT_EQ(replica.formation.note().vote, 0u);
+  EXPECT_EQ(replica.note().vote, 0u);
   replica.Pass(1);
-  EXPECT_EQ(replica.formation.note().vote, 48u);
+  EXPECT_EQ(replica.note().vote, 48u);
 }
 
 // Returns how many of four replicas found a group within 15 seconds. Replica 0 has the lowest id,
@@ -360,8 +361,7 @@ int FoundersWithALateReplica(absl::Duration delay) {
       for (size_t peer = 0; peer < replicas.size(); ++peer) {
         if (peer == i || replicas[peer].now > now + Formation::kTick) continue;
         replicas[i].listing.others.insert(std::to_string(peer));
-        if (i + peer != 1)
-          replicas[i].peers[std::to_string(peer)] = Says(replicas[peer].formation.note());
+        if (i + peer != 1) replicas[i].peers[std::to_string(peer)] = Says(replicas[peer].note());
       }
       if (replicas[i].now != now || replicas[i].Pass(0.1) != "found") continue;
       replicas[i].node.lineage = {7};
@@ -410,8 +410,9 @@ TEST(Formation, APauseOfTheProcessIsNoReasonToStartOver) {
   replica.BecomeMemberOf(7);
   replica.is_confirmed = false;
   replica.now = replica.now + absl::Hours(1);
+  EXPECT_FALSE(replica.note().lineage) << "the group may have ended meanwhile";
   replica.Pass(0.1);
-  EXPECT_FALSE(replica.formation.note().lineage) << "the group may have ended meanwhile";
+  EXPECT_FALSE(replica.note().lineage);
   EXPECT_EQ(replica.Pass(5), "");
 }
 
@@ -533,7 +534,7 @@ TEST(Formation, InAFleetOfAHundredANodeVotesOnlyAfterItHasAskedAll) {
     Replica replica{NinetyNine(Says({49}))};
     replica.peers[std::to_string(member)] = InLineage(7);
     for (int ticks = 0; replica.Pass(0.1).empty(); ++ticks) {
-      ASSERT_EQ(replica.formation.note().vote, 0u);
+      ASSERT_EQ(replica.note().vote, 0u);
       ASSERT_LT(ticks, 50);
     }
   }
@@ -542,7 +543,7 @@ TEST(Formation, InAFleetOfAHundredANodeVotesOnlyAfterItHasAskedAll) {
 TEST(Formation, InAFleetOfAHundredANodeWithoutAGroupAsksEveryTwoSeconds) {
   Replica replica{NinetyNine(Says({49}))};
   replica.Pass(5);
-  EXPECT_EQ(replica.formation.note().vote, 49u);
+  EXPECT_EQ(replica.note().vote, 49u);
   replica.probes = 0;
   replica.Pass(10);
   EXPECT_EQ(replica.probes, 5 * 99);
@@ -578,7 +579,7 @@ TEST(Formation, AClosingNodeFoundsNothingAndInvitesNobody) {
   EXPECT_EQ(alone.Pass(5), "");
   member.BecomeMemberOf(7);
   member.formation.Close();
-  EXPECT_EQ(member.formation.note(), (PeerNote{kOwnId, true, {}}));
+  EXPECT_EQ(member.note(), (PeerNote{kOwnId, true, {}}));
 }
 
 TEST(InnerNodeFacts, ANodeInAFullSyncFollowsAQuorum) {

@@ -326,10 +326,10 @@ void Formation::Vote(uint64_t candidate, MonoTime now) {
 
 // --- Reports
 
-PeerNote Formation::note() const {
+PeerNote Formation::note(MonoTime now) const {
   // Unlike the outage, the age of the confirmation includes a pause of this process.
   const bool invites =
-      HasQuorum() && !is_closing_ && ticked_at_ - inner_.confirmed_at < kInvitationValidity;
+      HasQuorum() && !is_closing_ && now - inner_.confirmed_at < kInvitationValidity;
   const bool stands_aside = state_ == State::kLocal && !IsCandidate();
   return {.id = stands_aside ? id_ | PeerNote::kNoCandidate : id_,
           .has_group = state_ != State::kLocal,

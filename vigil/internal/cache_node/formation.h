@@ -122,8 +122,8 @@ class Formation {
   // first survey has ended, and while one such node replaces another.
   bool ExpectsGroup() const;
 
-  // Returns this node's answer to a probe.
-  PeerNote note() const;
+  // Returns this node's answer to a probe. After a pause, a probe may arrive before the next Tick().
+  PeerNote note(MonoTime now) const;
   // Returns why the caches are local, or an empty string in kMember.
   std::string WhyLocal() const;
   // Returns true if the caches use a group that has a quorum.

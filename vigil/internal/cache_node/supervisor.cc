@@ -37,7 +37,7 @@ Supervisor::Supervisor(const CacheNodeOptions& options, CacheNodeBackend& backen
                        .note =
                            [this] {
                              const MutexLock lock(mu_);
-                             return formation_.note().Encode();
+                             return formation_.note(backend_.clock().Mono()).Encode();
                            },
                        .amend_status = [this](NodeStatus& status) { Amend(status); }}) {
   if (!options.peers.empty()) names_.emplace(options, resolver_);
