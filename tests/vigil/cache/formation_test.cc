@@ -111,6 +111,12 @@ TEST(Formation, ANodeJoinsTheLowestLineageEvenIfItIsNotListed) {
   EXPECT_EQ(replica.note(), (PeerNote{kOwnId, true, {7}}));
 }
 
+TEST(Formation, ANodeJoinsWithoutWaitingForASilentAddress) {
+  Replica replica{{{"a", InLineage(7)}}, {.own = 1, .others = {"silent"}}};
+  EXPECT_EQ(replica.Pass(0.2), "") << "a slower peer may still become a second seed";
+  EXPECT_EQ(replica.Pass(0.2), "join(a)");
+}
+
 TEST(Formation, WritesWaitForTheFirstSurveyAndForAJoinButNotForAFounding) {
   Replica replica{{}, {.failures = {"no answer yet"}, .is_resolving = true}};
   replica.Pass(2);

@@ -84,7 +84,12 @@ std::vector<Formation::Action> Formation::Tick(const InnerNodeFacts& node,
         "it is the only voter, and several nodes have failed to copy from it. Check whether the "
         "network drops large packets, as it does with a wrong MTU");
   } else if (inner_.survey) {
-    if (inner_.survey->HasEnded(now)) Conclude(*std::exchange(inner_.survey, std::nullopt), now);
+    // A node that is offered a group does not wait for silent addresses. It only gives the other
+    // peers a moment to answer, so that the join does not depend on a single seed.
+    const bool can_join = state_ == State::kLocal && inner_.survey->LowestLineage() &&
+                          now - *inner_.surveyed_at >= kSearchPeriod;
+    if (can_join || inner_.survey->HasEnded(now))
+      Conclude(*std::exchange(inner_.survey, std::nullopt), now);
   } else if (!inner_.surveyed_at || now - *inner_.surveyed_at >= SurveyPeriod()) {
     BeginSurvey(node, list(), now);
   }
