@@ -89,9 +89,10 @@ void Gossip::OnPing(const Question& question, MonoTime now) {
   discovery_.OnPing(question);
   const auto& ping = std::get<Ping>(question.body);
   // Ignore the ping of a rival, a node that comes from an unclean election which this node rejects.
-  // The exception is a rival that has yielded and waits to rejoin. Its ping may be the only way for
-  // this group to learn that it is waiting.
-  if (topology_.IsRival(question.leap) && !ping.awaited) return;
+  // The exceptions are a rival that has yielded and waits to rejoin, and one that has since taken
+  // over. Its ping may be the only way for this group to learn of either.
+  const bool has_taken_over = ping.introduction && topology_.HasNewerTakeover(*ping.introduction);
+  if (topology_.IsRival(question.leap) && !ping.awaited && !has_taken_over) return;
   // Adopt the caller's member list only if it concerns this node. Otherwise a group that was
   // restored from a backup might follow the original group, if that is still running.
   if (ping.introduction && topology_.IsMeantBy(*ping.introduction))

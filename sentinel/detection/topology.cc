@@ -96,8 +96,7 @@ std::vector<Member> Topology::ToMonitor() const {
       continue;
     std::ranges::for_each(view.configuration.everybody(), add);
   }
-  if (IsOtherSide(rival_) && rival_.configuration.recovery > own().view->configuration.recovery)
-    add({rival_.name, rival_.address, rival_.id});
+  if (HasNewerTakeover(rival_)) add({rival_.name, rival_.address, rival_.id});
   // Drop entries without an address. They come from a log that began on a standalone node.
   std::erase_if(all, [](const Member& m) { return m.address.empty(); });
   return all;
@@ -121,6 +120,10 @@ absl::Duration Topology::unclean_election_after() const {
   return allows_takeovers() && !is_bound
              ? std::min(options_.unclean_election_after, options_.takeover_after)
              : options_.unclean_election_after;
+}
+
+bool Topology::HasNewerTakeover(const MemberView& view) const {
+  return IsOtherSide(view) && view.configuration.recovery > own().view->configuration.recovery;
 }
 
 bool Topology::IsOtherSide(const MemberView& view) const {

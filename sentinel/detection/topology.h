@@ -193,6 +193,9 @@ class Topology {
   // Returns true if a node with this MemberView::leap is a rival (see the top of this file).
   bool IsRival(const Epoch& leap) const;
   bool IsRival(const replication::MemberView& view) const;
+  // Returns true if this node allows takeovers, and `view` is that of a master of its lineage whose
+  // takeover or forced recovery is newer than the last one in this node's log.
+  bool HasNewerTakeover(const replication::MemberView& view) const;
   // Sets the master that the witnesses agree on, or zero if there is none.
   void SetWitnessedMaster(NodeId id) { witnessed_master_ = id; }
   // The address that the node at Options::initial_master announces. It may be spelled differently.

@@ -376,6 +376,27 @@ TEST(SentinelAfterATakeover, TheOtherSideIntroducesItself) {
   EXPECT_THAT(Addressees(sentinel.Step(TimePassed{}, own, At(2))), Contains("x"));
 }
 
+// Regression test: the group ignored that master for ever, so both sides kept accepting writes.
+TEST(SentinelAfterATakeover, AProvisionalMasterIsHeardOnlyOnceItHasTakenOver) {
+  Options options = OptionsFor("a");
+  options.takeover_after = absl::Seconds(1);
+  Sentinel sentinel(options, {}, At(0));
+  const MemberView own = Master("a", kOne);
+  MemberView x = Master("x", kTwo);
+  x.leap = kTwo;
+  const auto monitored_after_ping = [&](int ms) {
+    Question ping = From("x", Ping{.introduction = x});
+    ping.leap = x.leap;
+    sentinel.Step(QuestionAsked{1, ping}, own, At(ms));
+    return Addressees(sentinel.Step(TimePassed{}, own, At(ms + 1)));
+  };
+  x.configuration = Recorded({"a", "x"});
+  EXPECT_THAT(monitored_after_ping(1), Not(Contains("x")));
+  x.configuration = Recorded({"x"});
+  x.configuration.recovery = kTwo;
+  EXPECT_THAT(monitored_after_ping(3), Contains("x"));
+}
+
 // A backup of this data set was restored, while the original group continues.
 TEST_F(SentinelTest, AGroupWithoutThisNodeChangesNothingHere) {
   Receive(From("x", Ping{.introduction = Formed("x", {kTwo, 99}, {"x", "b"})}));
