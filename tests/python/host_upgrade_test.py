@@ -1,4 +1,4 @@
-"""Django workers of release 0.6 and of this build replace each other, as in a reload.
+"""Django workers of release 0.7 and of this build replace each other, as in a reload.
 
     host_upgrade_test.py LIBRARY OLD_FOLDER
 

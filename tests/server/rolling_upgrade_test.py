@@ -371,18 +371,26 @@ class Application(Test):
 
         pushed = set(self.lines("pushed"))
         until(lambda: pushed <= set(self.lines("handled")))
+        # The previous release acknowledges a write without an Ack from memory, and may lose it.
+        plain = set(self.lines(f"plain {NEW_APPLICATION}"))
+        scan = cli(self.nodes[0], "scan", "plain:*")
+        self.assertEqual(scan.returncode, 0, scan.stderr)
         for node in self.nodes:
             node.stop(signal.SIGTERM)
         counted = sorted(tuple(map(int, line.split())) for line in self.lines("counted"))
         report(f"{len(pushed)} jobs handled, {len(counted)} turns of the lock, "
-               f"{len(self.lines('wrote'))} rounds of every type")
+               f"{len(self.lines('wrote'))} rounds of every type, {len(plain)} writes without an Ack")
         for (token, value), (next_token, next_value) in zip(counted, counted[1:]):
             self.assertLess(token, next_token)
             self.assertLess(value, next_value)
         self.assertEqual(self.lines("error"), [])
+        self.assertTrue(plain)
+        self.assertEqual(sorted(plain - set(scan.stdout.split())), [], "acknowledged, but lost")
+        self.assertEqual(self.lines(f"weak {NEW_APPLICATION}")[:10], [], "acknowledged too early")
 
     def deploy(self, program):
-        """Each node that gets the program is master for a while, beside those that lack it."""
+        """Each node that gets the program is master for a while, beside those that lack it. While
+        only one node has the program, a master of each version is killed."""
         for node in self.nodes:
             name = f"n{self.nodes.index(node)}"
             node.stop(signal.SIGTERM)
@@ -391,12 +399,20 @@ class Application(Test):
             node.start()
             self.stage(f"{name} runs {program}")
             self.assertGreaterEqual(int(self.lines("verified", [node])[-1]), written)
-            until(lambda: cli(node, "failover", name).returncode == 0)
+            if node is self.nodes[0]:
+                self.kill_master()
+            until(lambda: self.master() is node or cli(node, "failover", name).returncode == 0)
             self.stage(f"{name} is master")
+            if node is self.nodes[0]:
+                self.kill_master()
+
+    def master(self):
+        return self.nodes[int(until(lambda: status_of(self.nodes[0]).get("master"))[1])]
 
     def kill_master(self):
-        master = self.nodes[int(status_of(self.nodes[0])["master"][1])]
-        master.stop()
+        master = self.master()
+        master.child.send_signal(signal.SIGUSR1)
+        self.assertEqual(master.wait(), -signal.SIGKILL)
         master.start()
         self.stage("the master was killed")
 
@@ -410,7 +426,8 @@ class Application(Test):
         print(f"stage: {name}")
         self.await_group()
         before = {(kind, node): len(self.lines(kind, [node]))
-                  for kind in ("pushed", "handled", "counted", "wrote", "cached", "invalidated")
+                  for kind in ("pushed", "handled", "counted", "wrote", "plain", "cached",
+                               "invalidated")
                   for node in self.nodes}
         for (kind, node), count in before.items():
             until(lambda: len(self.lines(kind, [node])) >= count + 5)
@@ -418,7 +435,8 @@ class Application(Test):
 
     def lines(self, kind, nodes=None):
         logs = [node.folder / f"output-{node.port}.log" for node in nodes or self.nodes]
-        return [line for log in logs for line in re.findall(f"(?m)^{kind} (.*)\n", log.read_text())]
+        pattern = f"(?m)^{re.escape(kind)} (.*)\n"
+        return [line for log in logs for line in re.findall(pattern, log.read_text())]
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 // An application with a queue, a lock, a cache and quorum writes of every type, for
 // rolling_upgrade_test.py. It compiles against this version and against the previous release, so
-// it must use only names that both have. SIGTERM closes it.
+// it must use only names that both have. SIGTERM closes it. At SIGUSR1 it makes a write that names
+// no Ack, and kills itself as soon as that write has returned OK.
 //
 //   upgrade_application INDEX PORT PORT PORT
 //
@@ -10,6 +11,8 @@
 //   handled ID            a worker has run it
 //   counted TOKEN VALUE   the holder of the lock has raised the counter to VALUE
 //   wrote ID              each type has got a write; the file ./written keeps the ID, too
+//   plain PROGRAM KEY     this program has set the key, and has named no Ack
+//   weak PROGRAM KEY      that write has returned OK with no more than kMemory
 //   cached KEY            the cache has returned the right value
 //   invalidated KEY       an entry was set, and the invalidation of its tag has removed it
 //   verified COUNT        after a start: the group has the writes of all IDs in that file
@@ -32,6 +35,8 @@
 namespace {
 
 using namespace std::chrono_literals;
+
+constexpr vigil::Ack kQuorum = vigil::Ack::kQuorum;
 
 // One call, so that the lines of threads do not mix, and a kill loses none.
 void Print(const auto&... words) {
@@ -74,7 +79,7 @@ void Count(vigil::Node& node, std::stop_token stop) {
       value = stored.ok() ? std::stoi(stored->data) + 1 : 1;
     };
     if (node.Read(vigil::Freshness::Linearizable(), read).ok() &&
-        node.Write(guard->Fenced().Set("counter", absl::StrCat(value))).ok())
+        node.Write(guard->Fenced().Set("counter", absl::StrCat(value)), {.ack = kQuorum}).ok())
       Print("counted ", guard->token(), " ", value);
   }
 }
@@ -129,15 +134,18 @@ void Browse(vigil::Node& node, std::stop_token stop) {
 // most of them would show a write that is applied twice.
 bool WriteEveryType(vigil::Node& node, const vigil::RateLimiter& limiter, const std::string& id) {
   // On a replica, several forwarded writes are in flight here, and some of them change nothing.
-  for (int i = 0; i < 3; ++i) std::ignore = node.async().Delete("absent:" + id).Then(nullptr);
-  return node.Set("string:" + id, id).ok() && node.Increment("number:" + id).ok() &&
-         node.Hash("hash").Set(id, id).ok() && node.UnorderedSet("set").Add(id).ok() &&
-         node.SortedSet("ranks").Add(id, 1.5).ok() &&
-         node.Geo("places").Add(id, {13.4, 52.5}).ok() &&
-         node.List("list:" + id).PushBack(id).ok() &&
-         node.Stream("stream:" + id).Add({{"id", id}}).ok() &&
-         node.Bitmap("bits:" + id).Set(100, true).ok() &&
-         node.HyperLogLog("distinct:" + id).Add(id).ok() && limiter.Take(id).ok();
+  for (int i = 0; i < 3; ++i)
+    std::ignore = node.async().Delete("absent:" + id, {.ack = kQuorum}).Then(nullptr);
+  return node.Set("string:" + id, id, {.ack = kQuorum}).ok() &&
+         node.Increment("number:" + id, 1, {.ack = kQuorum}).ok() &&
+         node.Hash("hash").Set(id, id, {.ack = kQuorum}).ok() &&
+         node.UnorderedSet("set").Add(id, {.ack = kQuorum}).ok() &&
+         node.SortedSet("ranks").Add(id, 1.5, {.ack = kQuorum}).ok() &&
+         node.Geo("places").Add(id, {13.4, 52.5}, {.ack = kQuorum}).ok() &&
+         node.List("list:" + id).PushBack(id, {.ack = kQuorum}).ok() &&
+         node.Stream("stream:" + id).Add({{"id", id}}, {.ack = kQuorum}).ok() &&
+         node.Bitmap("bits:" + id).Set(100, true, {.ack = kQuorum}).ok() &&
+         node.HyperLogLog("distinct:" + id).Add(id, {.ack = kQuorum}).ok() && limiter.Take(id).ok();
 }
 
 bool HasEveryType(vigil::Node& node, const std::string& id) {
@@ -186,6 +194,29 @@ void VerifyAndWrite(vigil::Node& node, std::stop_token stop) {
   }
 }
 
+// Returns whether the write was acknowledged.
+bool WriteWithoutAck(vigil::Node& node, const char* program, const std::string& name) {
+  const std::string key = absl::StrCat("plain:", ::getpid(), "-", name);
+  const auto written = node.Set(key, "value");
+  if (!written.ok()) return false;
+  Print("plain ", program, " ", key);
+  if (written->receipt.reached == vigil::Ack::kMemory) Print("weak ", program, " ", key);
+  return true;
+}
+
+void KeepWritingWithoutAck(vigil::Node& node, const char* program, std::stop_token stop) {
+  for (int i = 0; !stop.stop_requested(); ++i) {
+    WriteWithoutAck(node, program, absl::StrCat(i));
+    std::this_thread::sleep_for(50ms);
+  }
+}
+
+// A kill from outside would nearly always come after the write has been replicated.
+void WriteAndCrash(vigil::Node& node, const char* program) {
+  while (!WriteWithoutAck(node, program, "last")) std::this_thread::sleep_for(10ms);
+  ::raise(SIGKILL);
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -193,6 +224,7 @@ int main(int argc, char** argv) {
   sigset_t end;
   sigemptyset(&end);
   sigaddset(&end, SIGTERM);
+  sigaddset(&end, SIGUSR1);
   pthread_sigmask(SIG_BLOCK, &end, nullptr);
 
   vigil::Options options;
@@ -202,7 +234,6 @@ int main(int argc, char** argv) {
     options.members.push_back({absl::StrCat("n", i), absl::StrCat("127.0.0.1:", argv[2 + i])});
   }
   options.data_dir = "data";
-  options.default_ack = vigil::Ack::kQuorum;
   const auto node = vigil::Node::Open(options);
   if (!node.ok()) {
     Print("refused ", node.status().ToString());
@@ -215,6 +246,9 @@ int main(int argc, char** argv) {
   const std::jthread writer([&](std::stop_token stop) { VerifyAndWrite(**node, stop); });
   const std::jthread browser([&](std::stop_token stop) { Browse(**node, stop); });
   const std::jthread tagger([&](std::stop_token stop) { InvalidateTags(**node, stop); });
+  const std::jthread plain_writer(
+      [&](std::stop_token stop) { KeepWritingWithoutAck(**node, argv[0], stop); });
   int signal = 0;
   sigwait(&end, &signal);
+  if (signal == SIGUSR1) WriteAndCrash(**node, argv[0]);
 }
