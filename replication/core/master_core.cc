@@ -81,10 +81,9 @@ bool MasterCore::OnAck(NodeId from, const ReplicaAck& ack, MonoTime now) {
   replica.formed = ack.formed;
   replica.starved = ack.starved;
   // Decide whether the stream delivers data. Normally it does if the replica makes progress or is
-  // up to date. During a full sync, it does if the replica is not starved. A replica of release 0.6
-  // does not report that, so it must at least have read a Records message.
-  const bool receives = ack.formed ? ack.held > replica.held || ack.held >= local_held_
-                                   : ack.seen > 0 && !ack.starved;
+  // up to date. During a full sync, it does if the replica is not starved.
+  const bool receives =
+      ack.formed ? ack.held > replica.held || ack.held >= local_held_ : !ack.starved;
   if (receives) replica.fruitless_streams = 0;
   if (!ack.formed) return false;
   reads_.OnEcho(from, ack.round);

@@ -70,7 +70,7 @@ struct ReplicaAck {
   uint64_t seen = 0;     // The number of Records messages that the replica has read on this stream.
   bool leaving = false;  // See Options::leaving.
   // True if the replica has not caught up, and this stream has delivered almost no data so far. A
-  // replica stays starved if the network drops large packets. Release 0.6 never sets this flag.
+  // replica stays starved if the network drops large packets.
   bool starved = false;
 
   friend bool operator==(const ReplicaAck&, const ReplicaAck&) = default;

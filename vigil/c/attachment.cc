@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
 #include "engine/concurrency/fork.h"
@@ -43,16 +42,9 @@ Attempt Attachment::Connect(MonoTime deadline, std::optional<OwnerConnection>& c
   if (absl::Status s = opened->CheckListener(*user); !s.ok()) return {s};
   const auto answer = opened->Ask({kAttachCommand, config_.lines}, {deadline, closed_});
   if (!answer.ok()) return {answer.status(), /*repeat=*/true};
-  const std::string result = answer->result.value_or("");
-  // A host from before version 0.6 answers with a number. It would not keep failed writes.
-  if (absl::ascii_isdigit(result[0])) {
-    return {absl::UnavailableError(absl::StrCat(
-        "the host is older than version 0.6. End its processes, and run: vigil-host stop ",
-        config_.dir))};
-  }
   if (!answer->status.ok()) return {answer->status};
   connection = *std::move(opened);
-  return {.status = absl::OkStatus(), .warning = result};
+  return {.status = absl::OkStatus(), .warning = answer->result.value_or("")};
 }
 
 Attempt Attachment::Run(const ApiRequest& request, MonoTime deadline, TakeResult take) {

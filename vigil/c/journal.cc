@@ -36,17 +36,13 @@ bool IsReleased(const std::filesystem::path& path) {
   return lseek(file.get(), 0, SEEK_END) > 0 && lockf(file.get(), F_TEST, 0) == 0;
 }
 
-// Returns the regular files in `folder`, and removes the links to files that are gone.
+// Returns the regular files in `folder`.
 std::vector<std::filesystem::path> FilesIn(const std::filesystem::path& folder) {
   std::vector<std::filesystem::path> files;
   std::error_code ignored;
   if (is_symlink(folder, ignored) || is_symlink(folder.parent_path(), ignored)) return files;
   for (const auto& each : std::filesystem::directory_iterator(folder, ignored)) {
-    if (is_regular_file(each.symlink_status(ignored))) {
-      files.push_back(each.path());
-    } else if (each.status(ignored).type() == std::filesystem::file_type::not_found) {
-      unlink(each.path().c_str());
-    }
+    if (is_regular_file(each.symlink_status(ignored))) files.push_back(each.path());
   }
   return files;
 }

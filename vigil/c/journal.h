@@ -10,9 +10,8 @@
 // by the group's name in hexadecimal. A host with peers also takes the files of `private-`, because
 // such a process may attach to it.
 //
-// A host of `members-` also looks in `invalidations` itself. Version 0.6 keeps a symbolic link to each
-// file there, which this host removes once the file is gone. Version 0.6 may also have left files of
-// its predecessor there, which this host replays.
+// A host of `members-` also replays the files in `invalidations` itself, where earlier versions may
+// have left some. It ignores the symbolic links that version 0.6 may have left there.
 //
 // Each line has the name of a command and its arguments in Base64. A failed set ends with the word
 // SET. The files are not synced, so they survive the death of a process but not a power cut.

@@ -250,7 +250,7 @@ void Owner::MaintainJournal() {
 
 absl::Status Owner::AskToStop(std::string_view successor) {
   const bool is_host = kind_ != OwnerKind::kApplication;
-  const bool yields = kind_ == OwnerKind::kSpawnedHost && successor.ends_with(" foreground");
+  const bool yields = kind_ == OwnerKind::kSpawnedHost && successor == kForegroundSuccessor;
   if (successor.empty() ? !is_host : !yields) {
     return absl::AlreadyExistsError(
         absl::StrCat("the process ", getpid(),

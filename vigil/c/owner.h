@@ -39,7 +39,7 @@ inline constexpr char kStopCommand[] = "vigil.stop";
 inline constexpr char kCallCommand[] = "vigil.call";
 
 // The successors in VIGIL.STOP. Only a spawned host yields, and only to a host in the foreground.
-// A host of version 0.6 recognizes such a successor by the ending " foreground".
+// Hosts of neighbouring versions replace each other, so these texts must not change.
 inline constexpr char kSpawnedSuccessor[] = "spawned";
 inline constexpr char kForegroundSuccessor[] = "0 foreground";
 

@@ -100,7 +100,6 @@ class AsyncQueue;
 class Queue {
  public:
   static constexpr size_t kMaxJobBytes = 256 << 10;
-  using Job = vigil::Job;
   using Handler = std::function<absl::Status(const Job& job, std::stop_token stop)>;
 
   Queue(StoreOrTransaction target, OneString name, const QueueOptions& options = {});

@@ -109,20 +109,14 @@ TEST_F(WaitingMaster, OnlyReportsIfTheStreamsLiveAndADiskHangs) {
   EXPECT_FALSE(Resigns());
 }
 
-TEST_F(WaitingMaster, ResignsIfNoChunkOfItsFullSyncsArrives) {
-  needs_full_syncs = true;
-  Pass(5, {"b", "c"});
-  EXPECT_TRUE(Resigns());
-  seen = 1;
-  Pass(1, {}, {"b"});
-  EXPECT_FALSE(Resigns());
-}
-
 TEST_F(WaitingMaster, ResignsIfOnlyTheSmallMessagesOfItsFullSyncsArrive) {
   needs_full_syncs = starved = true;
   seen = 1;
   Pass(5, {"b", "c"});
   EXPECT_TRUE(Resigns());
+  starved = false;
+  Pass(1, {}, {"b"});
+  EXPECT_FALSE(Resigns());
 }
 
 TEST_F(WaitingMaster, OnlyReportsIfTheReplicasGiveUpAtOnce) {

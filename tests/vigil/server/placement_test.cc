@@ -236,7 +236,7 @@ TEST(Placement, ARefusalAsACopyHoldsEverywhereButAtTheOriginalsAddress) {
   PlacementState moved = refused;
   moved.is_copy = false;
   EXPECT_FALSE(moved.IsCopyAt("new:1", nullptr));
-  EXPECT_EQ(refused.Encode(), moved.Encode()) << "version 0.6 refuses a line that it does not know";
+  EXPECT_EQ(refused.Encode(), moved.Encode()) << "the refusal has a file of its own";
 }
 
 TEST(Placement, AMasterDropsAVoterThatHasDetached) {

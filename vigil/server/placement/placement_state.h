@@ -61,8 +61,7 @@ struct PlacementState {
   // The node's down_after, as last set by the sentinels. Zero if unknown.
   absl::Duration down_after = {};
   // True if the server has refused to run, because its folder is a copy of that of the server at
-  // `address`. NodeFolder stores it as a file of its own, which an operator can remove, and which
-  // version 0.6 ignores.
+  // `address`. NodeFolder stores it as a file of its own, which an operator can remove.
   bool is_copy = false;
 
   bool follows_operator() const { return !master.empty() && master == operators_master; }
