@@ -39,7 +39,7 @@ target_compile_options(vigil_test_pch PRIVATE ${test_optimization})
 
 # `tests/run LABEL` builds LABEL_tests.
 foreach(label IN ITEMS unit crash model simulation counts tidy cluster sweeps integration install
-    server upgrade seeded demo package newest smoke slow exhaustive standalone)
+    lint server upgrade seeded demo package newest smoke slow exhaustive standalone)
   add_custom_target(${label}_tests)
 endforeach()
 

@@ -23,6 +23,14 @@ else()
   set_tests_properties(tidy.format PROPERTIES SKIP_REGULAR_EXPRESSION "skipped")
 endif()
 
+# Debian's mypy and pyflakes are for Debian's Python.
+find_program(VIGIL_PYTHON_WITH_LINTERS python3 HINTS /usr/bin NO_CMAKE_PATH REQUIRED)
+tidy_test(lint ${VIGIL_PYTHON_WITH_LINTERS} ${CMAKE_CURRENT_SOURCE_DIR}/lint.py)
+tidy_test(lint_finds_seeded_faults
+  ${VIGIL_PYTHON_WITH_LINTERS} ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py)
+set_tests_properties(tidy.lint tidy.lint_finds_seeded_faults PROPERTIES LABELS lint)
+set_tests_properties(tidy.lint PROPERTIES TIMEOUT 3600 RUN_SERIAL TRUE)  # It uses every core.
+
 # Each header, and each source file of the library, compiles alone: the unity build and the
 # precompiled header hide a missing include. Built when the test runs. A header that its own
 # source file includes first has been compiled alone with that, and is left out.
