@@ -33,7 +33,7 @@ int main(int argc, char** argv) {
 
   for (;;) {
     // The same call on every node: a replica forwards it to the master.
-    auto next = node.Increment("tickets", 1, {.ack = vigil::Ack::kQuorum});
+    auto next = node.Increment("tickets");
     if (next.ok()) {
       std::cout << "ticket " << next->value << " (master " << node.role().master << ")"
                 << std::endl;

@@ -5,10 +5,9 @@
 #include <cstdint>
 #include <iostream>
 
-// The code under test. With Ack::kMemory a failover could repeat a number.
+// The code under test. It would fail with Ack::kMemory, because a failover could repeat a number.
 int64_t NextTicket(vigil::Node& node) {
-  const auto ticket =
-      node.Increment("ticket", 1, {.ack = vigil::Ack::kQuorum, .timeout = absl::Minutes(1)});
+  const auto ticket = node.Increment("ticket", 1, {.timeout = absl::Minutes(1)});
   return ticket.ok() ? ticket->value : -1;
 }
 

@@ -75,7 +75,7 @@ int main(int argc, char** argv) {
   // Here your service would serve its requests.
   const timespec period = {.tv_sec = 0, .tv_nsec = 500'000'000};
   while (sigtimedwait(&stop, nullptr, &period) != SIGTERM) {
-    auto visits = node.Increment("visits", 1, {.ack = vigil::Ack::kQuorum});
+    auto visits = node.Increment("visits");
     if (visits.ok()) {
       std::cout << "visit " << visits->value << " (master " << node.role().master << ")"
                 << std::endl;

@@ -173,6 +173,9 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   // Makes has_caught_up() true. Call this after finding a record on this node that was written
   // since the node started. Takes no lock, so an answer callback may call it.
   void NoteCaughtUp() { publisher_.snapshot().NoteCaughtUp(); }
+  // Raises fresh_as_of(). Call this after finding a committed record on this node that was written
+  // after `as_of`. Every write that a quorum had acknowledged by then precedes that record.
+  void NoteConfirmed(MonoTime as_of) { publisher_.snapshot().RaiseFreshness(as_of); }
   // Returns the epoch number of the last Fence request since this node started, or 0. A failover
   // sends Fence before it promotes the epoch's master.
   uint64_t last_fence() const { return last_fence_; }

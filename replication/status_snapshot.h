@@ -93,6 +93,10 @@ class StatusSnapshot {
   }
   bool has_caught_up() const { return has_caught_up_ || fresh_as_of_ns_ != 0; }
   void NoteCaughtUp() { has_caught_up_ = true; }
+  void RaiseFreshness(MonoTime as_of) {
+    int64_t known = fresh_as_of_ns_;
+    while (as_of.ns > known && !fresh_as_of_ns_.compare_exchange_weak(known, as_of.ns)) continue;
+  }
   // Sets MemberView::application_healthy. Returns true if the value changed.
   bool SetApplicationHealthy(bool healthy) {
     return application_healthy_.exchange(healthy) != healthy;
@@ -111,9 +115,6 @@ class StatusSnapshot {
   void SetHistory(const History& history);
   // Call this before and after a full sync or a rewind replaces the data.
   void CountSwitch() { ++switches_; }
-  void RaiseFreshness(MonoTime as_of) {
-    if (as_of.ns > fresh_as_of_ns_) fresh_as_of_ns_ = as_of.ns;
-  }
   struct Changes {
     bool role = false;   // Something changed that matters to a role subscriber or a sentinel.
     bool log = false;    // log_facts() has changed

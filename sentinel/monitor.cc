@@ -81,6 +81,11 @@ std::optional<MonoTime> Monitor::no_quorum_since() const {
   return status_.no_quorum_since;
 }
 
+Voters Monitor::voters() const {
+  MutexLock lock(mu_);
+  return status_.voters;
+}
+
 absl::StatusOr<RecoveryPlan> Monitor::PlanRecovery(MonoTime deadline) {
   MutexLock lock(mu_);
   while (!cancelled_ && absl::IsUnavailable(status_.recovery.status()) &&
@@ -221,7 +226,7 @@ void Monitor::AskOwnMember(const Question& question, std::function<void(sentinel
   if (const auto* fence = std::get_if<FenceRequest>(&question.body)) {
     ports_.member.Fence(*fence, std::move(done));
   } else if (const auto* promote = std::get_if<PromoteRequest>(&question.body)) {
-    ports_.member.Promote(*promote, std::move(done));
+    ports_.member.Promote(core_->WithLivingPeers(*promote), std::move(done));
   } else if (const auto* follow = std::get_if<ReplicaOfRequest>(&question.body)) {
     ports_.member.ReplicaOf(*follow, std::move(done));
   }

@@ -75,8 +75,9 @@ class Monitor final : public Answerer {
                    std::function<void(absl::Status)> done);
 
   Status status() const;
-  // Returns status().no_quorum_since without copying the whole status.
+  // These return members of status() without copying the whole status.
   std::optional<MonoTime> no_quorum_since() const;
+  Voters voters() const;
 
   // The two steps of a forced recovery. Each blocks, at most until `deadline`, and has the errors
   // of Admin::Recover. Recover() returns the name of the new master.

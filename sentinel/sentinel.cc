@@ -444,6 +444,13 @@ std::string Sentinel::UnavailableReason() const {
   return quorum_loss_.WaitsFor() + reason;
 }
 
+Voters Sentinel::voters() const {
+  const replication::Configuration& group = topology_.configuration();
+  return {.have_disks = topology_.VotersHaveDisks(),
+          .are_witnessed_pair =
+              group.size() == 2 && !group.joint() && arbitration_.witness_votes().quorum() > 0};
+}
+
 Status Sentinel::status(MonoTime now) const {
   Status status{.failover = std::string(ToString(failover_.state())),
                 .master = topology_.newest_master(),
@@ -464,7 +471,8 @@ Status Sentinel::status(MonoTime now) const {
                 .witnesses = arbitration_.witness_votes().size(),
                 .witness_quorum = arbitration_.witness_votes().quorum(),
                 .established = established_,
-                .watched = gossip_.discovery().is_watched()};
+                .watched = gossip_.discovery().is_watched(),
+                .voters = voters()};
   if (election_.active()) status.failover = "wait_start";
   if (handover_.draining()) status.failover = "wait_drain";
   for (const Instance& peer : topology_.instances()) {

@@ -68,6 +68,12 @@ class Sentinel {
   MonoTime wake() const { return wake_; }
 
   Status status(MonoTime now) const;
+  Voters voters() const;  // Returns Status::voters.
+  // Completes a request that is about to be passed to this node's own member.
+  replication::PromoteRequest WithLivingPeers(replication::PromoteRequest request) const {
+    request.living = topology_.LivingPeers();
+    return request;
+  }
 
  private:
   void NoticeStall(MonoTime now);

@@ -1,7 +1,7 @@
 // Async: non-blocking versions of the writes and reads of a Node or Client.
 //
 //   const vigil::AsyncOperation set =
-//       node->async().Set("cart:42", cart, {.ack = vigil::Ack::kQuorum})
+//       node->async().Set("cart:42", cart)
 //           .Then([](absl::StatusOr<vigil::SetResult> result) { ... });
 //   if (!set.accepted()) return set.status();  // nothing was done
 //
@@ -158,8 +158,6 @@ class [[nodiscard]] Deferred {
 
 class Async : public Collections<Async> {
  public:
-  template <typename T>
-  using Done = vigil::Done<T>;
   using Body = absl::AnyInvocable<absl::Status(Transaction&)>;
 
   Async(const Async&) = delete;

@@ -79,11 +79,11 @@ void vigil_error_destroy(vigil_error* error);
  *
  *   database   the number of the database; 0 by default
  *   timeout    0s to 1m; 5s by default
- *   ack        for writes: memory, disk, quorum, quorum-durable, or a number of replicas
- *              (docs/guarantees.md); by default the node's default_ack
+ *   ack        for writes: memory, disk, quorum, quorum-durable, in-sync, in-sync-durable, or a
+ *              number of replicas (docs/guarantees.md); by default the node's default_ack
  *   ttl        for vigil_set: the time to live, such as 90s; by default there is no expiry
- *   freshness  for gets: local (the default), linearizable, a maximum age such as 500ms, or the
- *              receipt of a write that the get must see
+ *   freshness  for gets: local (data of any age), linearizable, a maximum age such as 500ms, or the
+ *              receipt of a write that the get must see; by default the node's max_staleness
  */
 
 /* Returns a new options object, or NULL if the process is out of memory. */

@@ -63,7 +63,7 @@ struct CacheOptions {
   // with kQuorum, so that no failover brings an old value back. In a group that does not offer
   // quorum Acks (FailoverMode::kAvailable), the default is default_ack alone.
   //
-  // The default, kQuorum and kQuorumDurable also wait until every node that is in sync has applied
+  // The default and every quorum Ack also wait until every node that is in sync has applied
   // the write. A node that takes more than 250 ms is no longer in sync. Any other Ack waits only for
   // what it names.
   Ack ack = Ack::kDefault;

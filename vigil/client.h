@@ -3,7 +3,7 @@
 //
 //   auto client = vigil::Client::Connect({.addresses = {"shop-a.internal:7001"}});
 //   if (!client.ok()) return client.status();
-//   auto set = (*client)->Set("cart:42", "tea", {.ack = vigil::Ack::kQuorum});
+//   auto set = (*client)->Set("cart:42", "tea");
 //
 // A Client is a Store (store.h). It forwards writes as a replica does: a write waits for a master,
 // and is applied once however often it has to be sent. The time-out of a write must be positive.
@@ -112,8 +112,8 @@ struct ClientOptions {
   // The time-out of the calls that do not specify one, and of plain reads. An
   // administrative change also waits this long for a master. Range: positive.
   Duration default_timeout = absl::Seconds(5);
-  // The Ack for writes that do not specify one.
-  Ack default_ack = Ack::kMemory;
+  // The Ack for writes that do not specify one. kDefault means all that the group offers (ack.h).
+  Ack default_ack = Ack::kDefault;
   // Called with the latest topology after each change. A slow callback may miss intermediate
   // topologies, but never the latest.
   std::function<void(const Topology&)> on_topology = {};

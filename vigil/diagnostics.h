@@ -126,8 +126,8 @@ struct ReplicaStatus {
   uint64_t lag = 0;          // The number of records that the replica does not hold yet.
   absl::Duration heartbeat_age;  // The time since the replica was last heard from.
   uint64_t durable_index = 0;    // The replica has synced the log up to this index.
-  // True if the replica has applied every acknowledged write of a cache that had the default Ack
-  // (CacheOptions::ack), and such writes wait for it. Only a master reports true.
+  // True if the replica has applied every acknowledged write with Ack::kInSync or the default Ack,
+  // and such writes wait for it. Only a master reports true.
   bool in_sync = false;
 };
 

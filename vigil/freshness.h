@@ -30,16 +30,17 @@ struct FreshValue : Value {
 
 struct Freshness {
   enum class Level {
-    // The data of this node as they are. They may be older than the master's, and may for a moment
-    // include a write that no quorum holds yet (whatever its Ack is), and that a failover takes
-    // back.
+    // The data of this node as they are, however old: unlike a plain read, this one ignores
+    // Options::max_staleness. Like a plain read, it may for a moment see a write that no quorum
+    // holds yet (whatever its Ack is), and that a failover takes back.
     kLocal = 0,
     // Like kLocal, but the data are no older than `max_staleness` when the read begins. The node
     // confirms its freshness with the master, which asks a quorum, only if the last confirmation is
     // older than that. (The node also confirms once a second by itself.)
     kMaxStaleness = 1,
     // Like kLocal, but the data include everything up to a receipt, or up to what another read has
-    // seen. This gives read-your-writes and monotonic reads on any node.
+    // seen. This gives read-your-writes and monotonic reads on any node. The read also waits
+    // until the data are within Options::max_staleness.
     kAtLeast = 2,
     // The read sees every write that was acknowledged before it began, anywhere in the group,
     // except those below kQuorum that a failover loses. It sees nothing that a failover could take

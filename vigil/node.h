@@ -71,8 +71,8 @@ namespace vigil {
 class Node : public Store {
  public:
   // Loads the data and joins the group. Blocks while the data are loaded, and returns as soon as
-  // the node serves reads and the other nodes can reach it. A master may not be known yet. If the
-  // node has no data, its reads are kUnavailable until it has caught up with a master.
+  // the other nodes can reach this one. A master may not be known yet. Plain reads are kUnavailable
+  // until the node has caught up with a master; WaitUntilReady waits for that.
   //
   // Open({}) makes a private store (options.h). A private store is master when Open returns, and so
   // is any node that is alone in its group.
@@ -120,7 +120,8 @@ class Node : public Store {
                        const ReadOptions& options = {}) const;
 
   // Waits until this node's data are as fresh as `freshness` asks for, and calls `read`, which may
-  // read anything on this node. Returns what `read` saw, as a token for Freshness::AtLeast on any
+  // read anything on this node. For those reads, `freshness` replaces Options::max_staleness.
+  // Returns what `read` saw, as a token for Freshness::AtLeast on any
   // node. With Linearizable() each read inside `read` is linearizable. If the master changes
   // meanwhile, or a sync replaces the data, `read` may run again; what it saw counts only if this
   // returns OK. It runs on the caller's thread, under no lock.
@@ -139,13 +140,15 @@ class Node : public Store {
   // --- The node and its group.
 
   // Waits until this node is the master, or is linked to the master and has all that the master had
-  // when they connected. So its reads see every write that was acknowledged before Open.
+  // when they connected, and until plain reads work (Options::max_staleness). So its reads see
+  // every write that was acknowledged before Open.
   //   kDeadlineExceeded  the message says what is missing
   //   kCancelled         the node is closed
   absl::Status WaitUntilReady(Duration timeout = absl::Seconds(30));
 
   // Shuts the node down as the destructor does. OK means that all its data are synced, if it has a
-  // data_dir. Other threads may continue to call the node: reads see its last data, and writes
+  // data_dir. Other threads may continue to call the node: reads see its last data within
+  // max_staleness, and writes
   // return kCancelled. Only the destructor releases the memory and the directory. Idempotent.
   //   kDeadlineExceeded    the disk did not answer within close_timeout
   //   kFailedPrecondition  called from a callback; the node stays open

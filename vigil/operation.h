@@ -2,7 +2,6 @@
 #ifndef VIGIL_OPERATION_H_
 #define VIGIL_OPERATION_H_
 
-#include <bit>
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -12,11 +11,11 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "vigil/ack.h"  // IWYU pragma: export
 #include "vigil/duration.h"
 
 namespace vigil::internal {
 struct Access;  // Gives the library access to the private members of the API's classes.
-struct AckAccess;
 struct Command;
 struct Outcome;
 // The number of the hidden database that holds the entries of caches. See
@@ -44,79 +43,6 @@ namespace vigil {
 // Keys that begin with "lock:", "queue:" or "rate:" belong to the recipes. The key
 // "redis:functions" holds the libraries of FUNCTION LOAD, which RDB files do have.
 inline constexpr int kProtectedDatabase = 126;
-
-// How safe a write is when the call returns: `{.ack = Ack::kQuorum}`,
-// `{.ack = Ack::Replicas(2)}`.
-//
-// A node *holds* a write once it has handed it to the operating system: the write then survives if
-// the process is killed. A node without a data_dir holds writes in memory only.
-//
-// One write can be subject to two Acks, for example that of a transaction and that of a write in
-// it, or Options::default_ack and the kQuorum that a lock needs. The write then waits for both.
-// kDisk and kQuorum together are kQuorumDurable. Replicas(n) together with another level is a
-// *combined Ack*: its level() is the other level, and its replicas() is n.
-class Ack {
- public:
-  enum class Level : int16_t {
-    // Applied on the master. A crash of the master may lose the write.
-    kMemory = 0,
-    // Synced to the master's disk. A crash of the master or a power cut does not lose the write; a
-    // failover to a replica that had not received it does.
-    kDisk = 1,
-    // Held by this many replicas (Redis' WAIT). A failover may still promote a replica that lacks
-    // the write.
-    kReplicas = 2,
-    // Held by a majority of the members in the present epoch. No failover loses the write, as long
-    // as a majority keeps its data.
-    kQuorum = 3,
-    // Synced to disk by a majority of the members. Survives all that kQuorum does, and a power cut
-    // of all machines at once.
-    kQuorumDurable = 4,
-    // Stands for the default_ack of the Node or Client that is called. Locks, queues, rate limiters
-    // and imports combine default_ack with kQuorum.
-    kDefault = 5,
-  };
-  // These constants allow writing Ack::kQuorum, while Level remains a scoped enum.
-  static constexpr Level kMemory = Level::kMemory;
-  static constexpr Level kDisk = Level::kDisk;
-  static constexpr Level kReplicas = Level::kReplicas;
-  static constexpr Level kQuorum = Level::kQuorum;
-  static constexpr Level kQuorumDurable = Level::kQuorumDurable;
-  static constexpr Level kDefault = Level::kDefault;
-
-  // kReplicas by itself means one replica.
-  constexpr Ack(Level level)  // A level is an Ack.
-      : level_(level), replicas_(level == kReplicas ? 1 : 0) {}
-  // Returns an Ack that waits until `count` replicas hold the write. Range: 1 to the number of
-  // other members.
-  static constexpr Ack Replicas(int count) {
-    Ack ack(kReplicas);
-    ack.replicas_ = count;
-    return ack;
-  }
-
-  constexpr Level level() const { return level_; }
-  // Returns the number of replicas that a kReplicas or combined Ack waits for, and 0 for other
-  // Acks.
-  constexpr int replicas() const { return replicas_; }
-  friend constexpr bool operator==(const Ack& a, const Ack& b) {
-    return std::bit_cast<uint64_t>(a) == std::bit_cast<uint64_t>(b);
-  }
-
- private:
-  friend struct internal::AckAccess;
-  friend struct internal::Command;
-
-  Level level_;
-  // Not 0 in the Ack of a cache's write that also waits for the replicas that are in sync
-  // (CacheOptions::ack). It is not a bool, so that an Ack is one word without padding.
-  int16_t in_sync_ = 0;
-  int replicas_;
-};
-
-inline bool IsQuorum(const Ack& ack) {
-  return ack.level() == Ack::kQuorum || ack.level() == Ack::kQuorumDurable;
-}
 
 // A place in the log of a group: after the record `index`, which was written in the epoch `epoch`.
 // {} is the place before the first record. A write, a read and a Watch each return one, and Wait,
@@ -152,9 +78,9 @@ struct Receipt : LogPosition {
   Receipt() = default;
   Receipt(const LogPosition& at, Ack has_reached) : LogPosition(at), reached(has_reached) {}
 
-  // The Ack that the write is known to have reached. After a success this is the requested Ack,
-  // except that Fsync::kAlways raises kMemory to kDisk. In the receipt of an error it may be
-  // weaker.
+  // The Ack that the write is known to have reached. After a success this is the requested Ack, or
+  // what the default stood for. Fsync::kAlways raises kMemory to kDisk. In the receipt of an error
+  // it may be weaker.
   Ack reached = Ack::kMemory;
   friend bool operator==(const Receipt&, const Receipt&) = default;
 };
@@ -216,7 +142,7 @@ struct WriteOptions {
   Ack ack = Ack::kDefault;
   // How long the call may wait: under back-pressure (a full log, or a max_unreplicated_ bound), and
   // for the Ack. If the Ack is not reached by then, the outcome is unknown. Zero or less: the call
-  // does not wait.
+  // does not wait, so it must name an Ack unless the default is kMemory.
   std::optional<Duration> timeout = {};
   int database = 0;
 

@@ -194,16 +194,16 @@ struct Options {
   // master that accepts writes, unless it is the only member. Range: 0 to 1000.
   int priority = 100;
 
-  // A master that has not heard from a quorum of the members for this long refuses writes with
-  // Ack::kQuorum and kQuorumDurable at once (kUnavailable), instead of letting them time out. It
-  // may notice up to an eighth sooner.
+  // A master that has not heard from a quorum of the members for this long refuses writes that
+  // wait for a quorum at once (kUnavailable), instead of letting them time out. It may notice up to
+  // an eighth sooner.
   // Range: 20 ms to less than sentinel.down_after. Default: half of sentinel.down_after.
   std::optional<Duration> isolation_timeout = {};
 
   // If true, an isolated master (see isolation_timeout) refuses all other writes, too. A network
   // partition then loses only the writes of one isolation_timeout, but no writes are possible while
-  // a majority is down. If false, the node accepts writes for as long as it believes that it is the
-  // master, as in Redis, and a failover loses all of those writes.
+  // a majority is down. If false, the node accepts writes with a weaker Ack than kQuorum for as long
+  // as it believes that it is the master, as in Redis, and a failover loses all of those writes.
   bool refuse_writes_when_isolated = false;
 
   // A master with fewer good replicas than this refuses every write (kUnavailable), so that a
@@ -240,15 +240,27 @@ struct Options {
   // Whether this node forwards its writes to the master while it is not the master itself. After a
   // broken connection or a failover, the write is retried until its time-out, and is still applied
   // only once. Other errors of the master are passed on to the caller. A forwarded write takes a
-  // round trip to the master, and then waits up to a second for the write to be replicated to this
+  // round trip to the master, and then waits until the write has been replicated to this
   // node. If false, a write on a replica fails at once, and the error names the master and its
   // address. A master accepts forwarded writes whatever its own setting is. Default: true.
   bool forward_writes = true;
 
-  // The Ack for writes on this node that do not specify one. It does not apply to values that a
-  // Cache has loaded, or to a Redis port, which uses RedisServerOptions::ack. A write fails if the
-  // master cannot provide this Ack, just as if the write had specified it.
-  Ack default_ack = Ack::kMemory;
+  // The Ack for writes on this node that do not specify one. kDefault means all that the store
+  // offers (ack.h). kMemory is the fastest, but a crash or a failover then loses writes that have
+  // returned OK. A write fails if the master cannot provide a named Ack, just as if the write had
+  // specified it. The option does not apply to values that a Cache has loaded, or to a Redis port,
+  // which uses RedisServerOptions::ack.
+  Ack default_ack = Ack::kDefault;
+
+  // A plain read fails with kUnavailable if no quorum has confirmed this node's data for this long,
+  // or since the node started. So a node that lags or is cut off serves outdated data for at most
+  // this time. A longer time keeps reads working through longer outages, and an infinite time never
+  // refuses a read. Freshness::Local() reads whatever the node has.
+  //
+  // There is no limit in a private store, with FailoverMode::kAvailable, or in a group of two voters
+  // with a witness. Caches have their own limit, and a Redis port obeys serve_stale_data.
+  // Range: at least 3 s. Default: 10 s, or three times sentinel.down_after if that is longer.
+  std::optional<Duration> max_staleness = {};
 
   // The time-out of the writes, transactions, fresh reads, caches and recipes on this node that do
   // not specify one. A Redis port uses RedisServerOptions::write_timeout instead.

@@ -9,7 +9,8 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// When a node syncs its log to disk, apart from the syncs that Ack::kDisk requests.
+// When a node syncs its log to disk, apart from the syncs that an Ack requests. The default Ack
+// requests one for each write, except with kNever.
 //
 // The policy also affects recovery after a majority of the machines, including the master's, have
 // lost power. With kAlways the group has a master again as soon as a majority is back. With the

@@ -34,6 +34,8 @@ enum class Reason {
   kExternalReplica = 12,
   // With kUnauthenticated:
   kWrongSecret = 13,  // Two nodes have no secret in common. Reported in PeerStatus.
+  // With kUnavailable:
+  kStale = 14,  // No quorum has confirmed this node's data within Options::max_staleness.
 };
 
 // Returns the reason attached to `status`. This also works for a write that was forwarded to the

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "vigil/ack.h"
 #include "vigil/diagnostics.h"  // IWYU pragma: export
 
 #pragma GCC visibility push(default)
@@ -62,7 +63,7 @@ enum class FailoverMode {
   kStrict = 0,
   // The group has a master as long as one node is alive, as with Redis Sentinel: witnesses
   // (witness.h) let that node take over alone. A takeover can lose any write, so the group refuses
-  // Ack::kQuorum and kQuorumDurable. So it has no locks, and a Queue or RateLimiter must name
+  // every Ack that needs a quorum, and its default is Ack::kMemory. So it has no locks, and a Queue or RateLimiter must name
   // another Ack. Requires Options::autopilot. This mode is a preview (docs/compatibility.md).
   kAvailable = 1,
 };
@@ -129,6 +130,9 @@ struct NodeStatus : NodeDiagnostics {
   // True if this node is the master and accepts writes that need no quorum, even if
   // `unavailable_reason` is set.
   bool accepts_writes = false;
+  // What a write on this node waits for if it names no Ack. A replica goes by its own options and
+  // by what it has heard from the voters, but the master's view decides for a write.
+  Ack default_ack = Ack::kMemory;
   // An absl::Status with the health of the storage. kInternal means that the storage has failed, and
   // the message says why. kResourceExhausted means that disk space or file descriptors have run out.
   // Writes resume when that shortage ends.

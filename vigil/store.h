@@ -48,11 +48,11 @@ namespace vigil {
 
 class Store : public WriteCommands {
  public:
-  // --- Reads. A client asks the master. A node answers from its own memory, without
-  // waiting, so a replica may return an older value than the master. For a moment any of them may
-  // return a value that a failover then takes back: a write can be read before it has reached its
-  // Ack, even if that is kQuorum. A Freshness gives stronger guarantees. Expired keys are not
-  // found.
+  // --- Reads. A client asks the master. A node answers from its own memory, without waiting. A
+  // node that is in sync has every default write that has returned (ack.h). Another node may miss
+  // the writes of the last Options::max_staleness. For a moment any node may return a value that a
+  // failover then takes back, because a write can be read before it has reached its Ack. A Freshness
+  // gives other guarantees. Expired keys are not found.
   //
   // Errors of all reads:
   //   kNotFound     no such key
@@ -60,7 +60,8 @@ class Store : public WriteCommands {
   //                 its group (Reason::kLoading). It was opened without data,
   //                 and has neither caught up with a master nor formed a new
   //                 group yet. Or it has unloaded its data for a full sync
-  //                 (Options::max_memory)
+  //                 (Options::max_memory). Or no quorum has confirmed its data
+  //                 within Options::max_staleness (Reason::kStale)
 
   // Returns a copy of the value, with its version and expiry. Like all string reads, Get fails if
   // the key is a collection (kInvalidArgument, Reason::kWrongType). Only GetMany and ForEach skip

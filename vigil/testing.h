@@ -60,8 +60,8 @@ class Group {
   // Returns a new client. The group fills in the addresses.
   Client& Connect(ClientOptions options = {});
 
-  // Waits until a master reaches a majority, and all members that it reaches have caught up and
-  // could succeed it. Returns its number.
+  // Waits until a master reaches a majority, and all members that it reaches have caught up,
+  // serve reads, and could succeed it. Returns its number.
   int WaitForMaster();
   // master() returns the last result of WaitForMaster. replicas() returns the numbers of the other
   // nodes.
@@ -70,7 +70,8 @@ class Group {
 
   // Crashes a node, as SIGKILL would: it hands nothing over, and what it has not yet sent or
   // written is lost. The Node is then as after Node::Close: its waiting calls and later writes
-  // fail, and its reads see its last data. Waits for a callback or procedure that is running. Does
+  // fail, and its reads see its last data within max_staleness.
+  // Waits for a callback or procedure that is running. Does
   // nothing to a node that is down.
   void Kill(int node);
   // Like Kill, but shuts down gracefully: a master hands over, and the log is synced.

@@ -3,6 +3,7 @@
 #ifndef VIGIL_VIGIL_H_
 #define VIGIL_VIGIL_H_
 
+#include "vigil/ack.h"                   // IWYU pragma: export
 #include "vigil/admin.h"                 // IWYU pragma: export
 #include "vigil/async.h"                 // IWYU pragma: export
 #include "vigil/backup.h"                // IWYU pragma: export

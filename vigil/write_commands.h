@@ -29,10 +29,11 @@ class WriteCommands : public Collections<WriteCommands> {
   WriteCommands(const WriteCommands&) = delete;
   WriteCommands& operator=(const WriteCommands&) = delete;
 
-  // The master applies a write, whichever node it is called on. OK
-  // means that the write has reached `options.ack`, and that every read on this node sees it. (A
-  // replica may not have it yet if it is more than a second behind, or if the time-out ends;
-  // Freshness::AtLeast(receipt) waits for it.)
+  // The master applies a write, whichever node it is called on. OK means that the write has reached
+  // `options.ack` (ack.h), and that every read on this node sees it. (A pop, a read or claim of a
+  // consumer group, and the writes of locks, queues, rate limiters and caches wait at most a second
+  // for this node, because an error would discard what they have taken.
+  // Freshness::AtLeast(receipt) waits for such a write.)
   //
   // A replica forwards its writes to the master. If there is none, a write waits for one until its
   // time-out. Retries after broken connections and failovers do not apply it twice. Writes of one
@@ -42,15 +43,16 @@ class WriteCommands : public Collections<WriteCommands> {
   //   kFailedPrecondition  this node is not the master, and forward_writes is
   //                        off or the time-out is zero or less; nothing was
   //                        applied; MasterOf(status) names the master
-  //   kUnavailable         too few members are in reach for kQuorum or
-  //                        kQuorumDurable (refuse_writes_when_isolated: for any
+  //   kUnavailable         too few members are in reach for an Ack that needs a
+  //                        quorum, such as the default (refuse_writes_when_isolated: for any
   //                        Ack); or there are fewer good replicas than
   //                        min_replicas_to_write; or a replica found no master
   //                        in time; nothing was applied; retry later
   //   kInvalidArgument     the key or the value is too long,
   //                        or an option is out of range; or the Ack is kDisk or
   //                        kQuorumDurable without a data_dir, or asks for more
-  //                        replicas than there are; nothing was applied
+  //                        replicas than there are; or the default Ack has to wait,
+  //                        and the time-out is zero or less; nothing was applied
   //   kResourceExhausted   max_memory is reached and eviction cannot help; or
   //                        until the time-out the disk was behind or full, the
   //                        memory of deleted large values was not yet freed, or
@@ -59,8 +61,8 @@ class WriteCommands : public Collections<WriteCommands> {
   //                        log_memory_bytes; nothing was applied; back off
   //   kDeadlineExceeded    the outcome is unknown: the write was applied, but
   //                        did not reach its Ack in time or before this node
-  //                        lost its role; or it was forwarded, and no answer
-  //                        came in time; or it was forwarded with a combined
+  //                        lost its role; or it was forwarded, and the answer or
+  //                        the write did not reach this node in time; or it was forwarded with a combined
   //                        Ack, and the group has fewer replicas. If it is
   //                        known to have been applied, ReceiptOf(status)
   //                        returns its receipt
@@ -77,11 +79,11 @@ class WriteCommands : public Collections<WriteCommands> {
   // error, because a batch is applied as a whole or not at all.)
   //
   // The result of a write that changed nothing, and the errors kAborted, kNotFound and kOutOfRange,
-  // may depend on earlier writes that a failover could still lose. So with kQuorum and
-  // kQuorumDurable, the call first waits until a quorum confirms the data that it saw. If that
+  // may depend on earlier writes that a failover could still lose. So if its Ack needs a quorum,
+  // the call first waits until a quorum confirms the data that it saw. If that
   // takes too long, the error is kUnavailable, or kDeadlineExceeded if the write was forwarded.
   //
-  // With a time-out of zero or less, a write does not wait.
+  // With a time-out of zero or less, a write does not wait. It must then name its Ack.
   //
   // Keys are evicted for a write only if the write is valid, its condition holds, and eviction
   // makes enough room. The keys stay evicted if a concurrent writer then makes the write fail.

@@ -12,14 +12,14 @@
 
 namespace vigil::engine {
 
-inline constexpr Reason kLastReason = Reason::kWrongSecret;
+inline constexpr Reason kLastReason = Reason::kStale;
 
 // The payload holds the reason's name rather than its number, because Status::ToString() prints it.
 inline constexpr char kReasonPayload[] = "vigil/reason";
 inline constexpr const char* kReasonNames[] = {
     "",          "not-master",    "read-only",     "no-replicas",    "no-quorum",
     "loading",   "out-of-memory", "back-pressure", "not-an-integer", "not-a-float",
-    "too-large", "wrong-type",    "mirror",        "wrong-secret"};
+    "too-large", "wrong-type",    "mirror",        "wrong-secret",   "stale"};
 static_assert(std::size(kReasonNames) == static_cast<int>(kLastReason) + 1);
 
 inline absl::Status WithReason(Reason reason, absl::Status status) {

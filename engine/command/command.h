@@ -8,7 +8,6 @@
 #ifndef VIGIL_ENGINE_COMMAND_COMMAND_H_
 #define VIGIL_ENGINE_COMMAND_COMMAND_H_
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -20,6 +19,7 @@
 #include "absl/time/time.h"
 #include "engine/base/bytes.h"
 #include "engine/base/tuple.h"
+#include "engine/command/acks.h"
 #include "vigil/operation.h"
 #include "vigil/status.h"
 
@@ -41,57 +41,6 @@ auto TupleMembers(MaybeConst<LockStatus> auto& s) {
 
 namespace vigil::internal {
 
-// Constructs an Ack from the level and the replica count that are sent over the wire.
-struct AckAccess {
-  static Ack Make(Ack::Level level, int replicas) {
-    Ack ack(level);
-    if (level != Ack::kMemory) ack.replicas_ = replicas;
-    return ack;
-  }
-  static int16_t& InSync(Ack& ack) { return ack.in_sync_; }
-};
-inline Ack AckOf(Ack::Level level, int replicas) { return AckAccess::Make(level, replicas); }
-
-// These get and set whether a write also waits until every in-sync replica has applied it
-// (replication/core/in_sync_replicas.h). A receipt's Ack never has this flag, and the encoding of a
-// Command omits it.
-inline bool AwaitsInSync(Ack ack) { return AckAccess::InSync(ack) != 0; }
-inline Ack WithInSync(Ack ack, bool awaits = true) {
-  AckAccess::InSync(ack) = awaits;
-  return ack;
-}
-
-// Returns true if `ack` asks for a number of replicas in addition to another level.
-inline bool IsCombined(Ack ack) {
-  return ack.replicas() != 0 && ack.level() != Ack::kReplicas && ack.level() != Ack::kMemory;
-}
-
-// Returns the weakest Ack that promises all that `a` and `b` do. REQUIRES: neither is kDefault.
-inline Ack AckForBoth(Ack a, Ack b) {
-  if (a == b || b == Ack::kMemory) return a;
-  if (a == Ack::kMemory) return b;
-  Ack::Level level = a.level();
-  const Ack::Level other = b.level() == Ack::kMemory ? level : b.level();
-  if (level == Ack::kMemory || level == Ack::kReplicas) {
-    level = other;
-  } else if (other != Ack::kReplicas && other != level) {
-    // The two levels differ, and each is kDisk, kQuorum or kQuorumDurable. Only kQuorumDurable
-    // satisfies both.
-    level = Ack::kQuorumDurable;
-  }
-  return WithInSync(AckOf(level, std::max(a.replicas(), b.replicas())),
-                    AwaitsInSync(a) || AwaitsInSync(b));
-}
-
-// Returns the Ack that a call waits for. This is `ack`, unless `ack` is kDefault. The result is
-// then the weakest Ack that satisfies both `default_ack` and `minimum`.
-//
-// This is the only place that replaces Ack::kDefault. The entry points of the API call it, so the
-// layers behind them never see that level.
-inline Ack Resolve(Ack ack, Ack default_ack, Ack minimum = Ack::kMemory) {
-  return ack.level() == Ack::kDefault ? AckForBoth(default_ack, minimum) : ack;
-}
-
 // The time-out of a call that names none, if no Node or Client supplies a default_timeout.
 inline constexpr absl::Duration kFallbackTimeout = absl::Seconds(5);
 
@@ -102,10 +51,6 @@ inline absl::Duration Resolve(const std::optional<Duration>& timeout,
                               const absl::Duration& default_timeout) {
   return timeout ? static_cast<const absl::Duration&>(*timeout) : default_timeout;
 }
-
-// The weakest default Ack for recipes (locks, queues and so on). With a weaker Ack, a failover
-// could lose a job or grant a lock twice.
-inline constexpr Ack kRecipeAck = Ack::kQuorum;
 
 // Identifies a rule by the FNV-1a hash of its name, so that no list of rule numbers is needed.
 struct RuleId {
@@ -174,7 +119,7 @@ struct Command {
 
   static auto Members(auto& self) {
     return std::tie(self.kind, self.rule.number, self.key.name, self.key.database, self.more_keys,
-                    self.arguments, self.value, self.seed, self.ack.level_, self.ack.replicas_,
+                    self.arguments, self.value, self.seed, self.ack.durability_, self.ack.replicas_,
                     self.receipt.epoch, self.receipt.index);
   }
   bool names_rule() const { return kind <= Kind::kRead; }

@@ -54,6 +54,9 @@ struct Rule {
     // of the waiter whose turn it is. Only that waiter needs to be woken.
     kTakesTurns = 1024 | kAwaitsFirstKey,
     kOfCaches = 2048,  // The rule's keys may be in kCacheDatabase.
+    // The rule takes something for its caller without removing it, such as a lock or a job, or it
+    // belongs to a recipe that does. An error in place of its result would discard what was taken.
+    kTakes = 4096 | kWrites,
   };
 
   constexpr bool has(Flags wanted) const { return (flags & wanted) == wanted; }

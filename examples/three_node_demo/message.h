@@ -101,7 +101,7 @@ struct WriteTried {
   auto Fields() { return std::tie(key, value); }
 };
 
-// The write was acknowledged with Ack::kQuorum. `mono_ns` is CLOCK_MONOTONIC, which all processes
+// The write was acknowledged. `mono_ns` is CLOCK_MONOTONIC, which all processes
 // of a machine share.
 struct WriteAcknowledged {
   static constexpr std::string_view kVerb = "acked";

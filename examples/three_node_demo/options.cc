@@ -72,7 +72,7 @@ std::string DemoHelp() {
       "Usage: three_node_demo [options]\n"
       "\n"
       "Starts a group of processes that each embed a vigil::Node, loads data, "
-      "writes with\nAck::kQuorum and reads without pause, kills or pauses "
+      "writes with\ndefault options and reads without pause, kills or pauses "
       "nodes, and "
       "at the end compares\nwhat every node holds with every write that was "
       "acknowledged.\n"

@@ -1,4 +1,4 @@
-// ReportedSet: writes with Ack::kQuorum, and reports the beginning and the outcome to the
+// ReportedSet: writes with the default Ack, and reports the beginning and the outcome to the
 // supervisor. It shows how an application tells the three outcomes of a write apart.
 #ifndef VIGIL_EXAMPLES_THREE_NODE_DEMO_REPORTED_WRITE_H_
 #define VIGIL_EXAMPLES_THREE_NODE_DEMO_REPORTED_WRITE_H_
@@ -25,8 +25,7 @@ inline bool OutcomeIsUnknown(const absl::Status& status) {
 
 inline absl::Status ReportedSet(Node& node, const std::string& key, const std::string& value) {
   process::SendReport(WriteTried{key, value});
-  const absl::Status status =
-      node.Set(key, value, {.ack = Ack::kQuorum, .timeout = kWriteTimeout}).status();
+  const absl::Status status = node.Set(key, value, {.timeout = kWriteTimeout}).status();
   if (status.ok()) {
     process::SendReport(WriteAcknowledged{process::MonoNs(), key});
   } else if (!OutcomeIsUnknown(status)) {

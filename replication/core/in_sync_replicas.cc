@@ -6,6 +6,12 @@
 
 namespace vigil::replication {
 
+void InSyncReplicas::Expect(const std::vector<NodeId>& nodes, MonoTime now) {
+  for (const NodeId id : nodes) included_[id] = {.after = last_};
+  expected_ = nodes;
+  expected_until_ = now + kPatience;
+}
+
 void InSyncReplicas::OnLog(uint64_t last, uint64_t awaited, MonoTime now) {
   last_ = std::max(last_, last);
   // A writer of an earlier epoch may have asked for an index that this log does not have.
@@ -22,6 +28,7 @@ void InSyncReplicas::OnApplied(NodeId id, uint64_t applied, MonoTime now) {
     if (!std::exchange(replica.linked, true)) replica.late_at = now;
     return;
   }
+  std::erase(expected_, id);
   Included& replica = included_.try_emplace(id, Included{.after = last_}).first->second;
   replica.applied = std::max(replica.applied, applied);
   Release();
@@ -29,11 +36,14 @@ void InSyncReplicas::OnApplied(NodeId id, uint64_t applied, MonoTime now) {
 
 void InSyncReplicas::OnUnlinked(NodeId id) {
   if (const auto found = lagging_.find(id); found != lagging_.end()) found->second.linked = false;
+  std::erase(expected_, id);
   included_.erase(id);
   Release();
 }
 
 std::vector<NodeId> InSyncReplicas::OnTick(MonoTime now) {
+  // A node that has not come does not count as lagging, so its first acknowledgement includes it.
+  while (!expected_.empty() && now >= expected_until_) OnUnlinked(expected_.back());
   for (auto& [id, replica] : lagging_) {
     if (!replica.linked) continue;
     if (now - replica.target.since >= kPatience) replica.late_at = now;

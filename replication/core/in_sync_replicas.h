@@ -1,12 +1,14 @@
-// InSyncReplicas: decides which replicas a cache's invalidation waits for, like the in-sync replica
-// set behind Kafka's acks=all (protocol.md, "In-sync replicas").
+// InSyncReplicas: decides which replicas a write with Ack::kInSync waits for, like the in-sync
+// replica set behind Kafka's acks=all (protocol.md, "In-sync replicas").
 //
 //   first acknowledgement ─▶ included ── has applied all earlier records ──▶ in sync
 //                             ▲    │                                           │
 //     keeps up for kProbation │    └───── delays a write for kPatience ────────┤
 //                          lagging ◀───────────────────────────────────────────┘
 //
-// A write waits for each replica that was included before the write's record was appended.
+// A write waits for each replica that was included before the write's record was appended. A
+// new master has included nobody yet. So for kPatience, its writes also wait for the nodes that it
+// *expects* to follow it.
 //
 // Pure. Thread-compatible.
 // Invariants: released() never falls. Each replica that is in sync has applied the log up to
@@ -34,6 +36,9 @@ class InSyncReplicas {
 
   // `last` is the index of the master's epoch record.
   explicit InSyncReplicas(uint64_t last) : last_(last) {}
+
+  // Expects these nodes from `now` on. REQUIRES: no other method has been called.
+  void Expect(const std::vector<NodeId>& nodes, MonoTime now);
 
   // The master's log ends at `last`, and the newest record that a write waits for is `awaited`.
   void OnLog(uint64_t last, uint64_t awaited, MonoTime now);
@@ -75,6 +80,9 @@ class InSyncReplicas {
   uint64_t released_ = 0;
   std::deque<Target> waits_;  // Ascending, and all above released_.
   std::map<NodeId, Included> included_;
+  // The included nodes that have not acknowledged anything yet, and when they cease to be expected.
+  std::vector<NodeId> expected_;
+  MonoTime expected_until_;
   // An entry outlasts the replica's stream, so that reconnecting does not shorten the probation.
   std::map<NodeId, Lagging> lagging_;
 };

@@ -64,6 +64,7 @@ void MasterCore::OnAwaited(uint64_t last, uint64_t awaited, MonoTime now) {
 std::vector<NodeId> MasterCore::ExcludeLaggingReplicas(MonoTime now) {
   std::vector<NodeId> lagging = in_sync_.OnTick(now);
   for (const NodeId id : lagging) CopyInSyncState(id);
+  point_.in_sync = in_sync_.released();
   return lagging;
 }
 

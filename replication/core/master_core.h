@@ -75,7 +75,10 @@ class MasterCore {
   void OnLocalDurable(uint64_t durable);
   // See Unreplicated::OnAppended.
   void OnAppended(uint64_t last, uint64_t bytes, MonoTime now);
-  // See InSyncReplicas::OnLog and InSyncReplicas::OnTick.
+  // See InSyncReplicas::Expect, InSyncReplicas::OnLog and InSyncReplicas::OnTick.
+  void ExpectReplicas(const std::vector<NodeId>& nodes, MonoTime now) {
+    in_sync_.Expect(nodes, now);
+  }
   void OnAwaited(uint64_t last, uint64_t awaited, MonoTime now);
   std::vector<NodeId> ExcludeLaggingReplicas(MonoTime now);
   // Returns how many bytes of fills may be held. That is zero while a replica's lag is measured.

@@ -21,6 +21,7 @@ MasterRole::MasterRole(const Options& options, MemberState& state, const Promote
       witnessed_(promotion.witnessed),
       lacks_replicas_(options.min_replicas_to_write > 0) {
   if (options.autopilot && options.await_witness) core_.CountReadReplicasAsGood();
+  core_.ExpectReplicas(promotion.living, now);
 }
 
 void MasterRole::StepDown(std::string_view why, Actions& actions) {
@@ -65,10 +66,10 @@ void MasterRole::OnTick(MonoTime now, Actions& actions) {
   const std::vector<NodeId> lagging = core_.ExcludeLaggingReplicas(now);
   for (const auto& [link, replica] : links_) {
     if (std::ranges::count(lagging, replica.id) == 0) continue;
-    actions.push_back(Report{
-        .line = absl::StrCat(
-            "replica '", replica.name,
-            "' is out of sync: cache invalidations do not wait for it until it keeps up again")});
+    actions.push_back(
+        Report{.line = absl::StrCat(
+                   "replica '", replica.name,
+                   "' is out of sync: writes do not wait for it until it keeps up again")});
   }
 }
 

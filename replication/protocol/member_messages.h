@@ -136,6 +136,9 @@ struct PromoteRequest {
   // master then takes writes without waiting for a commit. This field is never sent over the
   // network, because the local sentinel leads such a failover.
   bool witnessed = false;
+  // The other nodes that are up, and so will follow the new master (InSyncReplicas::Expect). This
+  // field is never sent either: the member's own sentinel fills it in.
+  std::vector<NodeId> living = {};
 };
 
 struct PromoteReply {

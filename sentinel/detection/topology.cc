@@ -450,6 +450,25 @@ std::vector<MemberView> Topology::ReachableViews() const {
   return views;
 }
 
+std::vector<NodeId> Topology::LivingPeers() const {
+  std::vector<NodeId> living;
+  for (const Instance& peer : instances_) {
+    if (!peer.own && peer.reachable()) living.push_back(peer.view->id);
+  }
+  return living;
+}
+
+bool Topology::VotersHaveDisks() const {
+  const auto lacks_disk = [this](const Instance& node) {
+    const std::optional<replication::MemberView>& view = node.view ? node.view : own().view;
+    return view && view->memory_only;
+  };
+  // A joining node does not know the voters yet.
+  if (configuration_.members.empty()) return !lacks_disk(own());
+  return std::ranges::none_of(
+      instances_, [&](const Instance& node) { return IsNamed(node) && lacks_disk(node); });
+}
+
 bool Topology::IsReader(const Instance& instance) const {
   const auto& view = instance.view;
   return !IsNamed(instance) && !(view && view->configuration.Find(view->id) != nullptr) &&

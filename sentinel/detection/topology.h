@@ -219,6 +219,9 @@ class Topology {
   // Returns the views of reachable nodes, except other read replicas, which take no part in a
   // failover.
   std::vector<replication::MemberView> ReachableViews() const;
+  // Returns the identities of the other nodes that are reachable, including read replicas.
+  std::vector<NodeId> LivingPeers() const;
+  bool VotersHaveDisks() const;  // See Voters::have_disks.
 
   // True if the configuration lists the node as a read replica, and the node does not consider
   // itself a member.

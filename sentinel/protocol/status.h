@@ -44,6 +44,15 @@ struct PeerReport : PeerStatus {
   Profile profile = {};  // From the peer's last answer.
 };
 
+// What the default Ack depends on. A voter that is down counts as it last described itself. A voter
+// that has never answered is assumed to have a disk if this node has one.
+struct Voters {
+  bool have_disks = false;
+  // True if there are two voters, and a witness has been heard since this node started. One voter
+  // may then go on without the other.
+  bool are_witnessed_pair = false;
+};
+
 struct Status {
   std::string failover = "none";  // The state of the failover that this sentinel leads.
   std::string master;             // The newest known master, or empty.
@@ -77,6 +86,7 @@ struct Status {
   // would make all the other members report that they are not ready.
   bool established = false;
   bool watched = false;  // a witness has pinged this node since its start
+  Voters voters = {};
 };
 
 }  // namespace vigil::sentinel

@@ -135,6 +135,7 @@ Worked DoWork(Node& node, const Work& work) {
   SyncTimer syncs;
   MemberWriter writer;
   Options options = ToOptions(member);
+  options.default_ack = Ack::kMemory;  // as in the peers. A row names any other Ack.
   options.logger = [&](LogSeverity severity, std::string_view line) {
     process::LogToStderr(severity, line);
     if (severity != LogSeverity::kDebug) syncs.OnLog(line);

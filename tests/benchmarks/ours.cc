@@ -16,6 +16,7 @@ Options OneMember(const std::string& data_dir) {
   o.node_id = std::string("a");
   o.members = {{"a", absl::StrCat("127.0.0.1:", Must(process::FreePorts(1))[0])}};
   o.data_dir = data_dir;
+  o.default_ack = Ack::kMemory;  // as in the peers. A row names any other Ack.
   o.logger = [](LogSeverity severity, std::string_view line) {
     if (severity == LogSeverity::kWarning) std::cerr << line << std::endl;
   };

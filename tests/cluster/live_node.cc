@@ -36,6 +36,7 @@ Options OptionsOf(const std::vector<int>& ports, size_t index, const std::string
   o.node_id = o.members[index].name;
   if (!folder.empty()) o.data_dir = folder + "/" + o.node_id;
   o.sentinel.down_after = absl::Milliseconds(500);
+  o.default_ack = Ack::kMemory;
   return o;
 }
 

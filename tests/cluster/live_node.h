@@ -14,7 +14,7 @@ namespace vigil::test {
 
 // Options of node number `index` of a group on these ports of 127.0.0.1. The nodes are called "a",
 // "b", ..., and each has a data directory of its name below `folder`. If `folder` is empty they
-// keep their data in memory only.
+// keep their data in memory only. Their default Ack is kMemory, as in test::Group.
 Options OptionsOf(const std::vector<int>& ports, size_t index, const std::string& folder);
 
 // The options of all nodes of such a group, on free ports.

@@ -29,6 +29,7 @@ void Grow(const std::string& row, Call add) {
 std::unique_ptr<Node> OpenMaster(const TempDir& dir) {
   Options options;
   options.data_dir = dir.path();
+  options.default_ack = Ack::kMemory;
   options.checkpoint_period = absl::Hours(1);
   options.logger = [](LogSeverity, std::string_view) {};
   return Node::Open(options).value();

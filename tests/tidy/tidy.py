@@ -24,6 +24,7 @@ USERS = ["tests", "examples"]
 # The exception: headers of the API with plain values, which every layer may include, so that
 # no value is defined twice. They include only the standard library, Abseil and each other.
 LEAF_HEADERS = [
+    "vigil/ack.h",
     "vigil/change.h",
     "vigil/diagnostics.h",
     "vigil/duration.h",

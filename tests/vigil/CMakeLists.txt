@@ -12,7 +12,8 @@ vigil_test(front_grpc_test unit
 # vigil::testing. Without directories it starts neither gRPC nor RocksDB.
 vigil_test(testing_test unit PRIVATE_STORE SOURCES testing/*.cc
   LINK vigil_test_group vigil_memory_storage vigil_recipes
-  CRASH *.WithDirectories*)
+  CRASH *.WithDirectories*
+  SWEEPS SafeDefaultsInRealTime.*)
 
 add_subdirectory(collections)
 add_subdirectory(recipes)

@@ -29,14 +29,16 @@ class NodeWriters final : public WriteCommands {
         network_(forwarding == nullptr ? nowhere_ : *forwarding),
         transport_(network_.From(node.address)),
         presence(*node.engine, *node.replicator),
-        commands({*node.engine, *node.replicator, *transport_, executor_, clock_,
-                  [] { return absl::FailedPreconditionError("not the master"); }, presence},
-                 {.writer = options,
-                  .forwarder = {.enabled = forwarding != nullptr,
-                                .session = {1, static_cast<uint64_t>(node.name[0])}},
-                  .max_async_operations = 1000}),
-        reader(std::make_shared<FreshReader>(*node.engine, *node.replicator, executor_, clock_)),
-        transactions({*node.engine, commands, *reader, clock_, presence}),
+        commands(
+            {*node.engine, *node.replicator, *transport_, executor_, clock_,
+             [] { return absl::FailedPreconditionError("not the master"); }, presence, staleness},
+            {.writer = options,
+             .forwarder = {.enabled = forwarding != nullptr,
+                           .session = {1, static_cast<uint64_t>(node.name[0])}},
+             .max_async_operations = 1000}),
+        reader(std::make_shared<FreshReader>(*node.engine, *node.replicator, executor_, clock_,
+                                             staleness)),
+        transactions({*node.engine, commands, *reader, clock_, presence, staleness}),
         async(commands, reader, transactions, /*caches=*/nullptr) {
     node.on_log = [this] { commands.OnCommitMoved(); };
     network_.Listen(node.address, server());
@@ -90,6 +92,7 @@ class NodeWriters final : public WriteCommands {
 
  public:
   const DataPresence presence;
+  const StalenessLimit staleness{{clock_}, absl::InfiniteDuration()};
   CommandExecutor commands;
   const std::shared_ptr<FreshReader> reader;
   Transactions transactions;

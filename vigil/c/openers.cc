@@ -18,14 +18,14 @@ std::optional<Ack> CombineAcks(Ack present, Ack wanted) {
   if (present.level() == Ack::kReplicas && wanted.level() == Ack::kReplicas)
     return wanted.replicas() > present.replicas() ? wanted : present;
   if (present.level() == Ack::kReplicas || wanted.level() == Ack::kReplicas) return std::nullopt;
-  return present.level() == Ack::kMemory ? wanted : Ack(Ack::kQuorumDurable);
+  return internal::AckForBoth(present, wanted);
 }
 
 }  // namespace
 
 bool Openers::RaiseAck(Ack wanted) {
   const MutexLock lock(mutex_);
-  const std::optional<Ack> both = CombineAcks(ack_, wanted);
+  const std::optional<Ack> both = CombineAcks(ack_, internal::Resolve(Ack::kDefault, wanted));
   if (both == ack_) return true;
   Options raised = config_.options;
   raised.default_ack = both.value_or(ack_);

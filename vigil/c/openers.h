@@ -12,6 +12,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "engine/command/acks.h"
 #include "engine/concurrency/clock.h"
 #include "engine/concurrency/mutex.h"
 #include "vigil/c/option_lines.h"
@@ -54,7 +55,7 @@ class Openers {
 
   const NodeConfig& config_;
   Mutex mutex_;
-  Ack ack_ ABSL_GUARDED_BY(mutex_) = config_.options.default_ack;
+  Ack ack_ ABSL_GUARDED_BY(mutex_) = internal::Resolve(Ack::kDefault, config_.options.default_ack);
   std::map<uint64_t, Client> clients_ ABSL_GUARDED_BY(mutex_);
   // A refused process holds no connection, so it counts as waiting until this time.
   MonoTime refused_until_ ABSL_GUARDED_BY(mutex_);

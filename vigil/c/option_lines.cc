@@ -289,7 +289,7 @@ std::string IdleTimeoutOf(const std::string& lines) {
 }
 
 Ack DefaultAckOf(const std::string& lines) {
-  Ack ack = Ack::kMemory;
+  Ack ack = Ack::kDefault;
   ParseLines(lines, [&](const std::string& name, const std::string& value) {
     return name == "default_ack" ? option_text::Parse(value, ack) : Allowed();
   }).IgnoreError();

@@ -90,7 +90,7 @@ void CallCommand(Owner* owner, redis::Call& call) {
   if (!MayRun(call, received->verb))
     return ReplyOf(absl::PermissionDeniedError("the port's ACL forbids this call"))(call.reply);
   if (std::optional<Ack>& ack = received->options.ack;
-      received->request().writes() && (!ack || ack->level() == Ack::kDefault))
+      received->request().writes() && (!ack || *ack == Ack::kDefault))
     ack = call.service().options()->ack;
   const auto run = [received, owner] {
     std::optional<std::string> result;
@@ -176,7 +176,7 @@ RedisServerOptions Owner::PortOptions() const {
           .unix_socket = socket_.text,
           .unix_socket_permissions = 0600,
           .threads = 1,
-          .ack = config_.options.default_ack,
+          .ack = internal::Resolve(Ack::kDefault, config_.options.default_ack),
           .forward_writes = config_.options.forward_writes};
 }
 
@@ -184,6 +184,7 @@ RedisServerOptions Owner::PortOptions() const {
 // run the Redis commands that replicas forward.
 absl::Status Owner::OpenPort() {
   auto service = std::make_unique<redis::Service>(node_.get(), PortOptions(), cache_node_.get());
+  service->obeys_max_staleness = true;
   (node_ ? redis::AddAllCommands : redis::AddCacheNodeCommands)(service->commands());
   const auto attach = [this](redis::Call& call) {
     // Refuse new attachments while closing. Close waits only until no client is connected, so a
@@ -225,8 +226,7 @@ absl::StatusOr<std::string> Owner::Attach(uint64_t client, const std::string& li
   }
   absl::StatusOr<std::string> warning = openers_.Admit(client, lines, SystemClock().Mono());
   // Raise the level of the whole port, because Redis clients connect without attaching.
-  if (const Ack ack = openers_.ack();
-      ack != config_.options.default_ack && ack != service_->options()->ack) {
+  if (const Ack ack = openers_.ack(); ack != PortOptions().ack && ack != service_->options()->ack) {
     const absl::Status raised = service_->ChangeOptions([&](auto& port) { port.ack = ack; });
     if (!raised.ok()) return raised;
   }

@@ -98,10 +98,6 @@ Answer FinishUpgrade(Client& client, const Arguments& arguments);
 Answer Failover(Client& client, const Arguments& arguments);
 Answer Recover(Client& client, const Arguments& arguments);
 
-// Returns the Ack given by --ack. The default is kQuorum, or kMemory if the group refuses quorum
-// writes.
-Ack AckOf(Client& client, const Arguments& arguments);
-
 // config_commands.cc
 Answer GetConfig(Client& client, const Arguments& arguments);
 Answer SetConfig(Client& client, const Arguments& arguments);

@@ -318,7 +318,9 @@ Answer ShowLog(const Arguments& arguments) {
 
 Answer Import(Client& client, const Arguments& arguments) {
   ImportOptions options{arguments.dry_run, arguments.skip_unsupported};
-  options.ack = AckOf(client, arguments);
+  const absl::StatusOr<NodeStatus> master = client.status();
+  const bool refuses_quorum = master.ok() && master->failover_mode == FailoverMode::kAvailable;
+  options.ack = arguments.ack.value_or(refuses_quorum ? Ack::kMemory : Ack::kDefault);
   if (arguments.timeout) options.timeout = *arguments.timeout;
   options.on_unsupported = [](const RdbUnsupported& part) {
     std::cout << "unsupported: " << part.ToString() << std::endl;

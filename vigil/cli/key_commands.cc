@@ -12,6 +12,7 @@
 #include "vigil/cli/commands.h"
 #include "vigil/cli/terminal.h"
 #include "vigil/client.h"
+#include "vigil/internal/any_age.h"
 #include "vigil/operation.h"
 #include "vigil/reason.h"
 #include "vigil/vigil.h"
@@ -125,6 +126,7 @@ absl::Status CheckNoHeartbeat(std::string_view key, int database) {
 }  // namespace
 
 Answer GetKey(Client& client, const Arguments& arguments) {
+  const AnyAge exempt(arguments.freshness == Freshness::kLocal ? &client : nullptr);
   const absl::StatusOr<FreshValue> value =
       client.Get(arguments.key, Freshness{.level = arguments.freshness}, {arguments.database},
                  arguments.client.default_timeout);
@@ -159,19 +161,12 @@ Answer SetKey(Client& client, const Arguments& arguments) {
       client.Set(arguments.key, arguments.value.value_or(input.str()),
                  {.ttl = arguments.ttl,
                   .when = arguments.if_absent ? When::kIfAbsent : When::kAlways,
-                  .ack = AckOf(client, arguments),
+                  .ack = arguments.ack.value_or(Ack::kDefault),
                   .timeout = arguments.client.default_timeout,
                   .database = arguments.database});
   if (!set.ok()) return set.status();
   std::cout << (set->applied ? "OK\n" : "not set: the key exists\n");
   return set->applied;
-}
-
-Ack AckOf(Client& client, const Arguments& arguments) {
-  if (arguments.ack) return *arguments.ack;
-  const absl::StatusOr<NodeStatus> master = client.status();
-  return master.ok() && master->failover_mode == FailoverMode::kAvailable ? Ack::kMemory
-                                                                          : Ack::kQuorum;
 }
 
 Answer DeleteKeys(Client& client, const Arguments& arguments) {
@@ -180,7 +175,7 @@ Answer DeleteKeys(Client& client, const Arguments& arguments) {
   }
   const absl::StatusOr<DeleteManyResult> deleted = client.DeleteMany(
       std::vector<std::string_view>(arguments.words.begin(), arguments.words.end()),
-      {.ack = AckOf(client, arguments),
+      {.ack = arguments.ack.value_or(Ack::kDefault),
        .timeout = arguments.client.default_timeout,
        .database = arguments.database});
   if (!deleted.ok()) return deleted.status();

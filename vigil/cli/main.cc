@@ -279,13 +279,13 @@ class CommandLine {
   }
 
   void AddAck(CLI::App& to) {
-    static const std::map<std::string, Ack::Level> acks = {{"memory", Ack::kMemory},
-                                                           {"disk", Ack::kDisk},
-                                                           {"quorum", Ack::kQuorum},
-                                                           {"quorum-durable", Ack::kQuorumDurable}};
+    static const std::map<std::string, Ack::Level> acks = {
+        {"memory", Ack::kMemory},  {"disk", Ack::kDisk},
+        {"quorum", Ack::kQuorum},  {"quorum-durable", Ack::kQuorumDurable},
+        {"in-sync", Ack::kInSync}, {"in-sync-durable", Ack::kInSyncDurable}};
     to.add_option_function<std::string>(
           "--ack", [this](const std::string& name) { a_.ack = acks.at(name); },
-          "What to wait for; default: quorum, or memory in the available mode")
+          "What to wait for; default: all that the group offers")
         ->check(CLI::IsMember(&acks));
   }
 

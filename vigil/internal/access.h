@@ -22,8 +22,8 @@ namespace vigil::internal {
 struct Access {
   // --- The entry point of all blocking commands.
 
-  static Ack Resolve(const WriteCommands& target, Ack ack, Ack minimum = Ack::kMemory) {
-    return internal::Resolve(ack, target.default_ack_, minimum);
+  static Ack Resolve(const WriteCommands& target, Ack ack, Ack of_call = kOfferedAck) {
+    return internal::Resolve(ack, target.default_ack_, of_call);
   }
   static absl::Duration Resolve(const WriteCommands& target,
                                 const std::optional<Duration>& timeout) {

@@ -15,6 +15,7 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
+#include "engine/command/acks.h"
 #include "vigil/internal/directive_type.h"
 #include "vigil/internal/option_text.h"
 #include "vigil/options.h"
@@ -104,7 +105,7 @@ void ForEachOption(Options& o, OptionChanges& c, auto visit, int members = 1) {
   std::string join = absl::StrJoin(o.join, ",");
   bool autopilot = o.autopilot.has_value();
   const Ack::Level ack = o.default_ack.level();
-  const bool on_disk = ack == Ack::kDisk || ack == Ack::kQuorumDurable;
+  const bool on_disk = internal::AwaitsDisk(o.default_ack);
 
   // clang-format off
   visit(OptionRow("max_memory", o.max_memory).Live(c.max_memory)
@@ -164,10 +165,12 @@ void ForEachOption(Options& o, OptionChanges& c, auto visit, int members = 1) {
   visit(OptionRow("refuse_writes_when_isolated", o.refuse_writes_when_isolated));
   visit(OptionRow("forward_writes", o.forward_writes));
   visit(OptionRow("default_ack", o.default_ack)
-      .Where(ack != Ack::kDefault && (ack == Ack::kReplicas || o.default_ack.replicas() == 0) &&
+      .Where((ack == Ack::kReplicas || o.default_ack.replicas() == 0) &&
                  (!o.is_private() || (ack != Ack::kReplicas && (!on_disk || !o.data_dir.empty()))),
-             "not kDefault or a combined Ack; in a private store kMemory or kQuorum; with a data_dir also "
-             "kDisk or kQuorumDurable"));
+             "not a combined Ack; in a private store not kReplicas, and one that waits for a disk "
+             "only with a data_dir"));
+  visit(OptionRow("max_staleness", o.max_staleness)
+      .Where(!o.max_staleness || *o.max_staleness >= Seconds(3), "3s or more"));
   visit(OptionRow("default_timeout", o.default_timeout)
       .Where(o.default_timeout > ZeroDuration(), "more than 0"));
   visit(OptionRow("on_storage_failure", o.on_storage_failure));

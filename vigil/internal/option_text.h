@@ -30,7 +30,8 @@ inline auto NamesOf(Eviction) {
                     "s3-fifo",      "cache-entries"};
 }
 inline auto NamesOf(Ack::Level) {
-  return std::array{"memory", "disk", "replicas", "quorum", "quorum-durable"};
+  return std::array{"memory",         "disk",    "replicas", "quorum",
+                    "quorum-durable", "default", "in-sync",  "in-sync-durable"};
 }
 inline auto NamesOf(FailoverMode) { return std::array{"strict", "available"}; }
 inline auto NamesOf(Fsync) { return std::array{"never", "every-second", "always"}; }

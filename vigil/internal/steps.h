@@ -92,7 +92,9 @@ class HookedAsync : public Async {
  public:
   virtual ~HookedAsync() = default;
 
-  Ack Resolve(Ack ack) const { return internal::Resolve(ack, default_ack_); }
+  Ack Resolve(Ack ack, Ack of_call = internal::kOfferedAck) const {
+    return internal::Resolve(ack, default_ack_, of_call);
+  }
   const absl::Duration& default_timeout() const { return default_timeout_; }
 
   // The entry point of all asynchronous commands. Makes one attempt, and ignores command.wait.
@@ -112,7 +114,7 @@ class HookedAsync : public Async {
 
   // Executes a kAwait or kPause step. `done` gets kUnavailable if no node was reachable before the
   // wait ended.
-  AsyncOperation Await(CallStep step, Done<bool> done, AckDelivery delivery);
+  virtual AsyncOperation Await(const CallStep& step, Done<bool> done, AckDelivery delivery) = 0;
   // Admits one asynchronous operation, and returns a function that completes it. That function may
   // be called from any thread, and schedules `done` on the callback thread. Returns the errors of
   // AsyncOperation::status.
@@ -143,8 +145,6 @@ class HookedAsync : public Async {
  private:
   virtual AsyncOperation Begin(const internal::Command& command, Done<internal::Outcome> done,
                                AckDelivery delivery) = 0;
-  virtual AsyncOperation BeginAwait(const CallStep& step, Done<bool> done,
-                                    AckDelivery delivery) = 0;
 
   const Ack default_ack_;
   const absl::Duration default_timeout_;

@@ -46,8 +46,9 @@ struct LockOptions {
   // The name that other callers see while this caller holds the lock. Defaults to the node_id, or
   // to "HOST/PID" for a client or a private store. Range: up to 256 bytes.
   Owned<std::string> holder = {};
-  // Must be kQuorum or kQuorumDurable. With kQuorumDurable, tokens keep increasing even across a
-  // power cut of all machines. The default combines kQuorum with the store's default_ack.
+  // Must wait for a quorum. The default is kQuorumDurable if the store's default writes wait for
+  // the disks, so that tokens keep increasing even across a power cut of all machines. Otherwise it
+  // is kQuorum, plus any default_ack that the store names.
   Ack ack = Ack::kDefault;
   std::optional<Duration> timeout = {};  // The time-out of each write. Range: positive.
 };

@@ -32,7 +32,7 @@ namespace vigil {
 struct RateLimiterOptions {
   int64_t limit = 1;  // The total cost allowed per key and window. Range: positive.
   Duration window = absl::Seconds(1);  // Range: positive.
-  // What each Take waits for. The default combines kQuorum with the store's default_ack. kMemory is
+  // What each Take waits for. The default is kQuorum, plus any default_ack that the store names. kMemory is
   // faster, but a failover may then forget the last calls. During a partition, the old and the new
   // master may also each allow the full limit.
   Ack ack = Ack::kDefault;

@@ -62,7 +62,8 @@ struct ImportOptions {
   bool skip_unsupported = false;
   std::function<void(const RdbUnsupported&)> on_unsupported = {};
   OnRdbProgress on_progress = {};  // Called during the check, and again during the import.
-  // The Ack of each write. The default combines kQuorum with the store's default_ack.
+  // The Ack of each write. By default each write waits for a quorum, and the import as a whole for
+  // the store's default_ack.
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(30);  // The time-out of each write.
 };

@@ -115,6 +115,7 @@ struct Group::Parts {
       const bool in_reach =
           peer.running() && !paused.contains(other) && !cuts.contains(std::minmax(node, other));
       if (in_reach && other != node && !Follows(peer.node().status(), status, index)) return false;
+      if (in_reach && !peer.node().WaitUntilReady(absl::ZeroDuration()).ok()) return false;
       if (member->kind != MemberKind::kReadReplica) margin += in_reach ? 1 : -1;
     }
     return margin > 0 && status.unavailable_reason.empty() && status.members_change.empty();

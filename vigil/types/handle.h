@@ -2,7 +2,7 @@
 // Client, a Transaction or Store::async(). Creating a handle neither reads nor creates the key.
 //
 //   auto cart = node->Hash("cart:42");  // or Hash("cart:42", {.database = 3})
-//   auto set = cart.Set("apple", "3", {.ack = vigil::Ack::kQuorum});
+//   auto set = cart.Set("apple", "3");
 //   auto sent = node->async().Hash("cart:42").Set("pear", "1").Then([](auto result) { ... });
 //
 // Each call is atomic. Any other keys that a call names are in the handle's database. A key that

@@ -1,6 +1,6 @@
 // ListHandle: a sequence of values, under one key. See handle.h for what holds for all handles.
 //
-//   node->List("jobs").PushBack("resize 17.png", {.ack = vigil::Ack::kQuorum});
+//   node->List("jobs").PushBack("resize 17.png");
 //   auto job = node->List("jobs").MoveFrontTo("active", {.wait = absl::Seconds(5)});
 //   if (job.ok()) Run(job->value);
 //

@@ -211,9 +211,9 @@ void LockDescribe(Invocation& op) {
 }
 
 constexpr Rule kLockRules[] = {
-    {"lock.acquire", "iiibis", Rule::kWrites, LockAcquire},
-    {"lock.renew", "i", Rule::kWrites | Rule::kDrains, LockRenew},
-    {"lock.release", "ii", Rule::kWrites | Rule::kDrains, LockRelease},
+    {"lock.acquire", "iiibis", Rule::kTakes, LockAcquire},
+    {"lock.renew", "i", Rule::kTakes | Rule::kDrains, LockRenew},
+    {"lock.release", "ii", Rule::kTakes | Rule::kDrains, LockRelease},
     {"lock.reap", "i", Rule::kWrites | Rule::kDrains, LockReap},
     {"lock.turn", "i", Rule::kTakesTurns, LockTurn, OperationKind::kGet, "lock"},
     {"lock.status", "", Rule::kReads, LockDescribe},

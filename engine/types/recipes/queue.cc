@@ -387,9 +387,9 @@ void QueueTimer(Invocation&, Jobs& jobs) {
 }
 
 // The flags of all writes except a push. They are allowed at max_memory, so that a queue can drain.
-constexpr int kMovesJob = Rule::kWrites | Rule::kDrains;
+constexpr int kMovesJob = Rule::kTakes | Rule::kDrains;
 constexpr Rule kQueueRules[] = {
-    {"queue.push", "sii", Rule::kWrites | Rule::kOnMaster, OnQueue<QueuePush>},
+    {"queue.push", "sii", Rule::kTakes | Rule::kOnMaster, OnQueue<QueuePush>},
     {"queue.pop", "iii", kMovesJob, OnQueue<QueuePop>, OperationKind::kCollection, "jobs"},
     {"queue.done", "si", kMovesJob | Rule::kOnMaster, OnQueue<QueueDone>},
     {"queue.retry", "sisi", kMovesJob | Rule::kOnMaster, OnQueue<QueueRetry>},

@@ -34,7 +34,7 @@ void RateTake(Invocation& op) {
 }
 
 constexpr Rule kRateLimiterRules[] = {
-    {"rate.take", "iii", Rule::kWrites, RateTake, OperationKind::kIncrement},
+    {"rate.take", "iii", Rule::kTakes, RateTake, OperationKind::kIncrement},
 };
 
 }  // namespace

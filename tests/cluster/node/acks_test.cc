@@ -10,8 +10,7 @@ namespace vigil::test {
 namespace {
 
 TEST(NodeAcks, EachLevelIsReached) {
-  testing::Group group(
-      3, {.directories = true, .configure = [](Options& o) { o.fsync = Fsync::kNever; }});
+  Group group(3, {.directories = true, .configure = [](Options& o) { o.fsync = Fsync::kNever; }});
   Node& master = group[group.master()];
   for (const Ack& ack : {Ack(Ack::kMemory), Ack(Ack::kDisk), Ack::Replicas(1), Ack::Replicas(2),
                          Ack(Ack::kQuorum), Ack(Ack::kQuorumDurable)}) {
@@ -31,11 +30,11 @@ TEST(NodeAcks, EachLevelIsReached) {
 }
 
 TEST(NodeAcks, UnreplicatedWritesAreBoundedAndReported) {
-  testing::Group group(3, {.directories = true, .configure = [](Options& o) {
-                             o.max_unreplicated_bytes = 1;
-                             o.sentinel.down_after = absl::Seconds(20);
-                             o.sentinel.failover_timeout = absl::Seconds(30);
-                           }});
+  Group group(3, {.directories = true, .configure = [](Options& o) {
+                    o.max_unreplicated_bytes = 1;
+                    o.sentinel.down_after = absl::Seconds(20);
+                    o.sentinel.failover_timeout = absl::Seconds(30);
+                  }});
   Node& master = group[group.master()];
   ASSERT_TRUE(master.Set("k", "v", {.ack = Ack::Replicas(2)}).ok());
   const auto unreplicated = [&] { return master.status().unreplicated; };
@@ -66,11 +65,11 @@ TEST(NodeAcks, UnreplicatedWritesAreBoundedAndReported) {
 }
 
 TEST(NodeAcks, AMasterWithoutEnoughReplicasRefusesWrites) {
-  testing::Group group(3, {.directories = true, .configure = [](Options& o) {
-                             o.min_replicas_to_write = 1;
-                             o.sentinel.down_after = absl::Seconds(20);
-                             o.sentinel.failover_timeout = absl::Seconds(30);
-                           }});
+  Group group(3, {.directories = true, .configure = [](Options& o) {
+                    o.min_replicas_to_write = 1;
+                    o.sentinel.down_after = absl::Seconds(20);
+                    o.sentinel.failover_timeout = absl::Seconds(30);
+                  }});
   Node& master = group[group.master()];
   ASSERT_TRUE(Eventually([&] { return master.status().good_replicas == 2; }));
   ASSERT_TRUE(master.Set("k", "v").ok());
@@ -89,9 +88,8 @@ TEST(NodeAcks, AMasterWithoutEnoughReplicasRefusesWrites) {
 
 TEST(NodeAcks, AnIsolatedMasterRefusesQuorumWritesAndOptionallyAll) {
   for (const bool all : {false, true}) {
-    testing::Group group(2, {.directories = true, .configure = [&](Options& o) {
-                               o.refuse_writes_when_isolated = all;
-                             }});
+    Group group(2, {.directories = true,
+                    .configure = [&](Options& o) { o.refuse_writes_when_isolated = all; }});
     Node& master = group[group.master()];
     const int other = 1 - group.master();
     group.Stop(other);

@@ -61,7 +61,7 @@ class HandedBack {
   std::map<std::string, Reported> reported_;
 };
 
-void ExpectAllAlike(testing::Group& group) {
+void ExpectAllAlike(test::Group& group) {
   const Node& master = group[group.WaitForMaster()];
   for (int i : group.replicas())
     EXPECT_TRUE(Eventually([&] { return DataOf(group[i]) == DataOf(master); })) << i;
@@ -69,7 +69,7 @@ void ExpectAllAlike(testing::Group& group) {
 
 TEST(NodeDropped, AnIsolatedMasterReportsItsDroppedWritesAndRewinds) {
   HandedBack back;
-  testing::Group group(3, {.directories = true, .configure = back.Listen()});
+  test::Group group(3, {.directories = true, .configure = back.Listen()});
   Node& master = group[group.master()];
   const int old = group.master();
   ASSERT_TRUE(SetKeys(master, "k", 2000, "common").ok());

@@ -40,7 +40,7 @@ class NodeEviction : public testing::TestWithParam<Eviction> {};
 
 // Writes three times as much as max_memory allows.
 TEST_P(NodeEviction, WritesContinueWhileKeysAreEvicted) {
-  testing::Group group(1, {.directories = true, .configure = TwoMiBWith(GetParam())});
+  test::Group group(1, {.directories = true, .configure = TwoMiBWith(GetParam())});
   Node& node = group[0];
   std::atomic<uint64_t> evicted{0};
   const auto watch = node.Watch({.kinds = ChangeKind::kEvicted},
@@ -85,7 +85,7 @@ TEST(NodeMemory, ByDefaultEntriesOfCachesAreEvictedAndKeysAreNot) {
 }
 
 TEST(NodeMemory, WithoutEvictionAFullNodeRefusesAndChangesNothing) {
-  testing::Group group(1, {.configure = TwoMiBWith(Eviction::kNoEviction)});
+  test::Group group(1, {.configure = TwoMiBWith(Eviction::kNoEviction)});
   Node& node = group[0];
   absl::Status full;
   int keys = 0;
@@ -118,7 +118,7 @@ TEST(NodeMemory, WithoutEvictionAFullNodeRefusesAndChangesNothing) {
 }
 
 TEST(NodeMemory, TheVolatilePoliciesTakeOnlyWhatExpires) {
-  testing::Group group(1, {.configure = TwoMiBWith(Eviction::kVolatileTtl)});
+  test::Group group(1, {.configure = TwoMiBWith(Eviction::kVolatileTtl)});
   Node& node = group[0];
   ASSERT_TRUE(SetKeys(node, "stay", 500, kValue).ok());
   ASSERT_TRUE(SetKeys(node, "go", 4000, kValue, {.ttl = absl::Hours(1)}).ok());
@@ -133,7 +133,7 @@ TEST(NodeMemory, TheVolatilePoliciesTakeOnlyWhatExpires) {
 
 // Regression test: keys were evicted before the write was checked.
 TEST(NodeMemory, AnImpossibleWriteEvictsNothing) {
-  testing::Group group(1, {.configure = TwoMiBWith(Eviction::kAllkeysLru)});
+  test::Group group(1, {.configure = TwoMiBWith(Eviction::kAllkeysLru)});
   Node& node = group[0];
   ASSERT_TRUE(SetKeys(node, "k", 1000, kValue).ok());
   EXPECT_EQ(node.SetRange("k0", uint64_t{1} << 60, "v").status().code(),
@@ -147,7 +147,7 @@ TEST(NodeMemory, AnImpossibleWriteEvictsNothing) {
 // --- Disk
 
 TEST(NodeDisk, WithoutADirectoryNothingIsSynced) {
-  testing::Group group(1);
+  test::Group group(1);
   Node& node = group[0];
   EXPECT_EQ(node.Set("k", "v", {.ack = Ack::kDisk}).status().code(), StatusCode::kInvalidArgument);
   EXPECT_FALSE(node.Exists("k").value());
@@ -157,7 +157,7 @@ TEST(NodeDisk, WithoutADirectoryNothingIsSynced) {
 }
 
 TEST(NodeDisk, ByDefaultAPlainSetBecomesDurableByItself) {
-  testing::Group group(1, {.directories = true});
+  test::Group group(1, {.directories = true});
   Node& node = group[0];
   const auto set = node.Set("k", "v");
   ASSERT_TRUE(set.ok()) << set.status();
@@ -167,8 +167,7 @@ TEST(NodeDisk, ByDefaultAPlainSetBecomesDurableByItself) {
 
 TEST(NodeDisk, FsyncChangesWhileTheNodeRuns) {
   for (const Fsync opened : {Fsync::kNever, Fsync::kAlways}) {
-    testing::Group group(1,
-                         {.directories = true, .configure = [&](Options& o) { o.fsync = opened; }});
+    test::Group group(1, {.directories = true, .configure = [&](Options& o) { o.fsync = opened; }});
     Node& node = group[0];
     for (const Fsync fsync : {Fsync::kAlways, Fsync::kNever, Fsync::kEverySecond}) {
       ASSERT_TRUE(node.admin().SetOptions({.fsync = fsync}).ok());
@@ -184,7 +183,7 @@ TEST(NodeDisk, FsyncChangesWhileTheNodeRuns) {
 }
 
 TEST(NodeDisk, FsyncAlwaysMakesEveryWriteWaitForTheDisk) {
-  testing::Group group(
+  test::Group group(
       1, {.directories = true, .configure = [](Options& o) { o.fsync = Fsync::kAlways; }});
   Node& node = group[0];
   EXPECT_EQ(node.Set("k", "v")->receipt.reached, Ack::kDisk);
@@ -200,10 +199,10 @@ TEST(NodeDisk, FsyncAlwaysMakesEveryWriteWaitForTheDisk) {
 
 // Regression test: renaming a key of the largest accepted size was refused.
 TEST(NodeLimits, TheLargestAcceptedKeyAndValueCanBeRenamed) {
-  testing::Group group(1, {.directories = true, .configure = [](Options& o) {
-                             o.max_key_bytes = 8;
-                             o.max_value_bytes = 1000;
-                           }});
+  test::Group group(1, {.directories = true, .configure = [](Options& o) {
+                          o.max_key_bytes = 8;
+                          o.max_value_bytes = 1000;
+                        }});
   Node& node = group[0];
   EXPECT_FALSE(node.Set("123456789", "v").ok());
   EXPECT_FALSE(node.Set("k", std::string(1001, 'v')).ok());
@@ -308,7 +307,7 @@ TEST(NodeLifetime, APinnedValueOutlivesTheNode) {
 }
 
 TEST(NodeWatch, ReportsChangesInOrder) {
-  testing::Group group(1);
+  test::Group group(1);
   Node& node = group[0];
   std::mutex mu;
   std::vector<std::string> reported;
@@ -340,7 +339,7 @@ TEST(NodeWatch, ReportsChangesInOrder) {
 
 // Regression test: changes had the number of the database's place in the store.
 TEST(NodeWatch, ReportsTheApplicationsDatabaseNumbersAfterASwap) {
-  testing::Group group(1);
+  test::Group group(1);
   Node& node = group[0];
   ASSERT_TRUE(node.SwapDatabases(3, 4).ok());
   std::mutex mu;
@@ -364,7 +363,7 @@ TEST(NodeWatch, ReportsTheApplicationsDatabaseNumbersAfterASwap) {
 }
 
 TEST(NodeAsync, ExcessOperationsAreRefusedAndEachAcceptedOperationCompletesOnce) {
-  testing::Group group(
+  test::Group group(
       1, {.directories = true, .configure = [](Options& o) { o.max_async_operations = 4; }});
   Node& node = group[0];
   constexpr int kCalls = 500;

@@ -24,12 +24,12 @@ bool SaysItWaitsFor(Node& node, const std::string& whom) {
       [&] { return node.status().unavailable_reason.starts_with("waiting for " + whom); });
 }
 
-void WriteToAll(testing::Group& group) {
+void WriteToAll(test::Group& group) {
   ASSERT_TRUE(group[group.master()].Set("k", "v", {.ack = Ack::Replicas(2)}).ok());
 }
 
 TEST(NodeRecovery, TwoOfThreeWithoutDirectoriesRestartTogether) {
-  testing::Group group(3);
+  test::Group group(3);
   WriteToAll(group);
   for (int i : group.replicas()) group.Stop(i);
   for (int i : group.replicas()) group.Restart(i);
@@ -45,7 +45,7 @@ TEST(NodeRecovery, TwoOfThreeWithoutDirectoriesRestartTogether) {
 
 // They might have added members, and committed writes with those.
 TEST(NodeRecovery, TwoOfThreeThatRestartEmptyWithJoinWaitForRecover) {
-  testing::Group group(3);
+  test::Group group(3);
   WriteToAll(group);
   Node& master = group[group.master()];
   for (int i : group.replicas()) group.Stop(i);
@@ -77,9 +77,9 @@ TEST(NodeRecovery, NobodyIsFencedWhileAWipedMemberCopiesTheData) {
 }
 
 TEST(NodeRecovery, ACacheContinuesWithOneMemberDownAndAnotherRestarted) {
-  testing::Group group(3, {.configure = [](Options& o) {
-                         o.sentinel.unclean_election_after = absl::Milliseconds(100);
-                       }});
+  test::Group group(3, {.configure = [](Options& o) {
+                      o.sentinel.unclean_election_after = absl::Milliseconds(100);
+                    }});
   WriteToAll(group);
   const int restarted = (group.master() + 1) % 3;
   for (int i : group.replicas()) group.Stop(i);
@@ -89,7 +89,7 @@ TEST(NodeRecovery, ACacheContinuesWithOneMemberDownAndAnotherRestarted) {
 }
 
 TEST(NodeRecovery, TheSurvivorBecomesTheGroupAndTheLostAreRefused) {
-  testing::Group group(3, {.directories = true});
+  test::Group group(3, {.directories = true});
   WriteToAll(group);
   EXPECT_TRUE(absl::IsFailedPrecondition(group[group.master()].admin().Recover().status()));
   const int left = (group.master() + 1) % 3;

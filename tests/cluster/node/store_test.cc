@@ -55,9 +55,10 @@ class Stores : public ::testing::Test {
 
   LiveGroup group_;
   const std::unique_ptr<Client> client_ =
-      Client::Connect(
-          {.addresses = {group_.options(0).members[0].address}, .default_timeout = kPatience},
-          kPatience)
+      Client::Connect({.addresses = {group_.options(0).members[0].address},
+                       .default_timeout = kPatience,
+                       .default_ack = Ack::kMemory},
+                      kPatience)
           .value();
 };
 

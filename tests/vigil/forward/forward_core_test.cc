@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <variant>
@@ -229,6 +230,27 @@ TEST_F(ForwardCoreTest, ANodeThatIsFarBehindDoesNotHoldTheAnswerForLong) {
   Wait();
   EXPECT_EQ(now_ - answered, options_.catch_up_max);
   EXPECT_TRUE(Ended().ok());
+}
+
+TEST_F(ForwardCoreTest, AnOrdinaryWriteFailsWithItsReceiptUnlessThisNodeGetsIt) {
+  const std::function<void(uint64_t)> ends[] = {
+      [&](uint64_t) { core_.OnTime(now_ + kTimeout); },
+      [&](uint64_t write) { core_.OnCaughtUp(write, /*has_record=*/false); },
+      [&](uint64_t write) { core_.Cancel(write); }};
+  for (const auto& end : ends) {
+    Restart(kA);
+    const uint64_t write =
+        core_.Begin(now_ + kTimeout, true, 1, now_, false, {}, /*may_go_unseen=*/false).value();
+    Answer(TheSend(), DoneAt(7));
+    core_.OnTime(now_ + 2 * options_.catch_up_max);
+    Sends();
+    ASSERT_FALSE(ended_);
+    end(write);
+    Sends();
+    ASSERT_TRUE(ended_ && !ended_->ok());
+    EXPECT_TRUE(MayHaveBeenApplied(ended_->status()));
+    EXPECT_EQ(ReceiptOf(ended_->status()), DoneAt(7).receipt);
+  }
 }
 
 TEST_F(ForwardCoreTest, WithoutAMasterAWriteWaitsAndReportsThatNothingWasApplied) {

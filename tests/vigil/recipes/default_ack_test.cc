@@ -236,13 +236,24 @@ TEST(DefaultAck, EveryWriteOnAClientWaitsForItsDefaultAck) {
                                                       {Ack::Replicas(1), QuorumAndReplicas(1)},
                                                       {Ack::Replicas(2), QuorumAndReplicas(2)},
                                                       {Ack::kQuorum, Ack::kQuorum},
-                                                      {Ack::kQuorumDurable, Ack::kQuorumDurable}};
+                                                      {Ack::kQuorumDurable, Ack::kQuorumDurable},
+                                                      {Ack::kInSync, Ack::kInSync}};
   testing::Group group(3, {.directories = true, .configure = AddProcedures});
   for (const auto& [given, of_recipes] : kDefaultAndOfRecipes) {
     SCOPED_TRACE(Reached(given));
     Client& client = group.Connect({.default_ack = given});
     WritePlainly(client, given);
     WriteByRecipes(client, of_recipes);
+  }
+}
+
+TEST(DefaultAck, EveryWriteWaitsForAllThatTheGroupOffersIfNobodyNamesAnAck) {
+  testing::Group group(3, {.directories = true, .configure = AddProcedures});
+  for (Store* const store : EachWay(group)) {
+    WritePlainly(*store, Ack::kInSyncDurable);
+    const Ack ack = Ack::kQuorumDurable;  // Recipes decide on the master.
+    EXPECT_WAITS(Queue(*store, "mails").async().Push("x"));
+    EXPECT_WAITS(AsyncLock::Release(Lock(*store, "x").Acquire().value()));
   }
 }
 

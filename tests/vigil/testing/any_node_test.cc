@@ -82,9 +82,9 @@ struct HeldLoad {
                  .async()
                  .Get("k", [this](auto loaded) { begun.set_value(std::move(loaded)); })
                  .Then(result.done())) {}
-  Async::Done<std::string> AwaitLoader() { return begun.get_future().get(); }
+  Done<std::string> AwaitLoader() { return begun.get_future().get(); }
 
-  std::promise<Async::Done<std::string>> begun;
+  std::promise<Done<std::string>> begun;
   Promised<std::string> result;
   AsyncOperation call;
 };

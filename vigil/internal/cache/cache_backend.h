@@ -79,9 +79,10 @@ class CacheBackend {
   // failover.
   virtual absl::Status CheckDeliverable() const = 0;
   virtual bool keeps_quorum_acks() const = 0;
-  // Returns the weakest default Ack of a Set or an invalidation (rule 8 in README.md).
+  // Returns the default Ack of a Set or an invalidation (rule 8 in README.md).
   Ack invalidation_ack() const {
-    return internal::WithInSync(keeps_quorum_acks() ? Ack::kQuorum : Ack::kMemory);
+    const Ack least = internal::WithInSync(keeps_quorum_acks() ? Ack::kQuorum : Ack::kMemory);
+    return internal::AckForBoth(least, internal::kOfferedAck);
   }
   // Sends a fill or a claim, without waiting for an Ack. The command does not count towards the
   // limit on asynchronous operations. `done` runs on any thread.

@@ -112,7 +112,7 @@ CacheDecision CacheHandle::LookUp(std::string key, WallTime now, MonoTime mono) 
 Ack CacheHandle::ResolveAck() const {
   const Ack minimum = ref->service->backend().invalidation_ack();
   return AckOfCacheWrite(store ? internal::Access::Resolve(*store, ref->options.ack, minimum)
-                               : internal::Resolve(ref->options.ack, minimum));
+                               : internal::Resolve(ref->options.ack, Ack::kDefault, minimum));
 }
 
 absl::StatusOr<Outcome> CacheHandle::Execute(const Command& command) const {

@@ -9,6 +9,7 @@
 #include "engine/command/duration_check.h"
 #include "engine/concurrency/fork.h"
 #include "engine/concurrency/mutex.h"
+#include "vigil/internal/any_age.h"
 #include "vigil/internal/client/client_parts.h"
 #include "vigil/internal/config/option_files.h"
 #include "vigil/internal/hooks.h"
@@ -43,7 +44,8 @@ class ClientImpl final : public Client {
   }
 
   absl::StatusOr<Value> Get(OneString key, const ReadOptions& options) const override {
-    return Ask({}, admin::GetRequest{std::string(key), options.database}, &admin::GetReply::value);
+    return Ask({}, admin::GetRequest{std::string(key), options.database, PlainFreshness()},
+               &admin::GetReply::value);
   }
   absl::StatusOr<FreshValue> Get(OneString key, const Freshness& freshness,
                                  const ReadOptions& options,
@@ -75,8 +77,9 @@ class ClientImpl final : public Client {
   }
   absl::StatusOr<std::string> GetRange(OneString key, uint64_t offset, uint64_t length,
                                        const ReadOptions& options) const override {
-    auto reply = Call({}, admin::GetRequest{std::string(key), options.database, {}, offset, length},
-                      timeout_);
+    auto reply = Call(
+        {}, admin::GetRequest{std::string(key), options.database, PlainFreshness(), offset, length},
+        timeout_);
     if (!reply.ok()) return reply.status();
     return std::move(reply->value.data);
   }
@@ -113,7 +116,7 @@ class ClientImpl final : public Client {
   absl::StatusOr<Receipt> Update(Items<KeyName> keys, Transaction::Body body,
                                  const TransactOptions& options) override {
     if (guard_.refuses()) return guard_.Refusal();
-    return parts_->Update(keys, body, options);
+    return parts_->Update(keys, body, options, AnyAge::Covers(this));
   }
   // First sends a poll that returns at once. The master validates the options, and returns the
   // position at which the watch begins.
@@ -241,13 +244,17 @@ class ClientImpl final : public Client {
 
   absl::Status ExecuteCommand(const Command& command, Outcome& outcome) override {
     if (guard_.refuses()) return guard_.Refusal();
-    return TakeOutcome(parts_->Execute(command), outcome);
+    return TakeOutcome(parts_->Execute(command, AnyAge::Covers(this)), outcome);
+  }
+  std::optional<Freshness> PlainFreshness() const {
+    return AnyAge::Covers(this) ? std::optional(Freshness::Local()) : std::nullopt;
   }
   template <typename Request>
-  absl::StatusOr<typename Request::Reply> Call(const CallTarget& target, const Request& request,
+  absl::StatusOr<typename Request::Reply> Call(const CallTarget& target, Request request,
                                                absl::Duration timeout) const {
     if (guard_.refuses()) return guard_.Refusal();
-    absl::StatusOr<admin::Reply> reply = parts_->Call(target, request, timeout);
+    if constexpr (requires { request.any_age; }) request.any_age = AnyAge::Covers(this);
+    absl::StatusOr<admin::Reply> reply = parts_->Call(target, std::move(request), timeout);
     if (!reply.ok()) return reply.status();
     return std::get<typename Request::Reply>(*std::move(reply));
   }

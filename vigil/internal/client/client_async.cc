@@ -72,8 +72,7 @@ AsyncOperation ClientAsync::Begin(const Command& command, Done<Outcome> done,
 
 std::shared_ptr<CacheService> ClientAsync::caches() const { return parts_.caches(); }
 
-AsyncOperation ClientAsync::BeginAwait(const CallStep& step, Done<bool> done,
-                                       AckDelivery delivery) {
+AsyncOperation ClientAsync::Await(const CallStep& step, Done<bool> done, AckDelivery delivery) {
   auto permit = answers_.AcquirePermit(delivery);
   if (!permit.ok()) return OperationOf(permit.status());
   return OperationOf(parts_.waits(),

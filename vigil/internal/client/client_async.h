@@ -24,7 +24,7 @@ class ClientAsync final : public HookedAsync {
               absl::Duration default_timeout);
 
   AsyncOperation Begin(const Command& command, Done<Outcome> done, AckDelivery delivery) override;
-  AsyncOperation BeginAwait(const CallStep& step, Done<bool> done, AckDelivery delivery) override;
+  AsyncOperation Await(const CallStep& step, Done<bool> done, AckDelivery delivery) override;
   AsyncOperation BeginUpdate(Items<KeyName> keys, Body body, const TransactOptions& options,
                              Done<Receipt> done) override;
   absl::StatusOr<Answer> Accept(absl::AnyInvocable<void(absl::Status)> done) override {

@@ -32,13 +32,17 @@ absl::Status CheckTimeout(absl::Duration timeout) {
   return absl::OkStatus();
 }
 
-ForwarderOptions MakeForwarderOptions() {
-  return {.session = {RandomFromSystem(), RandomFromSystem()},
-          .seed = RandomFromSystem(),
-          .command_bytes_max = [] { return CommandBytesMax({}); },
-          // Never ask the master to repeat an answer. Only replicas need that, because their
-          // answers travel on the replication stream and may be lost there.
-          .core = {.bytes_max = kWritesBytesMax, .repeat_after = absl::InfiniteDuration()}};
+ForwarderOptions MakeForwarderOptions(const GroupPoller& poller) {
+  return {
+      .session = {RandomFromSystem(), RandomFromSystem()},
+      .seed = RandomFromSystem(),
+      .command_bytes_max = [] { return CommandBytesMax({}); },
+      // Never ask the master to repeat an answer. Only replicas need that, because their
+      // answers travel on the replication stream and may be lost there.
+      .core = {.bytes_max = kWritesBytesMax, .repeat_after = absl::InfiniteDuration()},
+      // The reports of Vigil 0.7 do not say whether the voters have disks.
+      .guessed_offer =
+          [&poller] { return Ack(poller.refuses_quorum_acks() ? Ack::kMemory : Ack::kInSync); }};
 }
 
 }  // namespace
@@ -62,7 +66,7 @@ ClientNetwork MakeGrpcClientNetwork(const std::shared_ptr<ClientRuntime>& runtim
 ClientParts::ClientParts(const ClientOptions& options, ClientNetwork network)
     : timeout_(options.default_timeout),
       network_(std::move(network)),
-      forwarder_(std::make_shared<Forwarder>(MakeForwarderOptions(), *network_.to_master,
+      forwarder_(std::make_shared<Forwarder>(MakeForwarderOptions(poller_), *network_.to_master,
                                              /*replica=*/nullptr, /*own_server=*/nullptr, clock_)),
       callbacks_(options, network_.callbacks),
       poller_(options, *network_.to_nodes, *network_.scheduler, callbacks_,
@@ -108,11 +112,12 @@ void ClientParts::Halt() {
       .IgnoreError();
 }
 
-absl::StatusOr<Outcome> ClientParts::Execute(const Command& command) {
+absl::StatusOr<Outcome> ClientParts::Execute(const Command& command, bool any_age) {
   if (internal::HasNotADuration(command)) [[unlikely]]
     return internal::NotADurationError(command);
   const bool reads = command.kind == Command::Kind::kRead;
-  if (command.wait <= absl::ZeroDuration()) return reads ? Read(command, timeout_) : Write(command);
+  if (command.wait <= absl::ZeroDuration())
+    return reads ? Read(command, timeout_, any_age) : Write(command);
   return WaitLoop::Run(
       command, clock_, [this](const Command& attempt) { return Execute(attempt); },
       [&](const WaitStep& step) {
@@ -122,13 +127,15 @@ absl::StatusOr<Outcome> ClientParts::Execute(const Command& command) {
       });
 }
 
-absl::StatusOr<Outcome> ClientParts::Read(const Command& command, absl::Duration timeout) {
+absl::StatusOr<Outcome> ClientParts::Read(const Command& command, absl::Duration timeout,
+                                          bool any_age) {
   if (BytesOf(command) > admin::kRequestBytesMax) {
     return engine::TooLargeError(
         absl::StrCat("the arguments have ", BytesOf(command),
                      " bytes; allowed for a client's read: ", admin::kRequestBytesMax));
   }
-  absl::StatusOr<admin::Reply> reply = Call({}, admin::QueryRequest{CopyCommand(command)}, timeout);
+  absl::StatusOr<admin::Reply> reply =
+      Call({}, admin::QueryRequest{CopyCommand(command), any_age}, timeout);
   if (!reply.ok()) return reply.status();
   Outcome outcome;
   outcome.tuple.assign(std::get<admin::QueryReply>(*reply).result);
@@ -164,14 +171,16 @@ absl::StatusOr<Outcome> ClientParts::Write(const Command& command) {
 }
 
 absl::StatusOr<Receipt> ClientParts::Update(Items<KeyName> keys, Transaction::Body body,
-                                            TransactOptions options) {
+                                            TransactOptions options, bool any_age) {
   const absl::Duration timeout = internal::Resolve(options.timeout, timeout_);
   options.timeout = timeout;
   if (absl::Status s = CheckTimeout(timeout); !s.ok()) return s;
   options.ack = AckOf(options, async_.Resolve(Ack::kDefault));
   if (absl::Status s = CheckTransactOptions(options); !s.ok()) return s;
   const MonoTime deadline = clock_.Mono() + timeout;
-  const auto call = [&](const admin::Request& request) {
+  const auto call = [&](admin::Request request) {
+    // The commit of a transaction that writes checks what the transaction has read.
+    std::get<admin::DryRunRequest>(request).any_age = any_age || !options.read_only;
     return Call({}, request, deadline - clock_.Mono());
   };
   // True if the transaction is read-only and has met no conflict, so that no commit is sent. The

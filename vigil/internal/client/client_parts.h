@@ -49,12 +49,14 @@ class ClientParts {
   // Called at exit(). Calls Close(), and waits for the callbacks of the cancelled calls.
   void Halt();
 
-  absl::StatusOr<Outcome> Execute(const Command& command);
-  absl::StatusOr<Outcome> Read(const Command& command, absl::Duration timeout);
+  // With `any_age`, the master reads even if its data are older than its max_staleness.
+  absl::StatusOr<Outcome> Execute(const Command& command, bool any_age = false);
+  absl::StatusOr<Outcome> Read(const Command& command, absl::Duration timeout,
+                               bool any_age = false);
   // Forwards a write to the master. Calls `done` exactly once, on any thread.
   AsyncOperation BeginWrite(const Command& command, Forwarder::Done done);
   absl::StatusOr<Receipt> Update(Items<KeyName> keys, Transaction::Body body,
-                                 TransactOptions options);
+                                 TransactOptions options, bool any_age = false);
   // Sends `request` and waits for the reply. Retries as long as a retry is safe and may help. A
   // request that changes something is retried only if the previous attempt certainly had no effect.
   absl::StatusOr<admin::Reply> Call(const CallTarget& target, const admin::Request& request,

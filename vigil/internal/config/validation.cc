@@ -243,7 +243,6 @@ absl::Status ClientOptions::Validate() const {
   if (!group.empty()) check.Name("group", group);
   check.That(default_timeout > absl::ZeroDuration(), "default_timeout",
              absl::FormatDuration(default_timeout), "more than 0");
-  check.That(default_ack != Ack::kDefault, "default_ack", "kDefault", "any other Ack");
   return check.status();
 }
 

@@ -9,11 +9,16 @@
 namespace vigil {
 namespace {
 
+// The number of an added field (tuple.h).
+constexpr uint64_t kReachedInSyncField = 8;
+
 // Returns the fields of a reply in wire order. A later version may append fields.
 auto SentMembers(auto& reply, auto& codes, auto& message) {
-  return std::tie(reply.call, codes.kind, codes.code, codes.reason, message, reply.duplicate,
-                  reply.receipt.epoch, reply.receipt.index, codes.level, codes.replicas,
-                  reply.outcome, reply.popped, reply.record, reply.changed, reply.receipt.leader);
+  return std::tuple(
+      std::tie(reply.call, codes.kind, codes.code, codes.reason, message, reply.duplicate,
+               reply.receipt.epoch, reply.receipt.index, codes.level, codes.replicas, reply.outcome,
+               reply.popped, reply.record, reply.changed, reply.receipt.leader),
+      internal::Added{kReachedInSyncField, codes.in_sync});
 }
 
 void AppendAnswer(const ForwardAnswer& answer, std::string& bytes) {
@@ -36,8 +41,9 @@ ReplyCodes ReplyCodes::Of(const ForwardReply& reply) {
   return {.kind = static_cast<uint32_t>(reply.kind),
           .code = static_cast<uint32_t>(reply.status.code()),
           .reason = static_cast<uint32_t>(engine::ReasonIn(reply.status)),
-          .level = static_cast<uint32_t>(reply.receipt.reached.level()),
-          .replicas = reply.receipt.reached.replicas()};
+          .level = static_cast<uint32_t>(internal::DurabilityOf(reply.receipt.reached)),
+          .replicas = reply.receipt.reached.replicas(),
+          .in_sync = internal::AwaitsInSync(reply.receipt.reached)};
 }
 
 bool ReplyCodes::ReadInto(ForwardReply& reply, std::string_view message) const {
@@ -47,7 +53,8 @@ bool ReplyCodes::ReadInto(ForwardReply& reply, std::string_view message) const {
       level > static_cast<uint32_t>(Ack::kQuorumDurable))
     return false;
   reply.kind = static_cast<ForwardReply::Kind>(kind);
-  reply.receipt.reached = internal::AckOf(static_cast<Ack::Level>(level), replicas);
+  reply.receipt.reached =
+      internal::WithInSync(internal::AckOf(static_cast<Ack::Level>(level), replicas), in_sync);
   reply.status = engine::WithReason(
       engine::ToReason(reason),
       absl::Status(static_cast<absl::StatusCode>(code), {message.data(), message.size()}));

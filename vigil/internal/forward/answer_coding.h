@@ -30,6 +30,7 @@ struct ReplyCodes {
   uint32_t reason = 0;
   uint32_t level = 0;
   int32_t replicas = 0;
+  bool in_sync = false;
 
   static ReplyCodes Of(const ForwardReply& reply);
   // Stores these values in `reply`, with `message` as the message of its status. Returns false if a

@@ -75,7 +75,8 @@ ForwardCore::ForwardCore(const ForwardCoreOptions& options, uint64_t seed)
 }
 
 absl::StatusOr<uint64_t> ForwardCore::Begin(MonoTime deadline, bool wait_if_full, size_t bytes,
-                                            MonoTime now, bool pops, const WriteOrder& order) {
+                                            MonoTime now, bool pops, const WriteOrder& order,
+                                            bool may_go_unseen) {
   const bool much = bytes_ != 0 && bytes_ + bytes > options_.bytes_max;
   if (much || writes_.size() >= options_.writes_max) {
     ++counters_.refused;
@@ -87,6 +88,7 @@ absl::StatusOr<uint64_t> ForwardCore::Begin(MonoTime deadline, bool wait_if_full
   write.caller_deadline = deadline;
   write.wait_if_full = wait_if_full;
   write.pops = pops;
+  write.may_go_unseen = may_go_unseen;
   write.bytes = bytes;
   write.thread = order.thread;
   if (!order.may_be_overtaken) predecessors_.insert({order.thread, number});
@@ -258,9 +260,10 @@ void ForwardCore::TakeReply(uint64_t number, Write& write, ForwardReply reply, M
   }
 }
 
-void ForwardCore::OnCaughtUp(uint64_t number) {
+void ForwardCore::OnCaughtUp(uint64_t number, bool has_record) {
   const auto it = writes_.find(number);
   if (it == writes_.end() || it->second.state != State::kCatchingUp) return;
+  if (!has_record) return EndUnseen(number, it->second, absl::StatusCode::kDeadlineExceeded);
   End(number, *std::move(it->second.done));
 }
 
@@ -269,9 +272,7 @@ void ForwardCore::OnTime(MonoTime now) {
     const uint64_t number = deadlines_.begin()->second;
     Write& write = writes_.at(number);
     if (write.state == State::kCatchingUp) {
-      // Report success although the write has not been replicated to this node yet. The caller can
-      // use the receipt to wait for that.
-      End(number, *std::move(write.done));
+      EndUnseen(number, write, absl::StatusCode::kDeadlineExceeded);
     } else if (now < write.caller_deadline) {
       // The deadline that has passed is only the shorter one for seeing the write committed
       // (commit_wait_max). Restore the caller's deadline, and resend the write if this node still
@@ -307,9 +308,19 @@ void ForwardCore::Cancel(uint64_t number) {
   EndCancelled(number, write);
 }
 
+void ForwardCore::EndUnseen(uint64_t number, Write& write, absl::StatusCode code) {
+  if (write.may_go_unseen) return End(number, *std::move(write.done));
+  ++counters_.unknown;
+  const absl::Status why(code,
+                         "the master has accepted the write, but the write has not reached this "
+                         "node, whose reads may miss it: the outcome is unknown. Wait() with the "
+                         "receipt tells whether the group has kept it");
+  End(number, WithReceipt(why, write.done->receipt));
+}
+
 void ForwardCore::EndCancelled(uint64_t number, Write& write) {
-  // If the master has already reported success, return that result in spite of the cancellation.
-  if (write.state == State::kCatchingUp) return End(number, *std::move(write.done));
+  if (write.state == State::kCatchingUp)
+    return EndUnseen(number, write, absl::StatusCode::kCancelled);
   absl::Status status = write.may_be_applied()
                             ? engine::WithUnknownOutcome(absl::CancelledError(
                                   "the wait for the write was cancelled: its outcome is unknown"))
@@ -455,10 +466,15 @@ void ForwardCore::Done(uint64_t number, Write& write, ForwardReply reply, MonoTi
   FreeSlot(write);
   predecessors_.erase({write.thread, number});
   write.state = State::kCatchingUp;
+  write.may_go_unseen |= reply.popped;
   write.done = std::move(reply);
-  SetDeadline(number, write, std::min(write.caller_deadline, now + options_.catch_up_max));
-  actions_.push_back(
-      CatchUp{.write = number, .receipt = write.done->receipt, .deadline = write.deadline});
+  const MonoTime limit =
+      write.may_go_unseen ? now + options_.catch_up_max : MonoTime::InfiniteFuture();
+  SetDeadline(number, write, std::min(write.caller_deadline, limit));
+  actions_.push_back(CatchUp{.write = number,
+                             .receipt = write.done->receipt,
+                             .deadline = write.deadline,
+                             .first_sent = *write.first_sent});
 }
 
 void ForwardCore::EndAtDeadline(uint64_t number, const Write& write) {

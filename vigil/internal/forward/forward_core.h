@@ -29,12 +29,14 @@
 //   kCommitting  Another master becomes known.                            kIdle, in doubt
 //   kCommitting  This node sees the commit.                               kCatchingUp
 //   kCommitting  This node cannot see the commit within commit_wait_max.  kIdle, with back-off
-//   kCatchingUp  This node's log has the write or will never have it, or  finished
-//                catch_up_max has passed.
+//   kCatchingUp  This node's log has the write, or will never have it.    finished
+//   kCatchingUp  catch_up_max has passed, and the write may go unseen.    finished
 //   any state    The deadline passes, or the write is cancelled.          finished
 //
-// A write that times out or is cancelled in kCatchingUp still succeeds. In any other state, the
-// error says either that nothing was applied or that the outcome is unknown.
+// The caller of a write expects to read it on this node. So a write that leaves kCatchingUp without
+// having reached this node's log fails, with an unknown outcome and its receipt. The exception is a
+// write that *may go unseen*, because an error would discard what the write has taken. In any other
+// state, the error says either that nothing was applied or that the outcome is unknown.
 //
 // A lone write is sent at once, and writes that begin meanwhile share the next batch. BatchWindow
 // decides when that batch leaves: on a quick network after the previous answer, on a slow network
@@ -107,7 +109,7 @@ struct ForwardCoreOptions {
   size_t bytes_max = 64 << 20;
   absl::Duration retry_min = absl::Milliseconds(5);
   absl::Duration retry_max = absl::Milliseconds(200);
-  // After the master's answer, the caller waits at most this long for the write to reach this node.
+  // After the master's answer, a write that may go unseen waits at most this long to reach this node.
   absl::Duration catch_up_max = absl::Seconds(1);
   // The master may reply to a quorum write before the write is committed, and leave it to this node
   // to see the commit in its own log. This is how long the node waits for that before it resends
@@ -171,6 +173,7 @@ class ForwardCore {
     uint64_t write = 0;
     Receipt receipt;
     MonoTime deadline;
+    MonoTime first_sent;  // No master had the write before this time.
   };
   struct Finish {
     uint64_t write = 0;
@@ -197,7 +200,8 @@ class ForwardCore {
   // are being forwarded. If `wait_if_full` is true, a write that meets back-pressure at the master
   // is retried until the deadline. `pops` is IsPop() of the command.
   absl::StatusOr<uint64_t> Begin(MonoTime deadline, bool wait_if_full, size_t bytes, MonoTime now,
-                                 bool pops = false, const WriteOrder& order = {});
+                                 bool pops = false, const WriteOrder& order = {},
+                                 bool may_go_unseen = true);
   // Returns the predecessor that the next write of `thread` would have.
   std::optional<WriteId> PredecessorFor(uint64_t thread) const;
   // Returns false if PredecessorFor() is nullopt for every thread.
@@ -209,7 +213,7 @@ class ForwardCore {
   void OnAnswer(ForwardAnswer answer, MonoTime now);
   void OnBroken(uint64_t batch, const absl::Status& why, MonoTime now);
   void OnCommitted(uint64_t call, bool committed, MonoTime now);
-  void OnCaughtUp(uint64_t write);
+  void OnCaughtUp(uint64_t write, bool has_record = true);
   void OnTime(MonoTime now);
   void Cancel(uint64_t write);
   void CancelAll();
@@ -255,6 +259,7 @@ class ForwardCore {
     std::optional<Receipt> receipt;
     std::optional<ForwardReply> done;  // The master's reply, in kCommitting and kCatchingUp.
     bool pops = false;
+    bool may_go_unseen = true;
     bool cancelled = false;
     // True if the current master has logged a result for the write, but the record is not yet known
     // to be as durable as the write's Ack requires.
@@ -288,6 +293,8 @@ class ForwardCore {
   void Done(uint64_t number, Write& write, ForwardReply reply, MonoTime now);
   void End(uint64_t number, absl::StatusOr<ForwardReply> result);
   void EndUnknown(uint64_t number, const Write& write, absl::Status why);
+  // Ends a write that the master has confirmed, but that this node's log does not have.
+  void EndUnseen(uint64_t number, Write& write, absl::StatusCode code);
   void EndCancelled(uint64_t number, Write& write);
   void EndAtDeadline(uint64_t number, const Write& write);
   void SetDeadline(uint64_t number, Write& write, MonoTime deadline);

@@ -44,6 +44,9 @@ struct ForwardRequest {
   absl::Duration time_left;
   // The write that the master must have executed before this one (write_order.h).
   std::optional<WriteId> predecessor = {};
+  // What the sender believes that a default write waits for (write/offer.h). Only a master that
+  // runs Vigil 0.7 goes by this guess.
+  Ack guessed_offer = Ack::kMemory;
 };
 
 struct ForwardBatch {

@@ -27,8 +27,8 @@ Kind KindOf(const absl::Status& refused) {
 // Returns true if even the result of a write that changes nothing must be logged, and must reach
 // the write's Ack. If the write was resent, a delayed earlier copy may still arrive, and must find
 // that result. If the write needs a quorum, there must be a record for the quorum to acknowledge.
-bool NeedsConfirmedResult(const ForwardRequest& request) {
-  return request.in_doubt || IsQuorum(request.command->ack);
+bool NeedsConfirmedResult(const ForwardRequest& request, Ack settled) {
+  return request.in_doubt || IsQuorum(settled);
 }
 
 }  // namespace
@@ -45,6 +45,7 @@ std::optional<Written> ForwardedAttempt::Apply(const ForwardRequest& request, Wr
   if (!request.epoch || writer.master_epoch() != request.epoch) return std::nullopt;
   Command command = *request.command;
   command.timeout = request.time_left;
+  command.ack = writer.admission().Settle(command.ack);
   if (command.kind == Command::Kind::kWait) return ApplyWait(command, request.epoch, writer);
   if (!command.names_rule() && command.kind != Command::Kind::kCall)
     return ApplyIdempotent(command, writer);
@@ -84,7 +85,7 @@ std::optional<Written> ForwardedAttempt::ApplyOnce(const ForwardRequest& request
                                                    uint64_t gate, Writer& writer, WallTime now) {
   Outcome outcome;
   engine::DedupEntry dedup;
-  Prepare(request, outcome, now, dedup);
+  Prepare(request, command.ack, outcome, now, dedup);
   const WriteMode mode{.dedup = &dedup, .gate = gate, .defer_send = true};
   absl::StatusOr<Written> written = writer.Apply(command, mode, outcome);
   if (written.ok()) return *std::move(written);
@@ -93,7 +94,7 @@ std::optional<Written> ForwardedAttempt::ApplyOnce(const ForwardRequest& request
   if (dedup.index == 0 && !MayBeOvertaken(command) &&
       engine::ReasonIn(written.status()) == Reason::kOutOfMemory)
     RecordRefusal(written.status(), mode, writer);
-  if (!found_ && (dedup.index == 0 || !NeedsConfirmedResult(request)))
+  if (!found_ && (dedup.index == 0 || !NeedsConfirmedResult(request, command.ack)))
     return Refuse(written.status());
   // The write is a duplicate or has failed, and a log record holds its result. Delay the reply
   // until that record is as durable as the Ack requires. This applies even to an error: a failover
@@ -151,12 +152,12 @@ std::optional<Written> ForwardedAttempt::ApplyIdempotent(const Command& command,
   return *std::move(written);
 }
 
-void ForwardedAttempt::Prepare(const ForwardRequest& request, const Outcome& outcome, WallTime now,
-                               engine::DedupEntry& dedup) {
+void ForwardedAttempt::Prepare(const ForwardRequest& request, Ack ack, const Outcome& outcome,
+                               WallTime now, engine::DedupEntry& dedup) {
   const uint64_t sequence = request.sequence;
   dedup = {.key = SessionKey(request.session, request.slot),
            .expires_at = {now.ms + absl::ToInt64Milliseconds(kSessionTtl)},
-           .always = NeedsConfirmedResult(request) || !MayBeOvertaken(*request.command),
+           .always = NeedsConfirmedResult(request, ack) || !MayBeOvertaken(*request.command),
            .check = [this, &dedup, sequence](const engine::KeyState& present) -> absl::Status {
              if (!present.exists) return out_of_order_;
              auto entry = DecodeSessionEntry(present.value);

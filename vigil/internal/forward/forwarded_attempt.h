@@ -58,7 +58,7 @@ class ForwardedAttempt {
   std::optional<Written> ApplyWait(const Command& command, const Epoch& epoch, Writer& writer);
   std::optional<Written> ApplyIdempotent(const Command& command, Writer& writer);
   // Fills in `dedup`, with which the engine refuses a write that was decided before.
-  void Prepare(const ForwardRequest& request, const Outcome& outcome, WallTime now,
+  void Prepare(const ForwardRequest& request, Ack ack, const Outcome& outcome, WallTime now,
                engine::DedupEntry& dedup);
   uint64_t Recall(uint64_t sequence);
   // Completes the reply to say that this copy did nothing because of `why`.

@@ -78,6 +78,7 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
                           std::optional<uint32_t> slot) {
   const size_t bytes = BytesOf(command);
   const bool pops = IsPop(command);
+  const bool may_go_unseen = replica_ == nullptr || MayGoUnseen(command);
   // A write with a given slot is the forwarder's own, and belongs to no thread.
   const WriteOrder order = slot ? WriteOrder{} : WriteOrder{ThisThread(), MayBeOvertaken(command)};
   if (const size_t most = options_.command_bytes_max(); bytes > most) {
@@ -96,8 +97,8 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
     }
     used_ = true;
     ApplyRoute(now);
-    absl::StatusOr<uint64_t> begun =
-        core_.Begin(now + command.timeout, on_full == OnFull::kWait, bytes, now, pops, order);
+    absl::StatusOr<uint64_t> begun = core_.Begin(now + command.timeout, on_full == OnFull::kWait,
+                                                 bytes, now, pops, order, may_go_unseen);
     has_predecessors_ = core_.has_predecessors();
     if (begun.ok()) {
       Pending& pending = pending_[*begun];
@@ -251,6 +252,8 @@ void Forwarder::Execute(ForwardCore::Send& send) {
       batch.requests.push_back(
           copy.Request(options_.session, send.route, pending_.at(copy.write).command));
   }
+  const Ack offer = options_.guessed_offer();
+  for (ForwardRequest& request : batch.requests) request.guessed_offer = offer;
   if (send.route.here) {
     // Bypass the network, because a node may be unable to reach its own address.
     return own_server_->Serve(batch, [this](ForwardAnswer answer) {
@@ -291,15 +294,17 @@ void Forwarder::Execute(ForwardCore::CatchUp& wait) {
     MutexLock lock(mu_);
     recent = record.index != 0 && pending_.at(wait.write).command->kind != Command::Kind::kWait;
   }
-  const auto then = [this, recent, write = wait.write](bool has_it) {
+  const auto then = [this, recent, wait](bool has_it) {
     // Mark this node as caught up, so that it serves reads. A caller that has written through this
     // node must be able to read from it, even before all data has reached the node's disk.
     if (recent && has_it) replica_->NoteCaughtUp();
-    Step([&](MonoTime) ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.OnCaughtUp(write); },
+    if (recent && has_it && IsQuorum(wait.receipt.reached))
+      replica_->NoteConfirmed(wait.first_sent);
+    Step([&](MonoTime) ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.OnCaughtUp(wait.write, has_it); },
          Then::kLeaveToThread);
   };
-  if (replica_ == nullptr || record.index == 0) return then(false);
-  if (replica_->followed().Has(record)) return then(true);
+  if (replica_ == nullptr) return then(false);
+  if (record.index == 0 || replica_->followed().Has(record)) return then(true);
   if (!options_.catches_up_unconfirmed && replica_->confirmed_at() == MonoTime{})
     return then(false);
   replica_->AskRecord(record, wait.deadline, [then](const replication::ReadAnswer& answer) {

@@ -61,6 +61,8 @@ struct ForwarderOptions {
   // If false, a write does not wait for its record to reach a replica that no quorum has confirmed
   // yet. That suits a node that is not read until then.
   bool catches_up_unconfirmed = true;
+  // Returns ForwardRequest::guessed_offer. Called for each batch, on any thread, under no lock.
+  std::function<Ack()> guessed_offer = [] { return Ack(Ack::kMemory); };
 };
 
 class Forwarder final : public Cancellable, private ForwardTransport::Listener {

@@ -1,5 +1,7 @@
 #include "vigil/internal/forward/wire.h"
 
+#include <algorithm>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -23,6 +25,20 @@ absl::Duration FromNanoseconds(int64_t from) {
   return absl::Nanoseconds(from);
 }
 
+void WriteOpenAck(Ack from, v1::OpenAck& to) {
+  to.set_durability(static_cast<uint32_t>(internal::DurabilityOf(from)));
+  to.set_replicas(from.replicas());
+  to.set_waits(static_cast<uint32_t>(internal::AckAccess::Waits(from)));
+}
+
+// An unknown level stays unknown, so that DecodeCommand() refuses it.
+Ack ReadOpenAck(const v1::OpenAck& from) {
+  using internal::AckAccess;
+  const auto level = static_cast<Ack::Level>(std::min<uint32_t>(from.durability(), INT16_MAX));
+  return AckAccess::Make(level, from.replicas(),
+                         static_cast<int>(from.waits() & AckAccess::kResolvedWaits));
+}
+
 }  // namespace
 
 void ToProto(const ForwardRequest& from, v1::ForwardRequest* to) {
@@ -35,9 +51,15 @@ void ToProto(const ForwardRequest& from, v1::ForwardRequest* to) {
   replication::WriteProto(from.epoch, *to->mutable_epoch());
   to->set_in_doubt(from.in_doubt);
   to->set_time_left(absl::ToInt64Nanoseconds(from.time_left));
-  to->set_command(EncodeCommand(*from.command));
-  to->set_receipt_leader(from.command->receipt.leader);
-  to->set_awaits_in_sync(internal::AwaitsInSync(from.command->ack));
+  Command command = *from.command;
+  to->clear_open_ack();
+  if (internal::DependsOnOffer(command.ack)) {
+    WriteOpenAck(command.ack, *to->mutable_open_ack());
+    command.ack = internal::Settle(command.ack, from.guessed_offer);
+  }
+  to->set_command(EncodeCommand(command));
+  to->set_receipt_leader(command.receipt.leader);
+  to->set_awaits_in_sync(internal::AwaitsInSync(command.ack));
   const WriteId predecessor = from.predecessor.value_or(WriteId{});
   to->set_predecessor_slot(predecessor.slot);
   to->set_predecessor_sequence(predecessor.sequence);
@@ -46,8 +68,10 @@ void ToProto(const ForwardRequest& from, v1::ForwardRequest* to) {
 absl::StatusOr<ForwardRequest> FromProto(v1::ForwardRequest&& from) {
   if (const auto why = replication::ProtocolRefusal(from.protocol()); !why.empty())
     return absl::UnimplementedError("the master refuses this client: " + why);
+  const std::optional<Ack> open_ack =
+      from.has_open_ack() ? std::optional(ReadOpenAck(from.open_ack())) : std::nullopt;
   auto command = DecodeCommand(std::move(*from.mutable_command()), from.receipt_leader(),
-                               from.awaits_in_sync());
+                               from.awaits_in_sync(), open_ack);
   if (!command.ok()) return command.status();
   if (from.slot() >= kSessionSlots || from.sequence() == 0 ||
       from.predecessor_slot() >= kSessionSlots)

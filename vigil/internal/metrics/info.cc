@@ -12,6 +12,7 @@
 #include "engine/base/sprintf.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/internal/metrics/status_table.h"
+#include "vigil/internal/option_text.h"
 #include "vigil/metrics.h"
 
 namespace vigil {
@@ -187,6 +188,7 @@ void Replication(const NodeStatus& s, Lines& lines) {
   lines.AddRows(s, metrics::kReplication);
   lines.AddWords("role_reason", s.role.reason);
   if (!s.failover.empty()) lines.Add("failover_state", s.failover);
+  lines.Add("default_ack", option_text::Format(s.default_ack));
   lines.Add("failover_mode", std::string(ToString(s.failover_mode)));
   lines.AddWords("failover_mode_warning", s.failover_mode_warning);
   lines.AddWords("limits_warning", s.limits_warning);

@@ -223,7 +223,7 @@ void ExposeSentinel(const NodeStatus& s, Exposition& out) {
               return each.linked && !each.syncing;
             }));
     for (const ReplicaStatus& replica : s.replicas) {
-      out.Add(Gauge("replica_in_sync", "Whether cache invalidations wait for this replica."),
+      out.Add(Gauge("replica_in_sync", "Whether default writes wait for this replica."),
               replica.in_sync, {{"replica", replica.name}});
     }
   }

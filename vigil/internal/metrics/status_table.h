@@ -271,6 +271,7 @@ void VisitGroup(auto& s, auto&& row) {
   row("candidates", s.candidates);
   row("unavailable_reason", s.unavailable_reason);
   row("possible_loss", s.possible_loss);
+  row("default_ack", s.default_ack);
   row("failover_mode", s.failover_mode);
   row("failover_mode_warning", s.failover_mode_warning);
   row("limits_warning", s.limits_warning);

@@ -35,7 +35,7 @@ class AsyncImpl final : public HookedAsync {
     return commands_.Begin(command, std::move(done), delivery);
   }
 
-  AsyncOperation BeginAwait(const CallStep& step, Done<bool> done, AckDelivery delivery) override {
+  AsyncOperation Await(const CallStep& step, Done<bool> done, AckDelivery delivery) override {
     AckWaiter& acks = *commands_.acks();
     auto permit = acks.AcquirePermit(delivery);
     if (!permit.ok()) return OperationOf(permit.status());

@@ -25,6 +25,7 @@ CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
       default_ack_(options.default_ack),
       default_timeout_(options.default_timeout),
       presence_(ports.presence),
+      staleness_(ports.staleness),
       port_(engine_, replicator_, ports.not_master),
       writer_(engine_, port_, ports.clock, options.writer),
       forwarder_(std::make_shared<Forwarder>(options.forwarder, ports.transport, &replicator_,
@@ -39,6 +40,7 @@ CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
 
 [[gnu::noinline]] absl::Status CommandExecutor::Read(const Command& command, Outcome& outcome) {
   if (!presence_.HasData()) return presence_.NoData();
+  if (!staleness_.Allows()) return staleness_.Refusal();
   absl::StatusOr<uint64_t> read = engine_.Execute(command, outcome, kReadOnly);
   if (recent_reads_.open())
     ForEachKey(command, [this](const KeyName& key) { recent_reads_.Note(key); });
@@ -112,7 +114,7 @@ absl::StatusOr<Receipt> CommandExecutor::AwaitAck(Written& written) {
   }
 }
 
-AsyncOperation CommandExecutor::Begin(const Command& command, Async::Done<Outcome> done,
+AsyncOperation CommandExecutor::Begin(const Command& command, Done<Outcome> done,
                                       AckDelivery delivery) {
   if (internal::HasNotADuration(command)) [[unlikely]]
     return OperationOf(internal::NotADurationError(command));
@@ -150,7 +152,7 @@ AsyncOperation CommandExecutor::Begin(const Command& command, Async::Done<Outcom
 }
 
 AsyncOperation CommandExecutor::AnswerAtAck(AckWaiter::Permit permit, const Written& written,
-                                            Async::Done<Receipt> done, AckDelivery delivery) {
+                                            Done<Receipt> done, AckDelivery delivery) {
   if (written.ack.to_group == Ack::kQuorum) acks_->OncePerBatch([this] { port_.AskQuorum(); });
   return OperationOf(acks_, acks_->Await(std::move(permit), written.ack, written.deadline.at(),
                                          std::move(done), delivery));

@@ -48,6 +48,7 @@ class CommandExecutor {
     const Clock& clock;
     std::function<absl::Status()> not_master;  // Returns the error that names the master.
     const DataPresence& presence;
+    const StalenessLimit& staleness;
   };
   struct Options {
     WriterOptions writer;
@@ -63,7 +64,7 @@ class CommandExecutor {
   // REQUIRES: command.ack is not Ack::kDefault.
   absl::Status Execute(const Command& command, Outcome& outcome);
   absl::StatusOr<Outcome> Execute(const Command& command);
-  AsyncOperation Begin(const Command& command, Async::Done<Outcome> done,
+  AsyncOperation Begin(const Command& command, Done<Outcome> done,
                        AckDelivery delivery = AckDelivery::kPosted);
 
   // Like Begin(), but does not count towards max_async_operations, and waits for no Ack. Replicas
@@ -73,8 +74,7 @@ class CommandExecutor {
   // Calls `done` when a write that was applied on this node has reached its Ack. This is the last
   // step of Begin().
   // REQUIRES: `permit` is from acks().
-  AsyncOperation AnswerAtAck(AckWaiter::Permit permit, const Written& written,
-                             Async::Done<Receipt> done,
+  AsyncOperation AnswerAtAck(AckWaiter::Permit permit, const Written& written, Done<Receipt> done,
                              AckDelivery delivery = AckDelivery::kPosted);
 
   // Replaces the limits of the max_unreplicated_* options. Writes that a limit has blocked are
@@ -127,6 +127,7 @@ class CommandExecutor {
   const Ack default_ack_;
   const absl::Duration default_timeout_;
   const DataPresence& presence_;
+  const StalenessLimit& staleness_;
   ReplicatorPort port_;
   Writer writer_;
   // These three objects are shared with the AsyncOperation handles that can cancel an operation.

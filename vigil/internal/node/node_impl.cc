@@ -217,7 +217,7 @@ void NodeImpl::Halt() {
 
 [[gnu::flatten]] absl::StatusOr<Value> NodeImpl::Get(OneString key,
                                                      const ReadOptions& options) const {
-  if (guard_.refuses()) return guard_.Refusal();
+  if (RefusesRead()) return ReadRefusal();
   const bool had_data = HasData();
   if (!had_data && parts_->presence->loads_from_source()) return NoData();
   if (!HasDatabase(options)) return NotFound(had_data);
@@ -230,7 +230,7 @@ void NodeImpl::Halt() {
 
 absl::StatusOr<PinnedValue> Node::GetPinned(OneString key, const ReadOptions& options) const {
   const NodeImpl& self = NodeImpl::Of(*this);
-  if (self.guard_.refuses()) return self.guard_.Refusal();
+  if (self.RefusesRead()) return self.ReadRefusal();
   const bool had_data = self.HasData();
   if (!had_data && self.parts_->presence->loads_from_source()) return self.NoData();
   if (!self.HasDatabase(options)) return self.NotFound(had_data);
@@ -251,7 +251,7 @@ absl::StatusOr<PinnedValue> Node::GetPinned(OneString key, const ReadOptions& op
 
 absl::StatusOr<Values> NodeImpl::GetMany(Items<std::string_view> keys,
                                          const ReadOptions& options) const {
-  if (guard_.refuses()) return guard_.Refusal();
+  if (RefusesRead()) return ReadRefusal();
   Values values = internal::Access::NewValues(keys.size());
   if (!HasDatabase(options)) return values;
   const bool had_data = HasData();
@@ -276,7 +276,7 @@ absl::StatusOr<std::string> NodeImpl::GetRange(OneString key, uint64_t offset, u
 }
 
 absl::StatusOr<bool> NodeImpl::Exists(OneString key, const ReadOptions& options) const {
-  if (guard_.refuses()) return guard_.Refusal();
+  if (RefusesRead()) return ReadRefusal();
   const bool had_data = HasData();
   if (!had_data && parts_->presence->loads_from_source()) return NoData();
   if (HasDatabase(options) && parts_->engine->Exists(key, options.database)) return true;
@@ -285,7 +285,7 @@ absl::StatusOr<bool> NodeImpl::Exists(OneString key, const ReadOptions& options)
 }
 
 absl::StatusOr<KeyInfo> NodeImpl::Inspect(OneString key, const ReadOptions& options) const {
-  if (guard_.refuses()) return guard_.Refusal();
+  if (RefusesRead()) return ReadRefusal();
   const bool had_data = HasData();
   if (!had_data && parts_->presence->loads_from_source()) return NoData();
   if (!HasDatabase(options)) return NotFound(had_data);
@@ -304,7 +304,7 @@ absl::StatusOr<absl::Duration> NodeImpl::TimeToLive(OneString key,
 
 absl::StatusOr<ScanPage> Node::Scan(const ScanOptions& options) const {
   const NodeImpl& self = NodeImpl::Of(*this);
-  if (self.guard_.refuses()) return self.guard_.Refusal();
+  if (self.RefusesRead()) return self.ReadRefusal();
   if (options.type && *options.type > ValueType::kStream) {
     return absl::InvalidArgumentError(absl::StrCat("type is ", static_cast<int>(*options.type),
                                                    "; allowed: a value of ValueType"));
@@ -319,7 +319,7 @@ absl::StatusOr<ScanPage> Node::Scan(const ScanOptions& options) const {
 
 absl::StatusOr<std::string> Node::RandomKey(const ReadOptions& options) const {
   const NodeImpl& self = NodeImpl::Of(*this);
-  if (self.guard_.refuses()) return self.guard_.Refusal();
+  if (self.RefusesRead()) return self.ReadRefusal();
   const bool had_data = self.HasData();
   if (!had_data && self.parts_->presence->loads_from_source()) return self.NoData();
   if (!self.HasDatabase(options)) return self.NotFound(had_data);
@@ -329,7 +329,7 @@ absl::StatusOr<std::string> Node::RandomKey(const ReadOptions& options) const {
 }
 
 absl::StatusOr<uint64_t> NodeImpl::KeyCount(const ReadOptions& options) const {
-  if (guard_.refuses()) return guard_.Refusal();
+  if (RefusesRead()) return ReadRefusal();
   if (!HasDatabase(options)) return 0;
   const bool had_data = HasData();
   const uint64_t count = parts_->engine->KeyCount(options.database);
@@ -350,7 +350,7 @@ absl::StatusOr<uint64_t> NodeImpl::Digest() const {
 absl::Status Node::ForEach(const std::function<void(std::string_view, const Value&)>& visit,
                            const ReadOptions& options) const {
   const NodeImpl& self = NodeImpl::Of(*this);
-  if (self.guard_.refuses()) return self.guard_.Refusal();
+  if (self.RefusesRead()) return self.ReadRefusal();
   if (!self.HasDatabase(options)) return absl::OkStatus();
   if (!self.HasData()) return self.NoData();
   self.parts_->engine->ForEach(

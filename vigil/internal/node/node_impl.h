@@ -58,8 +58,8 @@ class NodeImpl final : public HookedNode {
                                                          const NodeOwner& owner);
 
   NodeImpl(const Options& options, const Clock* clock, const NodeOwner* owner)
-      : HookedNode(options.default_ack, options.default_timeout),
-        parts_(new NodeParts(options, clock, owner)) {}
+      : HookedNode(DefaultAckOf(options), options.default_timeout),
+        parts_(new NodeParts(options, clock, owner, *this)) {}
   // Returns after close_timeout at the latest.
   ~NodeImpl() override;
   // Runs the destructor, except in a forked child and during exit().
@@ -186,6 +186,12 @@ class NodeImpl final : public HookedNode {
   }
   void NoteRead(std::string_view key, const ReadOptions& options) const {
     parts_->commands->recent_reads().Note({key, {options.database}});
+  }
+  // Every plain read begins with RefusesRead(). ReadRefusal() returns its error.
+  bool RefusesRead() const { return guard_.refuses() || !parts_->staleness->Allows(); }
+  [[gnu::cold, gnu::noinline]] absl::Status ReadRefusal() const {
+    return guard_.would_refuse() ? guard_.Refusal()
+                                 : parts_->presence->TooStale(*parts_->staleness);
   }
   bool HasData() const { return parts_->presence->HasData(); }
   absl::Status NotFound(bool had_data) const { return parts_->presence->NotFound(had_data); }

@@ -55,7 +55,7 @@ CommandExecutor::Options MakeCommandOptions(const Options& options, const engine
                     .command_bytes_max = [&engine] { return CommandBytesMax(engine.limits()); },
                     .core = {.writes_max = forwarded_max, .bytes_max = ForwardedBytesMax(options)}},
       .max_async_operations = options.max_async_operations,
-      .default_ack = options.default_ack,
+      .default_ack = DefaultAckOf(options),
       .default_timeout = options.default_timeout};
 }
 
@@ -452,6 +452,10 @@ absl::Status NodeParts::OpenReplicator() {
 void NodeParts::OpenOperations() {
   Executor& executor = callbacks.executor;
   presence.emplace(*engine, *replicator);
+  staleness.emplace(
+      StalenessLimit::Ports{clock, [this] { return replicator->confirmed_at(); },
+                            [this] { return IsQuorum(commands->admission().offer()); }, &node_},
+      MaxStalenessOf(options));
   now.emplace(*engine, *replicator, clock, [this] { changes->Wake(); });
   const auto facts = [this] { return replicator->log_facts(); };
   const auto ask_now = [this](absl::Duration patience) { return now->Ask(patience); };
@@ -460,14 +464,16 @@ void NodeParts::OpenOperations() {
   auto command_options = MakeCommandOptions(options, *engine);
   command_options.forwarder.on_out_of_memory = [this] { engine->FailForLackOfMemory(); };
   command_options.forwarder.catches_up_unconfirmed = owner == nullptr;
+  command_options.forwarder.guessed_offer = [this] { return commands->admission().offer(); };
   command_options.writer.caches_only = owner != nullptr;
   commands.emplace(
       CommandExecutor::Ports{*engine, *replicator, network ? network->to_master() : no_network,
                              owner ? owner->callbacks : executor, clock,
-                             [this] { return NotMaster(); }, *presence},
+                             [this] { return NotMaster(); }, *presence, *staleness},
       command_options);
-  reader = std::make_shared<FreshReader>(*engine, *replicator, executor, clock);
-  transactions.emplace(Transactions::Ports{*engine, *commands, *reader, clock, *presence});
+  reader = std::make_shared<FreshReader>(*engine, *replicator, executor, clock, *staleness);
+  transactions.emplace(
+      Transactions::Ports{*engine, *commands, *reader, clock, *presence, *staleness});
   cache_backend.emplace(NodeCacheBackend::Ports{
       *engine, *replicator, *commands, executor, clock, callbacks.logger,
       [this] { return monitor ? monitor->status() : sentinel::Status{}; },
@@ -596,7 +602,7 @@ absl::Status NodeParts::AwaitReady(absl::Duration timeout) {
   for (;;) {
     const uint64_t seen = role_published_.Seen();
     if (commands->admission().closed()) return absl::CancelledError("the node is closed");
-    if (presence->HasData() && ReachesMaster(*replicator) &&
+    if (presence->HasData() && ReachesMaster(*replicator) && staleness->Allows() &&
         !callbacks.roles.latest().master.empty())
       return absl::OkStatus();
     if (clock.Mono() >= deadline) break;
@@ -611,6 +617,12 @@ absl::Status NodeParts::AwaitReady(absl::Duration timeout) {
 void NodeParts::ApplyOptions(const Options& changed) {
   policy->SetOptions(changed);
   commands->writer().set_sync_all(changed.fsync == Fsync::kAlways);
+  {
+    const MutexLock lock(offer_mu_);
+    relies_on_disk_ = ReliesOnDisk(changed);
+  }
+  UpdateOffer();
+  staleness->Set(MaxStalenessOf(changed));
   commands->SetBounds(BoundsIn(changed));
   // Update the replicator after SetBounds(), because this call wakes the replicator, which then
   // checks whether a max_unreplicated_* limit is set.
@@ -619,7 +631,15 @@ void NodeParts::ApplyOptions(const Options& changed) {
   if (monitor) monitor->SetOptions(SentinelOptionsOf(changed));
 }
 
+void NodeParts::UpdateOffer() {
+  const MutexLock lock(offer_mu_);
+  commands->writer().admission().SetOffer(
+      monitor ? OfferOfGroup(monitor->voters(), relies_on_disk_)
+              : OfferOfPrivateStore(!options.data_dir.empty(), relies_on_disk_));
+}
+
 void NodeParts::Tick() {
+  UpdateOffer();
   policy->Tick();
   if (!owner) ReportReads();
   if (monitor && !owner) WarnOfQuorumOutage();
@@ -657,6 +677,7 @@ void NodeParts::WarnOfQuorumOutage() {
 }
 
 void NodeParts::PublishRole() {
+  UpdateOffer();  // A failover fences this node before it promotes it, and so comes here first.
   const replication::ReplicatorStatus status = replicator->status();
   callbacks.roles.Publish(ToRoleView(status));
   commands->forwarder().SetRoute(RouteTo(status));

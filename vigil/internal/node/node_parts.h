@@ -49,6 +49,7 @@
 #include "vigil/internal/node/transactions.h"
 #include "vigil/internal/read/data_presence.h"
 #include "vigil/internal/read/fresh_reader.h"
+#include "vigil/internal/read/staleness_limit.h"
 #include "vigil/internal/rpc/admin_message.h"
 #include "vigil/internal/rpc/admin_server.h"
 #include "vigil/internal/tasks/blocking_task.h"
@@ -59,6 +60,7 @@
 #include "vigil/internal/watch/group_now.h"
 #include "vigil/internal/watch/message_router.h"
 #include "vigil/internal/watch/reporter.h"
+#include "vigil/internal/write/offer.h"
 #include "vigil/options.h"
 #include "vigil/status.h"
 
@@ -127,11 +129,13 @@ using OpenStorage = std::function<absl::StatusOr<std::unique_ptr<engine::Storage
 
 class NodeParts {
  public:
-  NodeParts(const Options& valid, const Clock* other_clock, const NodeOwner* cache_node)
+  NodeParts(const Options& valid, const Clock* other_clock, const NodeOwner* cache_node,
+            const Store& node)
       : options(valid),
         owner(cache_node),
         clock(other_clock ? *other_clock : system_clock),
-        callbacks(valid, owner) {}
+        callbacks(valid, owner),
+        node_(node) {}
   // Shuts down all parts. Waits for the disk without a time limit.
   ~NodeParts();
 
@@ -191,6 +195,7 @@ class NodeParts {
   NoNetwork no_network;
   std::optional<replication::Replicator> replicator;
   std::optional<DataPresence> presence;
+  std::optional<StalenessLimit> staleness;
   // Set if this node starts as the only member of its group.
   std::optional<replication::SelfPromotion> promotion;
   std::optional<GroupNow> now;
@@ -230,11 +235,15 @@ class NodeParts {
   sentinel::Options SentinelOptionsOf(const Options& from) const;
   absl::Status AwaitMastership(const Limit& limit);
   void ApplyOptions(const Options& changed);
+  void UpdateOffer();
   void Tick();
   void WarnOfQuorumOutage();
   void PublishRole();
   void Announce(LogSeverity severity, const std::string& name, const std::string& text);
 
+  const Store& node_;  // The node that consists of these parts.
+  Mutex offer_mu_;     // Serializes the updates of the offer, so that the newest facts win.
+  bool relies_on_disk_ ABSL_GUARDED_BY(offer_mu_) = ReliesOnDisk(options);
   // Tracks whether the engine's storage lacks disk space or file descriptors. May be null.
   engine::Shortage* shortage_ = nullptr;
   bool started_ = false;  // True if the parts have started and Abandon() has not been called.

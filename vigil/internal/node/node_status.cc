@@ -261,6 +261,8 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   to.accepts_writes = terms.epoch && !terms.lacks_replicas && to.health.ok() &&
                       parts.commands->admission().suspension().empty() &&
                       !(options->refuse_writes_when_isolated && from.isolated);
+  to.default_ack =
+      parts.commands->admission().Settle(internal::Resolve(Ack::kDefault, options->default_ack));
   to.last_check = from.check;
   if (parts.network != nullptr) to.failed_logins = parts.network->failed_logins();
   to.alarm = parts.alarm.get();
@@ -341,7 +343,7 @@ bool IsReadyForProbes(NodeParts& parts) {
   NodeStatus status;
   ReportSentinel(monitor, status);
   ReportUnavailability(parts, from, *parts.live_options->get(), status);
-  if (!IsUsable(from, status)) return false;
+  if (!IsUsable(from, status) || !parts.staleness->Allows()) return false;
   const MemberKind kind = KindOf(from.view.configuration, {.id = from.view.id});
   // The group does not record the autopilot's spares. Any other node must be recorded.
   if (kind == MemberKind::kNewcomer && !parts.options.autopilot) return false;

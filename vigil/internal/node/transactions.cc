@@ -106,6 +106,7 @@ absl::Status Transactions::RunReadOnly(Call& call) {
     return presence.HasData() || (call.from_source && presence.loads_from_source());
   };
   if (!has_data()) return presence.NoData();
+  if (!call.from_source && !ports_.staleness.Allows()) return ports_.staleness.Refusal();
   const auto ran = Run(call, TransactionMode::kRead, {});
   if (!ran.ok()) return ran.status();
   if (call.touches) {
@@ -121,7 +122,8 @@ absl::StatusOr<Written> Transactions::RunOnMaster(Call& call, absl::Duration tim
   const std::optional<uint64_t> gate = ports_.commands.GateForThisThread();
   if (!gate) return ports_.commands.NotMaster();
   const bool waits = on_full == OnFull::kWait && timeout > absl::ZeroDuration();
-  Command command{.ack = call.options.ack, .timeout = timeout};
+  const WriteAdmission& admission = ports_.commands.admission();
+  Command command{.ack = admission.Settle(call.options.ack), .timeout = timeout};
   return ports_.commands.writer().Apply(command,
                                         {.on_full = waits ? OnFull::kWait : OnFull::kRefuse,
                                          .gate = *gate,
@@ -132,7 +134,7 @@ absl::StatusOr<Written> Transactions::RunOnMaster(Call& call, absl::Duration tim
                                           call.epoch = admitted.epoch;
                                           absl::StatusOr<uint64_t> index =
                                               Run(call, TransactionMode::kWrite, admitted.deadline);
-                                          command.ack = call.ack;
+                                          command.ack = admission.Settle(call.ack);
                                           return index;
                                         });
 }
@@ -173,6 +175,8 @@ absl::StatusOr<Receipt> Transactions::Update(absl::Span<const KeyName> keys, Tra
   const absl::Duration timeout =
       internal::Resolve(options.timeout, ports_.commands.default_timeout());
   call.options.timeout = timeout;
+  if (absl::Status s = ports_.commands.admission().CheckTimeout(call.ack, timeout); !s.ok())
+    return s;
   const MonoTime deadline = ports_.clock.Mono() + timeout;
   absl::StatusOr<Written> written = RunOnMaster(call, timeout, OnFull::kWait);
   if (!from_source && ports_.commands.forwarder().Takes(written.status(), timeout))
@@ -253,7 +257,7 @@ class Transactions::AsyncUpdate final : public Cancellable,
                                         public std::enable_shared_from_this<AsyncUpdate> {
  public:
   AsyncUpdate(Transactions& owner, HookedAsync& async, absl::Span<const KeyName> keys,
-              Async::Body body, const TransactOptions& options, Async::Done<Receipt> done)
+              Async::Body body, const TransactOptions& options, Done<Receipt> done)
       : commands_(owner.ports_.commands),
         clock_(owner.ports_.clock),
         async_(async),
@@ -336,7 +340,7 @@ class Transactions::AsyncUpdate final : public Cancellable,
   const std::function<absl::Status(Transaction&)> guarded_ = [this](Transaction& t) {
     return RunCatching(body_, t);
   };
-  Async::Done<Receipt> done_;
+  Done<Receipt> done_;
   std::vector<std::string> names_;
   std::vector<KeyName> keys_;
   Call call_;
@@ -350,7 +354,7 @@ class Transactions::AsyncUpdate final : public Cancellable,
 
 AsyncOperation Transactions::Begin(HookedAsync& async, absl::Span<const KeyName> keys,
                                    Async::Body body, const TransactOptions& given,
-                                   Async::Done<Receipt> done) {
+                                   Done<Receipt> done) {
   CommandExecutor& commands = ports_.commands;
   const absl::Duration timeout = internal::Resolve(given.timeout, commands.default_timeout());
   TransactOptions options = given;
@@ -361,6 +365,7 @@ AsyncOperation Transactions::Begin(HookedAsync& async, absl::Span<const KeyName>
   if (!permit.ok()) return OperationOf(permit.status());
   const auto finish = std::bind_front(&AsyncUpdate::Finish, update);
   Call& call = update->call();
+  call.valid.Update(commands.admission().CheckTimeout(call.ack, timeout));
   absl::StatusOr<Receipt> result = Receipt{};
   if (!call.valid.ok()) {
     result = call.valid;

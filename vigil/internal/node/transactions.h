@@ -33,6 +33,7 @@ class Transactions {
     FreshReader& reader;
     const Clock& clock;
     const DataPresence& presence;
+    const StalenessLimit& staleness;
   };
 
   explicit Transactions(const Ports& ports) : ports_(ports) {}
@@ -47,7 +48,7 @@ class Transactions {
 
   // Implements Async::Update. `async` must belong to the same node as this object.
   AsyncOperation Begin(HookedAsync& async, absl::Span<const KeyName> keys, Async::Body body,
-                       const TransactOptions& options, Async::Done<Receipt> done);
+                       const TransactOptions& options, Done<Receipt> done);
 
  private:
   struct Call;

@@ -15,6 +15,7 @@
 #include "replication/replicator.h"
 #include "vigil/internal/read/fresh_read.h"
 #include "vigil/internal/read/miss.h"
+#include "vigil/internal/read/staleness_limit.h"
 
 namespace vigil {
 
@@ -48,6 +49,10 @@ class DataPresence {
   }
   absl::Status NoData() const {
     return awaits_data_ || loads_from_source() ? NotCaughtUp() : DataNotLoaded();
+  }
+  // Returns the error for a read that `staleness` has refused. Missing data are the better reason.
+  absl::Status TooStale(const StalenessLimit& staleness) const {
+    return HasData() ? staleness.Refusal() : NoData();
   }
   static absl::Status NotCaughtUp() {
     return engine::WithReason(

@@ -126,7 +126,10 @@ bool FreshRead::CallRead() {
   // Record the freshness first, because `read` may not see records that arrive while it runs.
   as_of_ = node_.replicator.fresh_as_of();
   const bool loading = node_.engine.loading();
-  if (!loading && request_.read) request_.read();
+  if (!loading && request_.read) {
+    const AnyAge exempt(node_.staleness.store());
+    request_.read();
+  }
   // Check again, because a full sync may have freed the data during `read`.
   if (!loading && !node_.engine.loading()) return true;
   Finish(DataNotLoaded());
@@ -134,6 +137,8 @@ bool FreshRead::CallRead() {
 }
 
 void FreshRead::ReadNow() {
+  if (request_.freshness.level == Freshness::kAtLeast && !node_.staleness.Allows())
+    return CatchUp();
   const uint64_t switches = node_.replicator.switches();
   if (switches % 2 == 1) {
     waits_for_ = node_.replicator.AskSwitched(request_.deadline, Then(&FreshRead::OnRecord));

@@ -5,7 +5,8 @@
 //   kLocal         Read at once.
 //   kMaxStaleness  Read at once if this node was confirmed as up to date recently enough.
 //                  Otherwise ask the master for its log position, catch up, and then read.
-//   kAtLeast       Wait until this node's log has the requested record, and then read.
+//   kAtLeast       Wait until this node's log has the requested record, and then read. Catch up
+//                  first if the data are older than a plain read allows.
 //   kLinearizable  Ask the master for its log position, which the master confirms with a quorum.
 //                  Catch up, read, and wait until the data that was read is committed in the same
 //                  epoch. Start over if the master has changed.
@@ -30,6 +31,7 @@
 #include "engine/engine.h"
 #include "replication/replicator.h"
 #include "vigil/freshness.h"
+#include "vigil/internal/read/staleness_limit.h"
 
 namespace vigil {
 
@@ -41,6 +43,7 @@ struct FreshNode {
   engine::Engine& engine;
   replication::Replicator& replicator;
   const Clock& clock;
+  const StalenessLimit& staleness;
 
   // Returns the age of the data, given a time from Replicator::fresh_as_of(). The age is infinite
   // if the data was never confirmed to be fresh.

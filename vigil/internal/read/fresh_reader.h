@@ -29,10 +29,10 @@ namespace vigil {
 class FreshReader final : public Cancellable {
  public:
   FreshReader(engine::Engine& engine, replication::Replicator& replicator, Executor& executor,
-              const Clock& clock)
+              const Clock& clock, const StalenessLimit& staleness)
       : executor_(executor),
         clock_(clock),
-        node_{engine, replicator, clock},
+        node_{engine, replicator, clock, staleness},
         late_(executor, clock, [this](MonoTime due) { return EndLate(due); }) {}
   ~FreshReader() override { Stop(); }
 

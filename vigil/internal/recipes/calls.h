@@ -37,8 +37,9 @@ inline absl::Status InvalidOption(const std::string& option, const std::string& 
 
 // Returns `options` with the Ack and the time-out that the recipe's writes on `target` get.
 template <typename Options>
-Options WithDefaultsOf(const WriteCommands& target, Options options) {
-  options.ack = internal::Access::Resolve(target, options.ack, internal::kRecipeAck);
+Options WithDefaultsOf(const WriteCommands& target, Options options,
+                       Ack of_recipe = internal::kRecipeAck) {
+  options.ack = internal::Access::Resolve(target, options.ack, of_recipe);
   options.timeout = internal::Access::Resolve(target, options.timeout);
   return options;
 }
@@ -57,7 +58,7 @@ struct OneCall {
   // Returns the call in its asynchronous form.
   // REQUIRES: `store` is not null if `command` is OK.
   Deferred<T> Defer(Store* store) const {
-    return [store, call = *this](Async::Done<T> done) {
+    return [store, call = *this](Done<T> done) {
       if (!call.command.ok()) return OperationOf(call.command.status());
       auto answer = [call, done = std::move(done)](absl::StatusOr<Outcome> outcome) mutable {
         if (done) done(outcome.ok() ? call.convert(*outcome) : outcome.status());

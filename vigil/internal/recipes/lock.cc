@@ -132,7 +132,7 @@ absl::StatusOr<LockStatus> Lock::status() const {
 }
 
 Deferred<LockGuard> AsyncLock::Acquire(Duration wait) const {
-  return [lock = lock_, wait](Async::Done<LockGuard> done) {
+  return [lock = lock_, wait](Done<LockGuard> done) {
     Store& store = *lock.store_;
     const auto made = recipes::NewContender(store, {lock.name_, lock.options_}, wait);
     if (!made.ok()) return OperationOf(made.status());
@@ -145,13 +145,13 @@ Deferred<LockGuard> AsyncLock::Acquire(Duration wait) const {
 }
 
 Deferred<Receipt> AsyncLock::Release(LockGuard guard) {
-  return [holder = std::move(guard.holder_)](Async::Done<Receipt> done) {
+  return [holder = std::move(guard.holder_)](Done<Receipt> done) {
     return holder->End().Defer(&holder->store_).Then(std::move(done));
   };
 }
 
 Deferred<RemoteLock::Grant> RemoteLock::Acquire(Duration wait) const {
-  return [lock = *this, wait](Async::Done<Grant> done) {
+  return [lock = *this, wait](Done<Grant> done) {
     const auto made = recipes::NewContender(*lock.store_, {lock.name_, lock.options_}, wait);
     if (!made.ok()) return OperationOf(made.status());
     return recipes::HooksOf(*lock.store_)

@@ -264,7 +264,7 @@ absl::StatusOr<QueueStatus> Queue::status() const {
 }
 
 Deferred<Job> AsyncQueue::Pop(Duration wait) const {
-  return [queue = queue_, wait](Async::Done<Job> done) {
+  return [queue = queue_, wait](vigil::Done<Job> done) {
     const absl::StatusOr<HookedAsync*> hooks = HooksToPop(queue.target_, *queue.commands_);
     if (!hooks.ok()) return OperationOf(hooks.status());
     if (absl::Status s = internal::CheckDuration("wait", wait); !s.ok()) return OperationOf(s);
@@ -277,14 +277,14 @@ Deferred<Job> AsyncQueue::Pop(Duration wait) const {
 // A Deferred may be begun several times. Push and PushMany therefore draw their random ids when the
 // call begins. Otherwise the queue would take the later pushes for duplicates of the first.
 Deferred<PushResult> AsyncQueue::Push(OneString data, const PushOptions& options) const {
-  return [queue = queue_, job = std::string(data), options](Async::Done<PushResult> done) {
+  return [queue = queue_, job = std::string(data), options](vigil::Done<PushResult> done) {
     return Defer(queue.target_, queue.commands_->Push(job, WithId(options))).Then(std::move(done));
   };
 }
 Deferred<Receipt> AsyncQueue::PushMany(Items<std::string_view> jobs,
                                        const PushOptions& options) const {
   std::vector<std::string> copies(jobs.begin(), jobs.end());
-  return [queue = queue_, copies = std::move(copies), options](Async::Done<Receipt> done) {
+  return [queue = queue_, copies = std::move(copies), options](vigil::Done<Receipt> done) {
     return Defer(queue.target_, PushAsBatch(*queue.commands_, copies, options))
         .Then(std::move(done));
   };

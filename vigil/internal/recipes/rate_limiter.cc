@@ -11,6 +11,9 @@ namespace {
 using recipes::InvalidOption;
 using Decision = RateLimiter::Decision;
 
+// A power cut that loses some counts does no harm, so a limiter waits for no disk.
+constexpr Ack kLimiterAck = Ack::kQuorum;
+
 recipes::OneCall<Decision> TakeCall(const std::string& name, const RateLimiterOptions& options,
                                     std::string_view key, int64_t cost) {
   const int64_t limit = options.limit;
@@ -46,11 +49,13 @@ recipes::OneCall<Decision> TakeCall(const std::string& name, const RateLimiterOp
 }  // namespace
 
 absl::StatusOr<Decision> RateLimiter::Take(OneString key, int64_t cost) const {
-  return TakeCall(name_, recipes::WithDefaultsOf(*store_, options_), key, cost).Run(*store_);
+  return TakeCall(name_, recipes::WithDefaultsOf(*store_, options_, kLimiterAck), key, cost)
+      .Run(*store_);
 }
 
 Deferred<Decision> AsyncRateLimiter::Take(OneString key, int64_t cost) const {
-  return TakeCall(limiter_.name_, recipes::WithDefaultsOf(*limiter_.store_, limiter_.options_), key,
+  return TakeCall(limiter_.name_,
+                  recipes::WithDefaultsOf(*limiter_.store_, limiter_.options_, kLimiterAck), key,
                   cost)
       .Defer(limiter_.store_);
 }

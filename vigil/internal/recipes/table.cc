@@ -67,9 +67,12 @@ void RenewTtl(const StoreOrTransaction& target, std::string_view name, absl::Tim
   const TtlRenewals::Key key(options.database, name);
   if (!renewals->Begin(&store, key)) return;
   const auto done = [of = &store, key](const absl::StatusOr<Outcome>&) { renewals->End(of, key); };
-  Request expire = ExpireRequest(name, options.ttl, absl::InfiniteFuture(),
-                                 {.timeout = options.timeout, .database = options.database},
-                                 recipes::HooksOf(store).default_timeout());
+  // If a renewal is lost, the next read sends another.
+  const Ack ack = recipes::HooksOf(store).Resolve(Ack::kDefault, Ack::kMemory);
+  Request expire =
+      ExpireRequest(name, options.ttl, absl::InfiniteFuture(),
+                    {.ack = ack, .timeout = options.timeout, .database = options.database},
+                    recipes::HooksOf(store).default_timeout());
   const AsyncOperation begun =
       recipes::HooksOf(store).Execute(expire.command(), done, AckDelivery::kInline);
   if (!begun.accepted()) done(begun.status());

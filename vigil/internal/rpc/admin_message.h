@@ -102,7 +102,7 @@ struct GetRequest {
   using Reply = GetReply;
   std::string key = {};
   int database = 0;
-  Freshness freshness = {};
+  std::optional<Freshness> freshness = {};  // Not set for a plain read.
   uint64_t offset = 0;
   std::optional<uint64_t> length = {};
 };
@@ -121,6 +121,7 @@ struct GetManyRequest {
   using Reply = GetManyReply;
   std::vector<std::string> keys = {};
   int database = 0;
+  bool any_age = false;  // See AnyAge.
 };
 
 struct InspectReply {
@@ -133,6 +134,7 @@ struct InspectRequest {
   using Reply = InspectReply;
   std::string key = {};
   int database = 0;
+  bool any_age = false;  // See AnyAge.
 };
 
 struct ScanReply {
@@ -147,6 +149,7 @@ struct ScanRequest {
   using Reply = ScanReply;
   ScanOptions options = {};
   uint64_t run = 0;
+  bool any_age = false;  // See AnyAge.
 };
 
 struct KeyCountReply {
@@ -157,6 +160,7 @@ struct KeyCountRequest {
   static constexpr Method kMethod{"KeyCount", Access::kRead};
   using Reply = KeyCountReply;
   int database = 0;
+  bool any_age = false;  // See AnyAge.
 };
 
 struct QueryReply {
@@ -169,6 +173,7 @@ struct QueryRequest {
   static constexpr Method kMethod{"Query", Access::kRead};
   using Reply = QueryReply;
   SharedCommand command = {};
+  bool any_age = false;  // See AnyAge.
 };
 
 struct AwaitReply {
@@ -245,6 +250,7 @@ struct DryRunRequest {
   std::optional<absl::Time> now = {};  // Copied from the previous reply. Nullopt in the first step.
   SharedCommand step = {};
   std::vector<NamedKey> reads = {};
+  bool any_age = false;  // See AnyAge.
 };
 
 inline absl::Status NotForClients() {

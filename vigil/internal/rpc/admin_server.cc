@@ -106,7 +106,7 @@ void AdminServer::Serve(Request request, absl::Duration timeout, Answer answer,
       return pool
           .TryPost([this, call,
                     calls = NodeCalls{*node, *parts_.engine, run_, timeout, reservation},
-                    own = std::move(each)] { calls_.Answer(call, calls(own)); })
+                    own = std::move(each)] { calls_.Answer(call, calls.Answer(own)); })
           .ok();
     }
   };

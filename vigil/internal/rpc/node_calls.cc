@@ -15,13 +15,24 @@
 #include "vigil/types/handle.h"
 
 namespace vigil::admin {
+namespace {
+
+// Returns the error of a node whose data are too old for a plain read. A call needs this check if it
+// reads within Node::Read, only to learn the log position. The database -1 has no keys.
+absl::Status CheckPlainRead(const Node& node) { return node.KeyCount({-1}).status(); }
+
+}  // namespace
 
 NodeCalls::Result NodeCalls::operator()(const StatusRequest&) const { return node.status(); }
 
 NodeCalls::Result NodeCalls::operator()(const GetRequest& request) const {
+  if (!request.freshness) {
+    if (absl::Status s = CheckPlainRead(node); !s.ok()) return s;
+  }
   absl::StatusOr<PinnedValue> value;
   const absl::StatusOr<ReadPoint> point = node.Read(
-      request.freshness, [&] { value = node.GetPinned(request.key, {request.database}); },
+      request.freshness.value_or(Freshness::Local()),
+      [&] { value = node.GetPinned(request.key, {request.database}); },
       std::min(timeout, kReadWaitMax));
   if (absl::IsDeadlineExceeded(point.status()) && timeout > kReadWaitMax)
     return absl::UnavailableError(absl::StrCat(point.status().message(), "; try again"));
@@ -105,6 +116,7 @@ NodeCalls::Result NodeCalls::operator()(const QueryRequest& request) const {
 }
 
 NodeCalls::Result NodeCalls::operator()(const DryRunRequest& request) const {
+  if (absl::Status s = CheckPlainRead(node); !s.ok()) return s;
   const uint64_t swapped_at = engine.last_swap_index();
   absl::StatusOr<DryRunReply> reply;
   const absl::StatusOr<ReadPoint> point = node.Read(

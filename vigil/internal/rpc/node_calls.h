@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "engine/engine.h"
+#include "vigil/internal/any_age.h"
 #include "vigil/internal/rpc/admin_message.h"
 #include "vigil/internal/rpc/reply_budget.h"
 #include "vigil/node.h"
@@ -26,6 +27,14 @@ struct NodeCalls {
   static Result EmptyIfOk(const absl::Status& status) {
     if (!status.ok()) return status;
     return Empty{};
+  }
+
+  template <typename Request>
+  Result Answer(const Request& request) const {
+    bool any_age = false;
+    if constexpr (requires { request.any_age; }) any_age = request.any_age;
+    const AnyAge exempt(any_age ? &node : nullptr);
+    return (*this)(request);
   }
 
   Result operator()(const StatusRequest&) const;

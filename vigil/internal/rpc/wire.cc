@@ -17,6 +17,7 @@
 #include "google/protobuf/descriptor.h"
 #include "google/protobuf/descriptor.pb.h"
 #include "google/protobuf/dynamic_message.h"
+#include "vigil/internal/option_text.h"
 #include "vigil/internal/rpc/fields.h"
 #include "vigil/internal/write/command.h"
 #include "vigil/metrics.h"
@@ -135,6 +136,7 @@ class Encoder {
   }
   void Put(Duration from) { Put(absl::Duration(from)); }
   void Put(FailoverMode from) { Put(std::string(ToString(from))); }
+  void Put(Ack from) { Put(option_text::Format(from)); }
   void Put(absl::Time from) { Put(from - absl::UnixEpoch()); }
   void Put(const absl::Status& from) {
     if (!from.ok()) Put(Error{from.raw_code(), std::string(from.message())});
@@ -223,6 +225,10 @@ class Decoder {
   void Get(FailoverMode& to) {
     const bool is_available = how_.GetString(from_, field_) == ToString(FailoverMode::kAvailable);
     to = is_available ? FailoverMode::kAvailable : FailoverMode::kStrict;
+  }
+  // A node of Vigil 0.7 names no default Ack. Its writes wait for kMemory, unless it was told more.
+  void Get(Ack& to) {
+    if (option_text::Parse(how_.GetString(from_, field_), to)) to = Ack::kMemory;
   }
   void Get(absl::Time& to) {
     absl::Duration since;

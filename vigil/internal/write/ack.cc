@@ -52,6 +52,10 @@ std::string ToString(const Ack& ack) {
       return "kQuorumDurable";
     case Ack::kDefault:
       return "kDefault";
+    case Ack::kInSync:
+      return "kInSync";
+    case Ack::kInSyncDurable:
+      return "kInSyncDurable";
   }
   return {};
 }
@@ -59,18 +63,9 @@ std::string ToString(const Ack& ack) {
 size_t WatermarkOf(const PendingAck& ack) {
   if (ack.to_disk) return kDiskWatermark;
   if (ack.is_safe()) return kInSyncWatermark;
-  switch (ack.to_group.level()) {
-    case Ack::kReplicas:
-      return kReplicasWatermark + static_cast<size_t>(ack.to_group.replicas()) - 1;
-    case Ack::kQuorumDurable:
-      return kQuorumDurableWatermark;
-    case Ack::kMemory:
-    case Ack::kDisk:
-    case Ack::kQuorum:
-    case Ack::kDefault:
-      break;
-  }
-  return kQuorumWatermark;
+  if (ack.to_group.level() == Ack::kReplicas)
+    return kReplicasWatermark + static_cast<size_t>(ack.to_group.replicas()) - 1;
+  return ack.to_group == Ack::kQuorumDurable ? kQuorumDurableWatermark : kQuorumWatermark;
 }
 
 uint64_t IndexAt(size_t mark, const AckProgress& progress) {

@@ -22,6 +22,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "engine/command/acks.h"
 #include "replication/protocol/commit_point.h"
 #include "replication/protocol/position.h"
 #include "vigil/operation.h"
@@ -56,7 +57,8 @@ struct PendingAck {
   // False if the write changed nothing. Its errors then carry no receipt, because a receipt means
   // that the write was applied.
   bool applied = true;
-  bool to_in_sync = false;  // True while the write must wait for the in-sync replicas.
+  bool to_in_sync = false;      // True while the write must wait for the in-sync replicas.
+  bool is_in_sync_ack = false;  // True for kInSync and kInSyncDurable, also after the wait.
   // If not OK, the caller receives this error once the Ack is reached.
   absl::Status result_status;
 
@@ -93,7 +95,7 @@ void UpdateAck(PendingAck& ack, const AckProgress& progress);
 // Returns the result of a write that has reached its Ack.
 inline absl::StatusOr<Receipt> AnswerOf(const PendingAck& ack) {
   if (!ack.result_status.ok()) return ack.result_status;
-  return ack.receipt;
+  return Receipt(ack.receipt, internal::WithInSync(ack.receipt.reached, ack.is_in_sync_ack));
 }
 
 // Calls UpdateAck() and returns the result of the write, or nullopt if the write must keep waiting.

@@ -15,13 +15,12 @@ constexpr char kPoppedPayload[] = "vigil/popped";
 
 // Decodes `bytes` into a command that takes ownership of them. Returns null if bytes remain after
 // the last member of Command that this version knows.
-std::shared_ptr<Command> Own(std::string bytes, uint64_t receipt_leader, bool awaits_in_sync) {
+std::shared_ptr<Command> Own(std::string bytes, uint64_t receipt_leader) {
   const auto owner = std::make_shared<std::pair<std::string, Command>>(std::move(bytes), Command{});
   internal::TupleReader in(owner->first);
   in.Read(owner->second);
   if (!in.read_all()) return nullptr;
   owner->second.receipt.leader = receipt_leader;
-  owner->second.ack = internal::WithInSync(owner->second.ack, awaits_in_sync);
   return {owner, &owner->second};
 }
 
@@ -35,19 +34,20 @@ std::string EncodeCommand(const Command& command) {
 }
 
 absl::StatusOr<SharedCommand> DecodeCommand(std::string bytes, uint64_t receipt_leader,
-                                            bool awaits_in_sync) {
-  SharedCommand command = Own(std::move(bytes), receipt_leader, awaits_in_sync);
+                                            bool awaits_in_sync, std::optional<Ack> ack) {
+  const std::shared_ptr<Command> command = Own(std::move(bytes), receipt_leader);
   if (command == nullptr) return engine::UnknownArgumentsError();
-  if (command->kind > Command::kLastKind || command->ack.level() < Ack::kMemory ||
-      command->ack.level() > Ack::kQuorumDurable)
+  command->ack = ack.value_or(internal::WithInSync(command->ack, awaits_in_sync));
+  const Ack::Level level = internal::DurabilityOf(command->ack);
+  if (command->kind > Command::kLastKind || level < Ack::kMemory || level > Ack::kQuorumDurable)
     return absl::InvalidArgumentError("the command has an unknown kind or Ack");
   if (absl::Status s = engine::CheckArguments(*command); !s.ok()) return s;
   return command;
 }
 
 std::shared_ptr<const Command> CopyCommand(const Command& command) {
-  const std::shared_ptr<Command> copy =
-      Own(EncodeCommand(command), command.receipt.leader, internal::AwaitsInSync(command.ack));
+  const std::shared_ptr<Command> copy = Own(EncodeCommand(command), command.receipt.leader);
+  copy->ack = command.ack;
   copy->timeout = command.timeout;
   copy->wait = command.wait;
   return copy;
@@ -80,6 +80,13 @@ void ForEachKey(const Command& command, absl::FunctionRef<void(const KeyName&)> 
 bool IsPop(const Command& command) {
   const engine::Rule* const rule = engine::FindRule(command.rule);
   return rule != nullptr && rule->has(engine::Rule::kPops);
+}
+
+bool MayGoUnseen(const Command& command) {
+  if (!command.names_rule()) return command.kind != Command::Kind::kCall;
+  const engine::Rule* const rule = engine::FindRule(command.rule);
+  return rule != nullptr && (rule->has(engine::Rule::kPops) || rule->has(engine::Rule::kTakes) ||
+                             rule->has(engine::Rule::kOfCaches));
 }
 
 bool RunsOnMaster(const Command& command) {

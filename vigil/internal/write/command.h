@@ -6,6 +6,7 @@
 #define VIGIL_INTERNAL_WRITE_COMMAND_H_
 
 #include <cstddef>
+#include <optional>
 #include <string>
 
 #include "absl/functional/function_ref.h"
@@ -21,14 +22,15 @@ using engine::CheckDatabase;
 using internal::Command;
 using internal::Outcome;
 
-// Returns the wire form of a command, which is a tuple of its members. `receipt.leader` and
-// AwaitsInSync(ack) are not included, and must be sent separately.
+// Returns the wire form of a command, which is a tuple of its members. `receipt.leader`, and
+// whatever `ack` waits for beyond DurabilityOf(ack), are not included, and must be sent separately.
 std::string EncodeCommand(const Command& command);
 // Decodes and validates a command from the network. Returns kInvalidArgument if `bytes` is not a
 // command, and kUnimplemented if the command has members or arguments that this version does not
-// know.
+// know. If `ack` is given, it replaces the encoded Ack.
 absl::StatusOr<SharedCommand> DecodeCommand(std::string bytes, uint64_t receipt_leader = 0,
-                                            bool awaits_in_sync = false);
+                                            bool awaits_in_sync = false,
+                                            std::optional<Ack> ack = {});
 // Returns an upper bound on the size of `command` including the keys, arguments and value that it
 // points to, both in memory and on the wire.
 size_t BytesOf(const Command& command);
@@ -37,6 +39,11 @@ size_t BytesOf(const Command& command);
 void ForEachKey(const Command& command, absl::FunctionRef<void(const KeyName&)> visit);
 // Returns true if the command removes data and returns that data (engine::Rule::kPops).
 bool IsPop(const Command& command);
+// Returns true if a forwarded command may succeed before it has reached the caller's node. That
+// holds if an error would discard what the command has taken, such as an element, a lock or a job.
+// It also holds for a cache's write, which takes effect in its own process at once, and for a
+// command that writes nothing, such as a Wait.
+bool MayGoUnseen(const Command& command);
 // Returns true if the command is executed only when its transaction commits on the master
 // (engine::Rule::kOnMaster). A replica or client first runs a transaction without applying it, to
 // collect its reads and writes. That run merely records such a command, and gives it no result.

@@ -23,7 +23,7 @@ std::string ProcedureAnswer::Encode() const {
   const absl::Status& status = result.status();
   std::string tuple;
   const bool in_sync = internal::AwaitsInSync(ack);
-  engine::TupleWriter(tuple).Add(ack.level(), ack.replicas(),
+  engine::TupleWriter(tuple).Add(internal::DurabilityOf(ack), ack.replicas(),
                                  internal::Added{kInSyncField, in_sync}, changed, status.code(),
                                  engine::ReasonIn(status));
   if (result.ok()) return tuple + *result;

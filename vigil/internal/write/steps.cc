@@ -123,18 +123,6 @@ void AsyncOperation::Cancel() const {
   if (waits != nullptr && !waits->forked()) waits->Cancel(number_);
 }
 
-// Waits until another attempt of a blocking command may succeed. To find that out, a client sends
-// the command to the master, which tries it without applying it. The master rejects any command
-// with Ack::kDefault, so the actual default is filled in here although nothing is written.
-AsyncOperation HookedAsync::Await(CallStep step, Done<bool> done, AckDelivery delivery) {
-  if (step.command != nullptr && step.command->ack == Ack::kDefault) {
-    Command resolved = *step.command;
-    resolved.ack = Resolve(resolved.ack);
-    step.command = CopyCommand(resolved);
-  }
-  return BeginAwait(step, std::move(done), delivery);
-}
-
 void HookedAsync::Run(StepMachine& machine, const std::stop_token& cancel) {
   CallStep step = machine.Start(SystemClock().Mono());
   while ((step = Prepared(*this, machine, step, cancel.stop_requested())).kind != CallStep::kEnd) {

@@ -112,16 +112,17 @@ absl::StatusOr<Epoch> WriteAdmission::CheckAck(Ack ack, const replication::Write
     if (absl::Status health = engine_.health(); !health.ok()) return health;
     return port_.NotMaster();
   }
-  const bool durable = ack.level() == Ack::kDisk || ack.level() == Ack::kQuorumDurable;
+  const Ack::Level level = internal::DurabilityOf(ack);
+  const bool durable = internal::AwaitsDisk(ack);
   if (durable && engine_.memory_only()) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("ack is '", ToString(ack),
-                     "' on a node without data_dir; allowed: kMemory, kReplicas, kQuorum"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "ack is '", ToString(ack),
+        "' on a node without data_dir; allowed: kMemory, kReplicas, kQuorum, kInSync"));
   }
-  if (ack.level() == Ack::kDisk) {
+  if (level == Ack::kDisk) {
     if (absl::Status disk = engine_.storage_health(); !disk.ok()) return disk;
   }
-  if (ack.level() == Ack::kReplicas || internal::IsCombined(ack)) {
+  if (level == Ack::kReplicas || internal::IsCombined(ack)) {
     const replication::CommitPoint point = port_.commit_point();
     const int replicas = point.replicas;
     if (ack.replicas() < 1 || ack.replicas() > replicas) {
@@ -145,6 +146,20 @@ absl::StatusOr<Epoch> WriteAdmission::CheckAck(Ack ack, const replication::Write
                                                    "too few members are in reach for a quorum; ",
                                                    applied == 0 ? "nothing was applied"
                                                                 : "the write may reach it later")));
+}
+
+absl::Status WriteAdmission::CheckTimeout(Ack ack, absl::Duration timeout) const {
+  if (ack != internal::kOfferedAck || timeout > absl::ZeroDuration()) return absl::OkStatus();
+  const Ack settled = offer();
+  if (settled == Ack::kMemory) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      "timeout is ", absl::FormatDuration(timeout), ", but the default Ack has to wait (",
+      ToString(settled), "); nothing was applied. Allow some time, or name Ack::kMemory"));
+}
+
+Ack WriteAdmission::offer() const {
+  const Ack offer = offer_;
+  return IsQuorum(offer) && !port_.write_terms().strict ? Ack::kMemory : offer;
 }
 
 bool WriteAdmission::AdmitsFills() const {

@@ -43,6 +43,7 @@ struct WriterOptions {
   // If true, a master that cannot reach a quorum refuses all writes, whatever their Ack.
   bool refuses_when_isolated = false;
   bool caches_only = false;  // If true, only the writes of caches are admitted.
+  Ack offer = Ack::kMemory;  // The initial value for SetOffer().
 };
 
 class WriteAdmission {
@@ -54,14 +55,27 @@ class WriteAdmission {
   // Returns the epoch to write in, or the error that refuses the write. `from_source` marks a write
   // that this node copies from an external Redis server. Such a write is not refused because of
   // Suspend(), min_replicas_to_write or the failover mode, since that server also has the write.
+  // REQUIRES: command.ack is settled.
   absl::StatusOr<Epoch> Admit(const Command& command, OnFull on_full, const Deadline& deadline,
                               bool from_source);
   // Checks only the role and the Ack, for a write that is already in the log. `applied` is the
   // index of that write, or 0. If that record is committed, even an isolated master accepts a
   // quorum Ack.
   absl::StatusOr<Epoch> CheckAck(Ack ack, uint64_t applied = 0) const {
-    return CheckAck(ack, port_.write_terms(), applied);
+    return CheckAck(Settle(ack), port_.write_terms(), applied);
   }
+  // Returns kInvalidArgument for a default write that has to wait, but has no time for it. Such a
+  // write would be applied and then always fail.
+  absl::Status CheckTimeout(Ack ack, absl::Duration timeout) const;
+
+  // These get and set the Ack of a default write (offer.h).
+  Ack offer() const;
+  void SetOffer(Ack offer) { offer_ = offer; }
+  // Returns the definite Ack that `ack` means on this master.
+  Ack Settle(Ack ack) const {
+    return internal::DependsOnOffer(ack) ? internal::Settle(ack, offer()) : ack;
+  }
+
   // Returns true if this master has a quorum, and may store values that caches have loaded. Those
   // writes can wait, so they may use only half of each max_unreplicated_ bound. The other half is
   // left for the application's writes.
@@ -108,6 +122,7 @@ class WriteAdmission {
   const WriterOptions options_;
   const bool has_fast_path_ = !options_.refuses_when_isolated && !options_.caches_only;
   AtomicWriteBounds bounds_{options_.bounds};
+  std::atomic<Ack> offer_{options_.offer};
   WaitMeter delays_;  // Measures how long writes wait at a max_unreplicated_ bound.
   mutable Mutex mu_;
   RefusedWrites refused_ ABSL_GUARDED_BY(mu_);

@@ -73,12 +73,14 @@ std::optional<Receipt> ReceiptOf(const absl::Status& status) {
   int level = 0, replicas = 0;
   if (!words || !absl::SimpleAtoi((*words)[0], &receipt.epoch) ||
       !absl::SimpleAtoi((*words)[1], &receipt.index) || !absl::SimpleAtoi((*words)[2], &level) ||
-      level < 0 || level > static_cast<int>(Ack::kQuorumDurable) ||
+      level < 0 || level > static_cast<int>(Ack::kInSyncDurable) ||
       !absl::SimpleAtoi((*words)[3], &replicas) ||
       !absl::SimpleAtoi((*words)[4], &receipt.leader)) {
     return std::nullopt;
   }
-  receipt.reached = internal::AckOf(static_cast<Ack::Level>(level), replicas);
+  const Ack reached(static_cast<Ack::Level>(level));
+  receipt.reached = internal::WithInSync(internal::AckOf(internal::DurabilityOf(reached), replicas),
+                                         internal::AwaitsInSync(reached));
   return receipt;
 }
 

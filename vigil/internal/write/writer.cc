@@ -40,6 +40,7 @@ bool NeedsConfirmation(const absl::Status& error, Ack ack, const WriteMode& mode
 
 absl::StatusOr<Written> Writer::Apply(const Command& command, const WriteMode& mode,
                                       Outcome& outcome) {
+  if (internal::DependsOnOffer(command.ack)) return SettleAndApply(command, mode, outcome);
   if (!command.names_rule()) return ApplyOther(command, mode, outcome);
   return AdmitAndWrite(command, mode, [&](const Admitted& admitted) {
     return engine_.Execute(command, outcome, ScopeOf(command, admitted.gate), admitted.deadline,
@@ -51,6 +52,16 @@ absl::StatusOr<Written> Writer::Apply(const Command& command, const WriteMode& m
     const Command& command, const WriteMode& mode,
     absl::FunctionRef<absl::StatusOr<uint64_t>(const Admitted&)> write) {
   return AdmitAndWrite(command, mode, write);
+}
+
+[[gnu::noinline]] absl::StatusOr<Written> Writer::SettleAndApply(Command command,
+                                                                 const WriteMode& mode,
+                                                                 Outcome& outcome) {
+  if (command.kind != Command::Kind::kWait) {
+    if (absl::Status s = admission_.CheckTimeout(command.ack, command.timeout); !s.ok()) return s;
+  }
+  command.ack = admission_.Settle(command.ack);
+  return Apply(command, mode, outcome);
 }
 
 [[gnu::noinline]] absl::StatusOr<Written> Writer::ApplyOther(const Command& command,
@@ -311,7 +322,7 @@ absl::StatusOr<Ack> Writer::RunProcedure(const Command& call, absl::Span<const K
   TransactionImpl handle(transaction, {.ack = call.ack});
   const std::string_view name = internal::TupleReader(call.arguments).String();
   ProcedureAnswer answer{.result = procedures_.Run(name, handle, keys, call.value)};
-  answer.ack = handle.ack();
+  answer.ack = admission_.Settle(handle.ack());
   if (!handle.misuse().ok()) answer = {call.ack, handle.misuse()};
   if (answer.ack != call.ack) {
     if (const auto admitted = admission_.CheckAck(answer.ack); !admitted.ok())
@@ -332,8 +343,10 @@ void Writer::RequestAck(const Ack& wanted, uint64_t index, bool defer_send, Pend
   pending.receipt.epoch = pending.epoch.number;
   pending.receipt.leader = pending.epoch.leader.value;
   pending.receipt.index = index;
-  if (!Waits(wanted)) return;
+  if (wanted == Ack::kMemory && !SyncsAll()) return;
+  assert(!internal::DependsOnOffer(wanted));
   pending.to_in_sync = internal::AwaitsInSync(wanted);
+  pending.is_in_sync_ack = pending.to_in_sync && IsQuorum(wanted);
   if (pending.to_in_sync) port_.AskInSync(index);
   const Ack ack = internal::WithInSync(wanted, false);
   pending.to_disk = ack.level() == Ack::kDisk || SyncsAll();
@@ -345,22 +358,13 @@ void Writer::RequestAck(const Ack& wanted, uint64_t index, bool defer_send, Pend
     pending.to_group = ack;
   }
   if (pending.to_disk) port_.RequestSync(index);
-  switch (pending.to_group.level()) {
-    case Ack::kMemory:
-    case Ack::kDisk:
-      break;
-    case Ack::kReplicas:
-      port_.AskHeld(index);
-      break;
-    case Ack::kQuorum:
-      if (!defer_send) port_.AskQuorum();
-      break;
-    case Ack::kQuorumDurable:
-      port_.AskDurable(index);
-      port_.RequestSync(index);
-      break;
-    case Ack::kDefault:
-      assert(false && "an entry point of the API has not resolved it");
+  if (pending.to_group.level() == Ack::kReplicas) {
+    port_.AskHeld(index);
+  } else if (pending.to_group == Ack::kQuorumDurable) {
+    port_.AskDurable(index);
+    port_.RequestSync(index);
+  } else if (pending.to_group == Ack::kQuorum && !defer_send) {
+    port_.AskQuorum();
   }
 }
 

@@ -94,15 +94,16 @@ class Writer {
   // Applies a transaction. `command` supplies only the Ack and the timeout. `write` calls the
   // engine, and returns the index of the record, or 0 if nothing changed. `write` may raise
   // command.ack to an Ack that has passed admission().CheckAck().
+  // REQUIRES: command.ack is settled (WriteAdmission::Settle), also after `write`.
   absl::StatusOr<Written> Apply(const Command& command, const WriteMode& mode,
                                 absl::FunctionRef<absl::StatusOr<uint64_t>(const Admitted&)> write);
   // Prepares to wait for the Ack of a record that is already in the log, whichever master wrote it.
   // The caller must call AskQuorum(), as with WriteMode::defer_send. Returns the same errors as for
-  // a write that is refused before it is applied.
+  // a write that is refused before it is applied. REQUIRES: `ack` is settled.
   absl::StatusOr<Written> Rejoin(uint64_t index, Ack ack, absl::Duration timeout);
 
   // Returns true if a write with this Ack must wait for the disk or for replicas.
-  bool Waits(Ack ack) const { return ack != Ack::kMemory || SyncsAll(); }
+  bool Waits(Ack ack) const { return admission_.Settle(ack) != Ack::kMemory || SyncsAll(); }
   // These get and set WriterOptions::sync_all.
   bool sync_all() const { return sync_all_; }
   void set_sync_all(bool sync_all) { sync_all_ = sync_all; }
@@ -126,6 +127,8 @@ class Writer {
   template <typename Write>
   absl::Status AdmitAndWrite(const Command& command, const WriteMode& mode, Write write,
                              Written& written);
+  // Implements Apply() for a command whose Ack depends on what the group offers.
+  absl::StatusOr<Written> SettleAndApply(Command command, const WriteMode& mode, Outcome& outcome);
   absl::StatusOr<Written> ApplyOther(const Command& command, const WriteMode& mode,
                                      Outcome& outcome);
   // Returns true if every write must wait for the disk (WriterOptions::sync_all). Returns false

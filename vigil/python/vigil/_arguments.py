@@ -12,7 +12,7 @@ from ._errors import InvalidArgumentError
 Bytes = typing.Union[str, bytes, bytearray, memoryview]  # or any other buffer
 Time = typing.Union[float, datetime.timedelta]  # a number is in seconds
 Path = typing.Union[str, bytes, "os.PathLike[str]"]
-Ack = typing.Union[typing.Literal["memory", "disk", "quorum", "quorum-durable"], int]
+Ack = typing.Union[typing.Literal["memory", "disk", "quorum", "quorum-durable", "in-sync", "in-sync-durable"], int]
 
 
 def to_bytes(data):

@@ -99,6 +99,7 @@ class Node:
         tls_optional: bool = _DEFAULT,
         tls_check_host: bool = _DEFAULT,
         default_ack: Ack = _DEFAULT,
+        max_staleness: _Period = _DEFAULT,
         fsync: str = _DEFAULT,
         max_memory: _Size = _DEFAULT,
         eviction: str = _DEFAULT,
@@ -192,8 +193,9 @@ class Node:
 
     def get(self, key: Bytes, default: _Default | None = None, *, freshness: str | Time | None = None,
             database: int | None = None, timeout: Time | None = None) -> bytes | _Default | None:
-        """Returns the value, or `default` if there is no such key. On a replica the value may be stale, unless
-        `freshness` is a receipt that set() has returned, a maximum age, or "linearizable"."""
+        """Returns the value, or `default` if there is no such key. A node that has been out of touch for
+        max_staleness raises UnavailableError. `freshness` replaces that rule: "local" for data of any age, a receipt
+        that set() has returned, a maximum age, or "linearizable"."""
         key, value, size = to_bytes(key), c_void_p(), c_size_t()
         plain = freshness is None and database is None and timeout is None
         options = None if plain else library.options(database, timeout, freshness=freshness)
@@ -208,8 +210,9 @@ class Node:
 
     def set(self, key: Bytes, value: Bytes, ttl: Time | None = None, ack: Ack | None = None, *,
             database: int | None = None, timeout: Time | None = None) -> str:
-        """Sets the key. `ack` is "memory", "disk", "quorum", "quorum-durable", or a number of replicas. Returns a
-        receipt. Pass the receipt as `freshness` to get() to see this write on any node."""
+        """Sets the key. By default the write waits for all that the store offers. `ack` chooses "memory", "disk",
+        "quorum", "quorum-durable", "in-sync", "in-sync-durable", or a number of replicas. Returns a receipt. Pass the
+        receipt as `freshness` to get() to see this write on any node."""
         key, value, receipt = to_bytes(key), to_bytes(value), c_void_p()
         library.call_and_wait(library.set_key, self._node, library.options(database, timeout, ack, ttl), key, len(key),
                               value, len(value), receipt)

@@ -340,7 +340,9 @@ class DurableCache(_Backend):
         return None if total is None else int(total)
 
     def _write(self, *words):
-        is_durable = self._options.get("default_ack") in ("disk", "quorum-durable")
+        if self._options.get("default_ack") in (None, "in-sync", "in-sync-durable"):
+            return self.node._port.call(*words)
+        is_durable = self._options["default_ack"] in ("disk", "quorum-durable")
         return self.node._port.with_ack("quorum-durable" if is_durable else "quorum").call(*words)
 
 

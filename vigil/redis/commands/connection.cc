@@ -309,7 +309,7 @@ void ClientSetInfo(Call& call) {
   call.reply.Ok();
 }
 
-// CLIENT ACK [memory|disk|quorum|quorum-durable|<replicas>]
+// CLIENT ACK [memory|disk|quorum|quorum-durable|in-sync|in-sync-durable|default|<replicas>]
 // Sets or shows how durable this client's writes must be before they are acknowledged. Redis has no
 // such command.
 void ClientAck(Call& call) {
@@ -321,8 +321,8 @@ void ClientAck(Call& call) {
   if (!parsed || call.size() > 3 ||
       (ack.level() == Ack::kReplicas && (replicas < 1 || replicas > 6))) {
     return call.reply.Error(
-        "ERR CLIENT ACK takes MEMORY, DISK, QUORUM, QUORUM-DURABLE or a number "
-        "of replicas");
+        "ERR CLIENT ACK takes MEMORY, DISK, QUORUM, QUORUM-DURABLE, IN-SYNC, IN-SYNC-DURABLE, "
+        "DEFAULT or a number of replicas");
   }
   if (!call.Check(call.service().CheckAck(ack))) return;
   // Refuse a quorum level unless the failover mode is "strict" (a failover needs a majority). In
@@ -333,7 +333,7 @@ void ClientAck(Call& call) {
         "ERR this group may fail over without a majority, and lose quorum "
         "writes. Use WAIT, or put write-ack quorum into the files of all "
         "servers");
-  call.session().state().ack = ack;
+  call.session().state().ack = ack == Ack::kDefault ? std::nullopt : std::optional(ack);
   call.reply.Ok();
 }
 

@@ -185,7 +185,8 @@ RedisServerOptions Config::PortOptions() const {
 }
 
 Options Config::NodeOptions() const {
-  Options options;
+  // A server follows its redis.conf: write-ack and replica-serve-stale-data.
+  Options options{.default_ack = Ack::kMemory, .max_staleness = absl::InfiniteDuration()};
   OptionChanges unused;
   directives::ForEachOfNode(options, unused, [&](const Directive& each, auto& row) {
     directives::Load(each.type, Text(each.name), row.member);

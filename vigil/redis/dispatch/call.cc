@@ -32,6 +32,7 @@ std::string ErrorOf(const absl::Status& status) {
       return "ERR value is not a valid float";
     case Reason::kWrongType:
       return std::string(kWrongTypeError);
+    case Reason::kStale:
     case Reason::kTooLarge:
     case Reason::kWrongSecret:
     case Reason::kNone:

@@ -114,7 +114,7 @@ bool MayTakeElements(const RedisCommand& command) {
 }  // namespace
 
 std::optional<AsyncOperation> Forward(OwnedRun& job, Ack ack, absl::Duration timeout,
-                                      Async::Done<CallResult> done) {
+                                      Done<CallResult> done) {
   ForwardedJob request{job.context.database, job.protocol == 3, job.reply_bytes_max};
   if (job.context.user) {
     request.rights = job.context.user->Rights();

@@ -28,7 +28,7 @@ namespace vigil::redis {
 // client disconnects, so that a pending pop does not remove an element that nobody will receive.
 // Cancelling has no effect on a job that cannot pop.
 std::optional<AsyncOperation> Forward(OwnedRun& job, Ack ack, absl::Duration timeout,
-                                      Async::Done<CallResult> done);
+                                      Done<CallResult> done);
 // Stores the master's answer in `job`, as if the job had run locally. Returns nullopt if the master
 // could not run the job and applied nothing.
 std::optional<RunResult> TakeAnswer(OwnedRun& job, const absl::StatusOr<CallResult>& called);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/command/acks.h"
 #include "engine/command/duration_check.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/internal/option_text.h"
@@ -167,8 +168,7 @@ bool Service::IsStale(absl::Time now) {
 }
 
 absl::Status Service::CheckAck(Ack ack) const {
-  if (has_disk_ || (ack.level() != Ack::kDisk && ack.level() != Ack::kQuorumDurable))
-    return absl::OkStatus();
+  if (has_disk_ || !internal::AwaitsDisk(ack)) return absl::OkStatus();
   return absl::InvalidArgumentError("the ack " + option_text::Format(ack) +
                                     " needs a node with a data_dir");
 }

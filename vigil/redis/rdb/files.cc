@@ -19,6 +19,7 @@
 #include "vigil/backup.h"
 #include "vigil/client.h"
 #include "vigil/internal/access.h"
+#include "vigil/internal/any_age.h"
 #include "vigil/node.h"
 #include "vigil/redis/rdb.h"
 #include "vigil/redis/rdb/libraries.h"
@@ -67,6 +68,10 @@ absl::StatusOr<RdbProgress> Import(Store& store, const Admin& admin, AskForStatu
   if (!before.ok()) return before.status();
   const absl::StatusOr<RdbProgress> loaded = load();
   if (!loaded.ok()) return engine::WithUnknownOutcome(loaded.status());
+  // An empty write waits until all earlier ones have reached its Ack. So the default's waits for the
+  // disks and the other nodes come once, and not for each batch.
+  const absl::Status safe = store.DeleteMany({}, {options.ack, options.timeout}).status();
+  if (!safe.ok()) return engine::WithUnknownOutcome(safe);
   const absl::StatusOr<NodeStatus> after = ask();
   if (!after.ok()) return engine::WithUnknownOutcome(after.status());
   if (after->evicted_keys <= before->evicted_keys) return loaded;
@@ -131,6 +136,7 @@ absl::StatusOr<NodeStatus> AwaitLazyFree(AskForStatus ask) {
 // consistent snapshot.
 absl::StatusOr<RdbProgress> ExportAtRest(Store& store, AskForStatus ask, const std::string& path,
                                          const ExportOptions& options) {
+  const AnyAge exempt(&store);  // An export may be the way to save the data of a broken group.
   const auto position = [](const NodeStatus& of) {
     return std::tie(of.lineage, of.role.epoch, of.last_index);
   };

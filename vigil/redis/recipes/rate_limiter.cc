@@ -21,6 +21,7 @@ void RateTake(Call& call) {
   if (!ParseArgument(call, 3, &options.limit) || !ParseArgument(call, 4, &options.window) ||
       !ParseKeywords(call, 5, {{"cost", &cost}}) || !AdmitWrite(call, options))
     return;
+  options.ack = internal::WithoutOffer(options.ack);  // Like RateLimiter, wait for no disk.
   const RateLimiter limiter(*call.service().node(), call[1], options);
   Await(call, limiter.async().Take(call[2], cost),
         [](absl::StatusOr<RateLimiter::Decision> decision) {

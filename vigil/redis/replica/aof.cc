@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/input_file.h"
+#include "engine/command/acks.h"
 #include "vigil/redis/client/socket.h"
 #include "vigil/redis/replica/command_replayer.h"
 
@@ -127,7 +128,7 @@ absl::StatusOr<AofReport> LoadAof(Node& node, const std::string& path, const Aof
         next = {};
         return report.ok() ? absl::OkStatus() : redis::DeleteCopy(data);
       },
-      Ack::kQuorum);
+      internal::AckForBoth(Ack::kQuorum, internal::kOfferedAck));
   if (report.ok() && !ended.ok()) return ended;
   return report;
 }

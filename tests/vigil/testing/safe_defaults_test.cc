@@ -1,0 +1,219 @@
+// What a user gets who names no option. default_ack_test.cc goes through every call that writes.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <chrono>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "tests/support/group.h"
+#include "tests/support/temp_dir.h"
+#include "tests/vigil/promised.h"
+#include "vigil/internal/any_age.h"
+
+namespace vigil::safe_defaults_test {
+namespace {
+
+using namespace std::chrono_literals;
+using ::testing::AllOf;
+using ::testing::HasSubstr;
+
+Ack DefaultOf(Store& store) { return store.Set("k", "v").value().receipt.reached; }
+
+std::string Read(const Store& store, const std::string& key) {
+  const absl::StatusOr<Value> value = store.Get(key);
+  return value.ok() ? value->data : value.status().ToString();
+}
+
+TEST(SafeDefaults, WithDirectoriesAPrivateStoreWaitsForItsDiskUnlessItWasToldNotTo) {
+  const TempDir dir;
+  EXPECT_EQ(DefaultOf(*Node::Open({}).value()), Ack::kMemory);
+  EXPECT_EQ(DefaultOf(*Node::Open({.data_dir = dir.path(),
+                                   .on_storage_failure = OnStorageFailure::kContinueInMemory})
+                           .value()),
+            Ack::kMemory);
+  const auto node = Node::Open({.data_dir = dir.path()}).value();
+  EXPECT_EQ(DefaultOf(*node), Ack::kDisk);
+  ASSERT_TRUE(node->admin().SetOptions({.fsync = Fsync::kNever}).ok());
+  EXPECT_EQ(DefaultOf(*node), Ack::kMemory);
+}
+
+TEST(SafeDefaults, WithDirectoriesAMemberThatIsDownDoesNotLowerTheDefault) {
+  testing::Group group(3, {.directories = true});
+  Client& client = group.Connect();
+  EXPECT_EQ(client.status().value().default_ack, Ack::kInSyncDurable);
+  group.Kill(group.master());
+  EXPECT_EQ(DefaultOf(group[group.WaitForMaster()]), Ack::kInSyncDurable);
+  EXPECT_EQ(DefaultOf(client), Ack::kInSyncDurable);
+}
+
+TEST(SafeDefaults, WithDirectoriesOnOnlyOneVoterNoWriteWaitsForADisk) {
+  testing::Group group(3, {.directories = true, .configure = [](Options& options) {
+                             if (options.node_id == options.members[0].name) return;
+                             options.data_dir.clear();
+                             options.priority = 0;
+                           }});
+  for (int node = 0; node < 3; ++node) EXPECT_EQ(DefaultOf(group[node]), Ack::kInSync);
+}
+
+TEST(SafeDefaults, TheNextReadOnEveryNodeSeesAWriteAlsoRightAfterAHandover) {
+  testing::Group group(3);
+  for (int round = 0; round < 3; ++round) {
+    const int old_master = group.WaitForMaster();
+    const int next = group.replicas()[0];
+    group.Delay(next, group.replicas()[1], 10ms);
+    ASSERT_TRUE(group[old_master].admin().Failover(group.options(next).node_id).ok());
+    const std::string value = std::to_string(round);
+    ASSERT_TRUE(group[old_master].Set("session", value).ok());
+    for (int node = 0; node < 3; ++node) EXPECT_EQ(Read(group[node], "session"), value) << node;
+    group.Heal();
+  }
+}
+
+TEST(SafeDefaults, AMasterThatIsCutOffSaysNoOk) {
+  testing::Group group(3);
+  Node& master = group[group.master()];
+  group.Isolate(group.master());
+  EXPECT_FALSE(master.Set("seat", "mine", {.when = When::kIfAbsent, .timeout = 20ms}).ok());
+  // Nor does it confirm what the first write has left in its memory.
+  EXPECT_FALSE(master.Set("seat", "yours", {.when = When::kIfAbsent, .timeout = 20ms}).ok());
+}
+
+TEST(SafeDefaults, ADefaultWriteWithoutTimeToWaitIsRefusedUnapplied) {
+  testing::Group group(1);
+  Node& node = group[0];
+  const auto body = [](Transaction& t) { return t.Set("k", "v").status(); };
+  Promised<Receipt> later;
+  ASSERT_TRUE(node.async().Update({"k"}, body, {.timeout = 0s}).Then(later.done()).accepted());
+  for (const absl::Status& refused :
+       {node.Set("k", "v", {.timeout = 0s}).status(),
+        node.Update({"k"}, body, {.timeout = 0s}).status(), later.Get().status()}) {
+    EXPECT_THAT(refused.ToString(), AllOf(HasSubstr("INVALID_ARGUMENT"), HasSubstr("kMemory")));
+  }
+  EXPECT_FALSE(node.Exists("k").value());
+  EXPECT_TRUE(node.Set("k", "v", {.ack = Ack::kMemory, .timeout = 0s}).ok());
+}
+
+TEST(SafeDefaults, WithDirectoriesEveryPlainReadNeedsAConfirmation) {
+  testing::Group group(3, {.directories = true});
+  const int away = group.replicas()[0];
+  const Receipt written = group[away].Set("k", "v").value().receipt;
+  group.Isolate(away);
+  group.Restart(away);
+  Node& node = group[away];
+  const auto reads = [&] {
+    Promised<Value> later;
+    EXPECT_TRUE(node.async().Get("k").Then(later.done()).accepted());
+    const auto nothing = [](Transaction&) { return absl::OkStatus(); };
+    return std::vector{node.Get("k").status(),
+                       node.GetPinned("k").status(),
+                       node.GetMany({"k"}).status(),
+                       node.GetRange("k", 0, 1).status(),
+                       node.Exists("k").status(),
+                       node.Inspect("k").status(),
+                       node.TimeToLive("k").status(),
+                       node.KeyCount().status(),
+                       node.Scan().status(),
+                       node.RandomKey().status(),
+                       node.ForEach([](auto, const auto&) {}),
+                       node.Hash("h").Size().status(),
+                       Table<std::string>(node, "").Get("k").status(),
+                       node.Update({"k"}, nothing, {.read_only = true}).status(),
+                       later.Get().status()};
+  };
+  for (const absl::Status& status : reads()) EXPECT_EQ(ReasonOf(status), Reason::kStale) << status;
+  EXPECT_FALSE(node.Get("k", Freshness::AtLeast(written), {}, 1ms).ok());
+  EXPECT_EQ(node.Get("k", Freshness::Local()).value().data, "v");
+  const auto all_work = [&] {
+    for (const absl::Status& status : reads()) EXPECT_TRUE(status.ok()) << status;
+  };
+  EXPECT_TRUE(node.Read(Freshness::Local(), all_work).ok());
+
+  group.Heal();
+  ASSERT_TRUE(node.WaitUntilReady().ok());
+  all_work();
+}
+
+TEST(SafeDefaultsInRealTime, AClientReadsOldDataOnlyIfItAsksForThem) {
+  testing::Group group(2, {.configure = [](Options& options) { options.max_staleness = 3s; }});
+  Client& client = group.Connect({.default_timeout = 500ms});
+  ASSERT_TRUE(client.Set("k", "v", {.timeout = 30s}).ok());
+  group.Kill(group.replicas()[0]);
+  ASSERT_TRUE(test::Eventually([&] { return !group[group.master()].Get("k").ok(); }));
+  const auto reads = [&] {
+    const auto get = [](Transaction& t) {
+      return t.Get("k") ? absl::OkStatus() : absl::NotFoundError("");
+    };
+    return std::vector{client.Get("k").status(),
+                       client.GetMany({"k"}).status(),
+                       client.Exists("k").status(),
+                       client.KeyCount().status(),
+                       client.Keys("k").status(),
+                       client.Hash("h").Size().status(),
+                       client.Update({"k"}, get, {.read_only = true}).status()};
+  };
+  for (const absl::Status& status : reads())
+    EXPECT_THAT(status.ToString(), HasSubstr("max_staleness is 3s"));
+  EXPECT_TRUE(client.Get("k", Freshness::Local()).ok());
+  const AnyAge exempt(&client);
+  for (const absl::Status& status : reads()) EXPECT_TRUE(status.ok()) << status;
+}
+
+// Reads on one node without a pause, and counts the reads that fail.
+class SteadyReader {
+ public:
+  SteadyReader(const Node& node, std::atomic<int>& failures)
+      : thread_([&](const std::stop_token& stop) {
+          for (; !stop.stop_requested(); std::this_thread::sleep_for(1ms))
+            failures += !node.Get("k").ok();
+        }) {}
+
+ private:
+  std::jthread thread_;
+};
+
+TEST(SafeDefaultsInRealTime, NeitherARollingRestartNorAFailoverMakesAReadFail) {
+  testing::Group group(3, {.directories = true});
+  Client& client = group.Connect({.default_timeout = 30s});
+  ASSERT_TRUE(client.Set("k", "v").ok());
+  std::atomic<int> failures = 0;
+  const std::jthread writer([&](const std::stop_token& stop) {
+    while (!stop.stop_requested()) failures += !client.Increment("n").ok();
+  });
+  std::vector<std::optional<SteadyReader>> readers(3);
+  const auto read_on = [&](int node) {
+    ASSERT_TRUE(group[node].WaitUntilReady().ok());
+    readers[static_cast<size_t>(node)].emplace(group[node], failures);
+  };
+  for (int node = 0; node < 3; ++node) read_on(node);
+  for (int node = 0; node < 3; ++node) {
+    readers[static_cast<size_t>(node)].reset();
+    group.Restart(node);
+    read_on(node);
+    group.WaitForMaster();
+  }
+  readers[static_cast<size_t>(group.master())].reset();
+  group.Pause(group.master());
+  ASSERT_TRUE(group[group.WaitForMaster()].Set("k", "w").ok());
+  EXPECT_EQ(failures, 0);
+}
+
+TEST(SafeDefaultsInRealTime, AHungReplicaCostsWritersOnePause) {
+  testing::Group group(3);
+  Node& master = group[group.master()];
+  ASSERT_TRUE(master.Set("k", "v").ok());
+  group.Pause(group.replicas()[0]);
+  int pauses = 0;
+  // The writes go on until after the master has closed the replica's stream.
+  for (const absl::Time end = absl::Now() + absl::Seconds(2); absl::Now() < end;) {
+    const absl::Time began = absl::Now();
+    ASSERT_TRUE(master.Set("k", "v").ok());
+    pauses += absl::Now() - began >= absl::Milliseconds(250);
+  }
+  EXPECT_EQ(pauses, 1);
+}
+
+}  // namespace
+}  // namespace vigil::safe_defaults_test
