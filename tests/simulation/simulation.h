@@ -21,6 +21,7 @@
 #include "tests/simulation/world/clients.h"
 #include "tests/simulation/world/collection_clients.h"
 #include "tests/simulation/world/forward_calls.h"
+#include "tests/simulation/world/plain_reads.h"
 #include "tests/simulation/world/recipe_clients.h"
 #include "tests/simulation/world/rogue_leaders.h"
 #include "tests/simulation/world/subscribers.h"
@@ -107,6 +108,7 @@ class Simulation {
   ForwardCalls forward_calls_{world_};
   std::vector<std::unique_ptr<Process>> processes_;
   Clients clients_{world_, processes_};
+  PlainReads plain_reads_{world_, processes_};
   CollectionClients collection_clients_{world_, processes_};
   RecipeClients recipe_clients_{world_, processes_, collection_clients_};
   CacheClients cache_clients_{world_, processes_, clients_};

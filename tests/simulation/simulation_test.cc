@@ -48,7 +48,10 @@ TEST(Simulation, KeepsTheInvariantsAndHeals) {
   uint64_t checks = 0;
   uint64_t pipelined = 0;
   uint64_t silent_deaths = 0;
+  std::map<std::string, uint64_t> reads = {
+      {"plain_read", 0}, {"stale_read_refused", 0}, {"in_sync_check", 0}};
   RunSeeds(kSeeds, {}, [&](const Outcome& outcome) {
+    for (auto& [kind, times] : reads) times += Count(outcome, kind);
     checks += Count(outcome, "check");
     repeated += outcome.transactions_repeated;
     pipelined += outcome.pipelined_batches;
@@ -73,6 +76,7 @@ TEST(Simulation, KeepsTheInvariantsAndHeals) {
   EXPECT_GT(pipelined, 0u);
   EXPECT_GT(silent_deaths, 0u);
   EXPECT_GT(messages, 100 * kSeeds);
+  for (const auto& [kind, times] : reads) EXPECT_GT(times, 10 * kSeeds) << kind;
 }
 
 TEST(Simulation, KeepsTheInvariantsWithMoreSeeds) {

@@ -7,12 +7,13 @@
 //   changes: DeliveredChanges                  once: AppliedOnce
 //   messages: DeliveredMessages                serial: SerialTransactions
 //   jobs: DeliveredJobs, WaitPath, RecipeClients  lock: RecipeClients
-//   cache: FreshValues, CacheClients, CachePath
+//   cache: FreshValues, CacheClients, CachePath  read: PlainReads, ForwardPath
 #ifndef VIGIL_TESTS_SIMULATION_CHECKS_CHECKS_H_
 #define VIGIL_TESTS_SIMULATION_CHECKS_CHECKS_H_
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -20,6 +21,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "engine/command/acks.h"
 #include "replication/protocol/member_state.h"
 #include "tests/simulation/checks/accounted_writes.h"
 #include "tests/simulation/checks/applied_once.h"
@@ -157,8 +159,12 @@ class Checks {
   void OnAcked(Operation& op, MonoTime now) {
     op.acked = true;
     op.answered = now;
-    if (op.at.index != 0 && op.of_quorum())
-      OnCommitted(op.at, op.at.epoch, op.ack == Ack::kQuorumDurable);
+    if (op.at.index != 0) OnReturned(op.at, op.at.epoch, op.ack);
+  }
+  // The master of the epoch `in` has told a writer that the record `at` has reached `ack`.
+  void OnReturned(const Position& at, const Epoch& in, Ack ack) {
+    if (IsQuorum(ack)) OnCommitted(at, in, internal::AwaitsDisk(ack));
+    if (on_returned) on_returned(at, ack);
   }
 
   // A client that is told that nothing was applied may write again, so that must be true.
@@ -186,8 +192,8 @@ class Checks {
   }
   // A failover must not take back what a master, a stream, or the answer to a forwarded write told
   // as committed.
-  void OnToldAsCommitted(const Position& at, const Epoch& in, bool durable = false) {
-    OnCommitted(at, in, durable);
+  void OnToldAsCommitted(const Position& at, const Epoch& in) {
+    OnCommitted(at, in, /*durable=*/false);
   }
   bool Excused(const Position& at) const { return quorum_.Excused(at); }
   bool HasGivenUpAnEpoch() const { return !epochs_given_up_.empty(); }
@@ -245,7 +251,8 @@ class Checks {
   DeliveredJobs jobs;
   std::deque<Operation> operations;  // a deque: references stay valid
   std::deque<ReadOperation> linear_reads;
-  uint64_t reads = 0;  // that were answered
+  std::function<void(const Position&, Ack)> on_returned;  // for PlainReads
+  uint64_t reads = 0;                                     // that were answered
   uint64_t promotions = 0;
 
  private:

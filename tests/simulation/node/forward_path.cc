@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "absl/strings/str_cat.h"
 #include "vigil/internal/forward/answer_coding.h"
 #include "vigil/internal/write/log_position.h"
 
@@ -69,7 +70,7 @@ std::optional<uint64_t> ForwardPath::GateFor(uint64_t thread, const Writer& writ
 void ForwardPath::Write(const Command& command, Done done, const WriteOrder& order) {
   const MonoTime now = with_.clock.Mono();
   const auto number = core_.Begin(now + command.timeout, /*wait_if_full=*/true, BytesOf(command),
-                                  now, IsPop(command), order);
+                                  now, IsPop(command), order, MayGoUnseen(command));
   if (!number.ok()) return done(number.status());
   pending_[*number] = {CopyCommand(command), std::move(done)};
   CarryOut();
@@ -131,16 +132,32 @@ void ForwardPath::Execute(ForwardCore::AwaitCommit& wait) {
 }
 
 void ForwardPath::Execute(ForwardCore::CatchUp& wait) {
-  const auto then = [this, write = wait.write](const replication::ReadAnswer&) {
-    Step([this, write](MonoTime) { core_.OnCaughtUp(write); });
+  const bool is_new = pending_.at(wait.write).command->kind != Command::Kind::kWait;
+  const auto then = [this, wait, is_new](bool has_it) {
+    if (is_new && has_it && wait.receipt.index != 0 && IsQuorum(wait.receipt.reached))
+      with_.member.NoteConfirmed(wait.first_sent);
+    Step([this, write = wait.write, has_it](MonoTime) { core_.OnCaughtUp(write, has_it); });
   };
   const Position record = ToPosition(wait.receipt);
-  if (with_.member.followed().Has(record)) return then({});
+  if (record.index == 0 || with_.member.followed().Has(record)) return then(true);
   // As ForwarderOptions::catches_up_unconfirmed in a CacheNode.
   if (with_.world.profile.script == Script::kCacheNodes &&
       with_.member.confirmed_at() == MonoTime{})
-    return then({});
-  with_.member.AskRecord(record, wait.deadline, then);
+    return then(false);
+  with_.member.AskRecord(record, wait.deadline, [then](const replication::ReadAnswer& answer) {
+    then(answer.outcome == replication::ReadOutcome::kConfirmed);
+  });
+}
+
+// A write that has returned OK must be in this node's data. A failover may take a weaker write back
+// at any moment, so only quorum writes are checked.
+void ForwardPath::CheckOwnWrite(const Command& command, const ForwardReply& reply) {
+  const Position record = ToPosition(reply.receipt);
+  if (MayGoUnseen(command) || reply.popped || !IsQuorum(reply.receipt.reached) ||
+      with_.world.checks.HasExcusedAny() || with_.member.branch().Holds(record))
+    return;
+  with_.world.checks.Fail(
+      absl::StrCat("read: ", with_.host.name(), " lacks its own write at ", ToString(record)));
 }
 
 void ForwardPath::Execute(ForwardCore::Finish& finish) {
@@ -148,6 +165,7 @@ void ForwardPath::Execute(ForwardCore::Finish& finish) {
   // The master has left the wait for the quorum to this node.
   if (finish.result.ok() && finish.result->record != 0 && IsQuorum(finish.result->receipt.reached))
     with_.world.checks.OnToldAsCommitted({pending.epoch, finish.result->record}, pending.epoch);
+  if (finish.result.ok()) CheckOwnWrite(*pending.command, *finish.result);
   pending.done(std::move(finish.result));
 }
 

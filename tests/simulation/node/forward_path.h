@@ -63,6 +63,7 @@ class ForwardPath {
   void Execute(ForwardCore::AwaitCommit& wait);
   void Execute(ForwardCore::CatchUp& wait);
   void Execute(ForwardCore::Finish& finish);
+  void CheckOwnWrite(const Command& command, const ForwardReply& reply);
   void Execute(ForwardCore::KeepAlive& keep) {
     with_.calls.KeepAlive(with_.host.machine(), with_.machine_at(keep.address));
   }

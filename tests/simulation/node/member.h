@@ -101,6 +101,7 @@ class Member final : public replication::MemberPort,
   void AskRecord(const Position& record, MonoTime deadline, ReadAnswered answer);
   replication::LogFacts log_facts() const { return publisher_.snapshot().log_facts(); }
   MonoTime confirmed_at() const { return publisher_.snapshot().confirmed_at(); }
+  void NoteConfirmed(MonoTime as_of) { publisher_.snapshot().RaiseFreshness(as_of); }
   // A switch to other data takes no time here, so no caller meets one.
   LogEnd log_end() const { return publisher_.snapshot().EndAt(engine_.last_index()); }
 

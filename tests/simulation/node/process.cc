@@ -12,6 +12,7 @@
 #include "vigil/internal/config/layer_options.h"
 #include "vigil/internal/config/server_route.h"
 #include "vigil/internal/watch/dropped_feed.h"
+#include "vigil/internal/write/offer.h"
 
 namespace vigil::simulation {
 namespace {
@@ -114,6 +115,10 @@ void Process::Start() {
   parts_->writes = std::make_unique<WritePath>(*this, *parts_->engine, *parts_->member,
                                                *parts_->disk, clock_, profile);
   parts_->reads = std::make_unique<ReadPath>(*parts_->engine, *parts_->member, *parts_->disk);
+  parts_->staleness = std::make_unique<StalenessLimit>(
+      StalenessLimit::Ports{clock_, [this] { return member().confirmed_at(); },
+                            [this] { return IsQuorum(writes().writer().admission().offer()); }},
+      kMaxStaleness);
   parts_->serves = std::make_unique<ServePath>(ServePath::Surroundings{
       world_, *this, *parts_->engine, *parts_->member, *parts_->writes, clock_});
   parts_->forwards = std::make_unique<ForwardPath>(ForwardPath::Surroundings{
@@ -130,6 +135,7 @@ void Process::Start() {
         CachePath::Surroundings{world_, *this, *parts_->engine, *parts_->member, *parts_->writes,
                                 *parts_->forwards, *parts_->monitor, clock_});
   }
+  UpdateOffer();
   opening_ = false;
   world_.checks.writes.OnRecovered(machine_, member().branch());
   OnDataReplaced();
@@ -375,8 +381,15 @@ void Process::OnDropped(const replication::DroppedReport& report) {
 
 // --- What the parts tell
 
+// As NodeParts::UpdateOffer. WritePath hides the available mode from the Writer, so it counts here.
+void Process::UpdateOffer() {
+  const Ack offer = OfferOfGroup(monitor().voters(), world_.profile.fsync != Fsync::kNever);
+  writes().writer().admission().SetOffer(member().write_terms().strict ? offer : Ack::kMemory);
+}
+
 void Process::OnRoleChanged() {
   if (opening_) return;
+  UpdateOffer();
   if (parts_->caches) parts_->caches->OnRoleChanged();
   parts_->monitor->MemberChanged();
   parts_->forwards->OnRoleChanged();
@@ -385,6 +398,7 @@ void Process::OnRoleChanged() {
 void Process::OnProgress() {
   if (opening_ || !alive()) return;
   Observe();
+  UpdateOffer();
   parts_->writes->Advance();
 }
 

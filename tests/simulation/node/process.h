@@ -34,12 +34,16 @@
 #include "tests/simulation/world/world.h"
 #include "tests/support/fakes/memory_storage.h"
 #include "vigil/internal/node_facts.h"
+#include "vigil/internal/read/staleness_limit.h"
 #include "vigil/options.h"
 
 namespace vigil::simulation {
 
 class Process final : public Host {
  public:
+  // Far shorter than in the product, so that the faults of a run outlast it.
+  static constexpr absl::Duration kMaxStaleness = absl::Milliseconds(1500);
+
   // `members`: the founders, in the order of the machines, without identities.
   // The machines after them join the group. `dir`: for files of dropped writes.
   Process(World& world, Calls& calls, ForwardCalls& forward_calls,
@@ -93,6 +97,7 @@ class Process final : public Host {
   Member& member() { return *parts_->member; }
   WritePath& writes() { return *parts_->writes; }
   ReadPath& reads() { return *parts_->reads; }
+  const StalenessLimit& staleness() const { return *parts_->staleness; }
   ForwardPath& forwards() { return *parts_->forwards; }
   TransactionPath& transactions() { return *parts_->transactions; }
   WaitPath& waits() { return *parts_->waits; }
@@ -140,6 +145,7 @@ class Process final : public Host {
 
  private:
   bool AsksForTakeovers() const;
+  void UpdateOffer();
 
   // Each part uses only those above it.
   struct Parts {
@@ -149,6 +155,7 @@ class Process final : public Host {
     std::unique_ptr<Member> member;
     std::unique_ptr<WritePath> writes;
     std::unique_ptr<ReadPath> reads;
+    std::unique_ptr<StalenessLimit> staleness;
     std::unique_ptr<ServePath> serves;
     std::unique_ptr<ForwardPath> forwards;
     std::unique_ptr<TransactionPath> transactions;

@@ -102,6 +102,7 @@ std::optional<ForwardReply> ServePath::Apply(const ForwardRequest& request, bool
   const std::optional<Written> written =
       attempt.Apply(request, with_.writes.writer(), with_.clock.Wall(), [] { return true; });
   Operation op = Described(*request.command);
+  op.ack = with_.world.profile.Promised(op.ack);
   Checks& checks = with_.world.checks;
   if (op.kind == Operation::Kind::kOrdered && written && !attempt.reply.duplicate) {
     checks.Fail(checks.order.OnExecuted(request.command->seed, written->ack.applied,
@@ -126,10 +127,10 @@ std::optional<ForwardReply> ServePath::Apply(const ForwardRequest& request, bool
   const auto reply = std::make_shared<ForwardReply>();
   with_.writes.Await(*written, [this, attempt, request, respond, at_once,
                                 reply](const absl::StatusOr<Receipt>& receipt) mutable {
-    const Ack ack = request.command->ack;
-    if (receipt.ok() && IsQuorum(ack)) {
-      with_.world.checks.OnToldAsCommitted(with_.member.branch().history.PositionAt(receipt->index),
-                                           request.epoch, ack == Ack::kQuorumDurable);
+    if (receipt.ok()) {
+      with_.world.checks.OnReturned(with_.member.branch().history.PositionAt(receipt->index),
+                                    request.epoch,
+                                    with_.world.profile.Promised(request.command->ack));
     }
     if (receipt.ok() && attempt.reply.duplicate) {
       with_.world.checks.once.OnAnswered(Described(*request.command).value, *receipt,

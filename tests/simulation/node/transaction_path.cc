@@ -30,13 +30,14 @@ TransactionPath::Run TransactionPath::RunBody(Call& call, engine::TransactionSco
 
 void TransactionPath::Update(const std::shared_ptr<Call>& call) {
   Run run;
-  absl::StatusOr<Written> written = with_.writes.writer().Apply(
-      {.ack = call->ack, .timeout = call->deadline - with_.clock.Mono()}, {},
-      [&](const Admitted& admitted) {
-        run = RunBody(*call, engine::TransactionScope::Mode::kWrite, admitted.deadline.at(),
-                      admitted.gate);
-        return run.index;
-      });
+  absl::StatusOr<Written> written =
+      with_.writes.writer().Apply({.ack = with_.writes.writer().admission().Settle(call->ack),
+                                   .timeout = call->deadline - with_.clock.Mono()},
+                                  {}, [&](const Admitted& admitted) {
+                                    run = RunBody(*call, engine::TransactionScope::Mode::kWrite,
+                                                  admitted.deadline.at(), admitted.gate);
+                                    return run.index;
+                                  });
   if (absl::IsFailedPrecondition(written.status())) return Propose(call, Freshness::Local());
   if (!written.ok()) return call->OnDone(written.status());
   PendingAck& ack = written->ack;

@@ -166,7 +166,7 @@ void VirtualMonitor::AskOwnMember(const sentinel::Question& question,
     member_.Fence(*fence, std::move(done));
   } else if (const auto* promote = std::get_if<PromoteRequest>(&question.body)) {
     world_.checks.OnPromoteAsked(promote->epoch, host_.machine());
-    member_.Promote(*promote, std::move(done));
+    member_.Promote(core_->WithLivingPeers(*promote), std::move(done));
   } else if (const auto* follow = std::get_if<ReplicaOfRequest>(&question.body)) {
     member_.ReplicaOf(*follow, std::move(done));
   }

@@ -48,6 +48,7 @@ class VirtualMonitor final : public Callee {
   bool hands_over() const {
     return failover_calls_ > 0 || core_->status(clock_.Mono()).failover != "none";
   }
+  sentinel::Voters voters() const { return core_->voters(); }
   sentinel::Status status() const { return core_->status(clock_.Mono()); }
   void TakeOver(MonoTime deadline) { Put(sentinel::TakeoverAsked{deadline}); }
   void SetOptions(const sentinel::Options& options) { Put(sentinel::OptionsChanged{options}); }

@@ -124,9 +124,11 @@ void Clients::ReadOwnWrites(Process& process, int client) {
 // --- Writes
 
 Ack Clients::AnyAck() {
-  constexpr Ack kAcks[] = {Ack::kMemory, Ack::kMemory, Ack::kDisk,   Ack::kReplicas,
-                           Ack::kQuorum, Ack::kQuorum, Ack::kQuorum, Ack::kQuorumDurable};
-  return kAcks[world_.random.Uniform(8)];
+  constexpr Ack kDefault = internal::kOfferedAck;
+  constexpr Ack kAcks[] = {Ack::kMemory, Ack::kMemory, Ack::kDisk,          Ack::kReplicas,
+                           Ack::kQuorum, Ack::kQuorum, Ack::kQuorumDurable, Ack::kInSync,
+                           kDefault,     kDefault};
+  return kAcks[world_.random.Uniform(std::size(kAcks))];
 }
 
 std::string Clients::AnyChannel() { return absl::StrCat("news/", world_.random.Uniform(2)); }
@@ -361,9 +363,10 @@ void Clients::Transfer(Process& process) {
 void Clients::Do(Process& process, Operation op, const std::vector<Mutation>& mutations) {
   op.machine = process.machine();
   op.invoked = world_.scheduler.now();
+  const Ack ack = std::exchange(op.ack, world_.profile.Promised(op.ack));
   Operation& noted = world_.checks.operations.emplace_back(std::move(op));
   const auto done = process.writes().Write(
-      mutations, noted.ack, kTimeout,
+      mutations, ack, kTimeout,
       [&](const WritePath::Applied& applied) {
         noted.integer = applied.result.integer;
         noted.size = applied.result.size;

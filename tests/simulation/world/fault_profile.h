@@ -14,6 +14,7 @@
 
 #include "absl/time/time.h"
 #include "engine/base/random.h"
+#include "engine/command/acks.h"
 #include "engine/options.h"
 
 namespace vigil::simulation {
@@ -160,6 +161,14 @@ struct FaultProfile {
     return script == Script::kCacheNodes || script == Script::kNarrowLinks ||
            script == Script::kSlowReplica;
   }
+  // Returns what the guarantees promise for a default write throughout this run. With witnesses, the
+  // group may be a pair or in the available mode at times, and then promises nothing.
+  Ack promised_default() const {
+    if (witnesses > 0 || mixed_modes) return Ack::kMemory;
+    return memory_only || fsync == Fsync::kNever ? Ack::kInSync : Ack::kInSyncDurable;
+  }
+  // Returns what an OK promises for a write with `ack`. The checks go by this, and not by the receipt.
+  Ack Promised(Ack ack) const { return internal::Settle(ack, promised_default()); }
   bool takeovers() const { return unclean_elections && autopilot && witnesses > 0; }
   // The members that the group begins with.
   int founders() const { return one_founder ? 1 : members - joiners; }

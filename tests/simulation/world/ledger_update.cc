@@ -71,7 +71,7 @@ void LedgerUpdate::OnApplied(const Position& at) {
                                                               .machine = process_.machine(),
                                                               .key = channel_,
                                                               .value = text_,
-                                                              .ack = ack,
+                                                              .ack = world_.profile.Promised(ack),
                                                               .invoked = invoked_,
                                                               .at = at});
   world_.checks.OnApplied(*applied_, process_.member().branch());

@@ -33,7 +33,7 @@ struct Operation {
   std::string key;
   std::string value;                // written, or appended
   std::optional<uint64_t> version;  // required by the operation
-  Ack ack = Ack::kMemory;
+  Ack ack = Ack::kMemory;           // FaultProfile::Promised()
   MonoTime invoked;
 
   // Where it was applied; an index of 0: it was not.
@@ -45,7 +45,7 @@ struct Operation {
   bool acked = false;  // else its outcome is unknown
   MonoTime answered;
 
-  bool of_quorum() const { return acked && (ack == Ack::kQuorum || ack == Ack::kQuorumDurable); }
+  bool of_quorum() const { return acked && IsQuorum(ack); }
 };
 
 // Whether a write that ended with the error `why` may have been applied.

@@ -69,13 +69,14 @@ class RecipeClients {
   World& world_;
   std::vector<std::unique_ptr<Process>>& processes_;
   CollectionClients& sender_;
-  const recipes::LockCommands lock_{
-      "l",
-      {.ttl = absl::Milliseconds(400), .ack = Ack::kQuorum, .timeout = absl::Milliseconds(500)}};
+  const recipes::LockCommands lock_{"l",
+                                    {.ttl = absl::Milliseconds(400),
+                                     .ack = internal::kRecipeAck,
+                                     .timeout = absl::Milliseconds(500)}};
   const std::shared_ptr<recipes::QueueCommands> queue_ = std::make_shared<recipes::QueueCommands>(
       "q", QueueOptions{.lease = absl::Milliseconds(300),
                         .max_attempts = 3,
-                        .ack = Ack::kQuorum,
+                        .ack = internal::kRecipeAck,
                         .timeout = absl::Milliseconds(500)});
   uint64_t numbers_ = 0;
   std::shared_ptr<Holder> holder_;  // the last one

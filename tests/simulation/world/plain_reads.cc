@@ -1,0 +1,90 @@
+#include "tests/simulation/world/plain_reads.h"
+
+#include <algorithm>
+#include <functional>
+
+#include "absl/strings/str_cat.h"
+#include "engine/command/acks.h"
+
+namespace vigil::simulation {
+namespace {
+
+// A node measures max_staleness by its own clock, which may be slow by a twentieth.
+constexpr absl::Duration kOverdueAfter = Process::kMaxStaleness * 20 / 19;
+
+void RaiseTo(const Position& record, std::map<Epoch, uint64_t>& newest) {
+  newest[record.epoch] = std::max(newest[record.epoch], record.index);
+}
+
+}  // namespace
+
+void PlainReads::Start() {
+  world_.checks.on_returned = std::bind_front(&PlainReads::OnReturned, this);
+  Next();
+}
+
+void PlainReads::OnReturned(const Position& record, Ack ack) {
+  if (IsQuorum(ack)) recent_.push_back({record, world_.scheduler.now()});
+  if (!internal::AwaitsInSync(ack)) return;
+  RaiseTo(record, of_in_sync_ack_);
+  CheckNodesInSync();
+}
+
+void PlainReads::CheckNodesInSync() {
+  for (const auto& master : processes_) {
+    const Epoch epoch = master->alive() ? master->member().commit_point().epoch : Epoch{};
+    if (!epoch || !world_.checks.IsNewest(epoch)) continue;
+    const Branch log = master->member().branch();
+    for (const auto& [replica, progress] : master->member().status().replicas) {
+      if (!progress.in_sync) continue;
+      for (const auto& node : processes_) {
+        // The master may not have noticed yet that a node has restarted. Such a node has no stream
+        // from the master, and serves no read.
+        if (!node->alive() || node->member().core().state().id != replica.id ||
+            node->member().followed().epoch != epoch || node->member().core().replica().chained())
+          continue;
+        ++world_.faults["in_sync_check"];
+        const Branch data = node->member().branch();
+        for (const auto& [author, index] : of_in_sync_ack_) {
+          const Position record{author, index};
+          if (!log.Holds(record) || data.Holds(record)) continue;
+          world_.checks.Fail(absl::StrCat(
+              "read: ", node->name(), " is in sync, but lacks the write at ", ToString(record)));
+        }
+      }
+    }
+  }
+}
+
+void PlainReads::Next() {
+  world_.scheduler.After(absl::Milliseconds(50), [this] {
+    const MonoTime now = world_.scheduler.now();
+    for (; !recent_.empty() && now - recent_.front().at > kOverdueAfter; recent_.pop_front())
+      RaiseTo(recent_.front().record, overdue_);
+    for (const auto& node : processes_) {
+      if (node->alive() && !node->paused()) Read(*node);
+    }
+    Next();
+  });
+}
+
+void PlainReads::Read(Process& node) {
+  if (!node.staleness().Allows()) {
+    ++world_.faults["stale_read_refused"];
+    return;
+  }
+  // After a loss that the guarantees allow, two sides may each have a quorum of their own.
+  if (!IsQuorum(world_.profile.promised_default()) || world_.checks.HasExcusedAny() ||
+      world_.checks.IsGivenUp(node.machine()) || node.engine().loading())
+    return;
+  ++world_.faults["plain_read"];
+  const Branch data = node.member().branch();
+  for (const auto& [author, index] : overdue_) {
+    const Position record{author, index};
+    if (data.Holds(record)) continue;
+    world_.checks.Fail(absl::StrCat("read: ", node.name(), " serves data without the write at ",
+                                    ToString(record), ", which is older than max_staleness"));
+  }
+}
+
+}  // namespace vigil::simulation

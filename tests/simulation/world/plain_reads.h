@@ -1,0 +1,51 @@
+// PlainReads: applications that read without naming a Freshness. It checks what such reads may miss:
+//
+//   - A node that the newest master counts as in sync has every write that has returned with an
+//     in-sync Ack. So the next read there sees the write.
+//   - No node serves a read without a quorum write that returned more than max_staleness ago.
+//
+// Thread-compatible.
+#ifndef VIGIL_TESTS_SIMULATION_WORLD_PLAIN_READS_H_
+#define VIGIL_TESTS_SIMULATION_WORLD_PLAIN_READS_H_
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "tests/simulation/node/process.h"
+#include "tests/simulation/world/world.h"
+
+namespace vigil::simulation {
+
+class PlainReads {
+ public:
+  PlainReads(World& world, std::vector<std::unique_ptr<Process>>& processes)
+      : world_(world), processes_(processes) {}
+
+  void Start();
+
+ private:
+  // The highest index of each epoch among some writes. A log that has that record has the others.
+  using Newest = std::map<Epoch, uint64_t>;
+  struct Returned {
+    Position record;
+    MonoTime at;
+  };
+
+  void OnReturned(const Position& record, Ack ack);
+  void CheckNodesInSync();
+  void Next();
+  void Read(Process& node);
+
+  World& world_;
+  std::vector<std::unique_ptr<Process>>& processes_;
+  Newest of_in_sync_ack_;
+  std::deque<Returned> recent_;  // The quorum writes that are not in `overdue_` yet.
+  Newest overdue_;               // The quorum writes that bind every node.
+};
+
+}  // namespace vigil::simulation
+
+#endif  // VIGIL_TESTS_SIMULATION_WORLD_PLAIN_READS_H_
