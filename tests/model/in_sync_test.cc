@@ -17,7 +17,7 @@ namespace {
 using replication::InSyncReplicas;
 
 constexpr uint64_t kEpochRecord = 1;
-constexpr absl::Duration kHalfPatience = InSyncReplicas::kPatience / 2;
+const absl::Duration kHalfPatience = InSyncReplicas::kPatience / 2;
 
 struct Replica {
   NodeId id;

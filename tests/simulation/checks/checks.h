@@ -192,8 +192,8 @@ class Checks {
   }
   // A failover must not take back what a master, a stream, or the answer to a forwarded write told
   // as committed.
-  void OnToldAsCommitted(const Position& at, const Epoch& in) {
-    OnCommitted(at, in, /*durable=*/false);
+  void OnToldAsCommitted(const Position& at, const Epoch& in, bool durable = false) {
+    OnCommitted(at, in, durable);
   }
   bool Excused(const Position& at) const { return quorum_.Excused(at); }
   bool HasGivenUpAnEpoch() const { return !epochs_given_up_.empty(); }

@@ -10,7 +10,7 @@ namespace vigil::simulation {
 namespace {
 
 // A node measures max_staleness by its own clock, which may be slow by a twentieth.
-constexpr absl::Duration kOverdueAfter = Process::kMaxStaleness * 20 / 19;
+const absl::Duration kOverdueAfter = Process::kMaxStaleness * 20 / 19;
 
 void RaiseTo(const Position& record, std::map<Epoch, uint64_t>& newest) {
   newest[record.epoch] = std::max(newest[record.epoch], record.index);

@@ -315,8 +315,8 @@ TEST_F(Forwarding, AnUpdateIsNotFooledByAVersionThatAFailoverGaveToAnotherValue)
       ForwardRoute{.epoch = kSecond, .address = group_[master].address});
 
   const SystemClock clock;
-  Transactions transactions(
-      {*group_[0].engine, nodes_[0]->commands, *nodes_[0]->reader, clock, nodes_[0]->presence});
+  Transactions transactions({*group_[0].engine, nodes_[0]->commands, *nodes_[0]->reader, clock,
+                             nodes_[0]->presence, nodes_[0]->staleness});
   const uint64_t received = nodes_[master]->server().counters().received;
   auto updated = std::async(std::launch::async, [&] {
     return transactions.Update({"k"}, [](Transaction& t) { return t.Append("k", "+").status(); },

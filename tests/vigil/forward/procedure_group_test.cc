@@ -65,8 +65,8 @@ class Calls : public ::testing::Test {
     EXPECT_NE(job->receipt.index, 0u);
   }
   Transactions TransactionsOf(size_t i) {
-    return Transactions(
-        {*group_[i].engine, nodes_[i]->commands, *nodes_[i]->reader, clock_, nodes_[i]->presence});
+    return Transactions({*group_[i].engine, nodes_[i]->commands, *nodes_[i]->reader, clock_,
+                         nodes_[i]->presence, nodes_[i]->staleness});
   }
 
   const SystemClock clock_;

@@ -24,7 +24,7 @@ class FreshReads : public testing::Test {
  protected:
   struct Reader {
     explicit Reader(EngineGroup::Node& of)
-        : node(of), reader(*of.engine, *of.replicator, executor, clock) {}
+        : node(of), reader(*of.engine, *of.replicator, executor, clock, staleness) {}
     ~Reader() {
       reader.Stop();
       node.replicator->Stop();
@@ -47,6 +47,7 @@ class FreshReads : public testing::Test {
     EngineGroup::Node& node;
     const SystemClock clock;
     Executor executor;
+    const StalenessLimit staleness{{clock}, absl::InfiniteDuration()};
     FreshReader reader;
     ReadPoint seen;  // by the last Get()
   };

@@ -56,6 +56,8 @@ struct EveryField {
     const std::string word = std::to_string(++number);
     if constexpr (std::is_same_v<T, Reason>) {
       return Reason::kWrongSecret;
+    } else if constexpr (std::is_same_v<T, Ack>) {
+      return Ack::kInSyncDurable;
     } else if constexpr (std::is_enum_v<T>) {
       return static_cast<T>(1);
     } else if constexpr (std::is_arithmetic_v<T>) {
@@ -143,7 +145,7 @@ TEST(AdminWire, KeysAreBytesTextsAreEscapedAndNeverStaysNever) {
 }
 
 TEST(AdminWire, AnUnknownEnumeratorIsRefused) {
-  const Request request = GetRequest{.freshness = {.level = Freshness::kAtLeast}};
+  const Request request = GetRequest{.freshness = Freshness{.level = Freshness::kAtLeast}};
   std::string bytes = EncodeRequest(request);
   bytes.at(bytes.find("\x08\x02") + 1) = 9;
   EXPECT_TRUE(absl::IsInvalidArgument(DecodeRequest(request, bytes).status()));

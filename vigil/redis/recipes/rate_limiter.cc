@@ -1,6 +1,7 @@
 // The command RATE.TAKE, which exposes vigil::RateLimiter.
 #include "vigil/recipes/rate_limiter.h"
 
+#include "engine/command/acks.h"
 #include "vigil/redis/recipes/groups.h"
 #include "vigil/redis/recipes/recipe_call.h"
 
