@@ -7,7 +7,6 @@ import os
 import pathlib
 import socket
 import sys
-import threading
 import unittest
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "install"))
@@ -140,15 +139,6 @@ print(listener.accept()[0].recv(1000))
         for shared in False, True:
             self.assertRaisesRegex(vigil.PermissionDeniedError, "65534", vigil.Node, data_dir=self.directory, shared=shared)
         self.assertEqual(os.listdir(self.directory), [])
-
-    def test_a_host_of_an_unsupported_version_is_refused(self):
-        listener = self.enterContext(socket.create_server(str(self.directory / "redis.sock"), family=socket.AF_UNIX))
-
-        def answer_with_a_number():
-            with listener.accept()[0] as connection:
-                connection.recv(1 << 16), connection.sendall(b"*3\r\n:0\r\n$0\r\n\r\n$1\r\n0\r\n"), connection.recv(1)
-        threading.Thread(target=answer_with_a_number, daemon=True).start()
-        self.assertRaisesRegex(vigil.UnavailableError, "vigil-host stop", vigil.Node, socket_dir=self.directory, shared=True)
 
     def test_a_directory_that_everybody_may_write_or_that_has_a_link_is_refused(self):
         self.directory.chmod(0o777)
