@@ -446,7 +446,8 @@ std::string Sentinel::UnavailableReason() const {
 
 Voters Sentinel::voters() const {
   const replication::Configuration& group = topology_.configuration();
-  return {.have_disks = topology_.VotersHaveDisks(),
+  return {.are_all_known = topology_.KnowsAllVoters(),
+          .one_lacks_disk = topology_.AVoterLacksDisk(),
           .are_witnessed_pair =
               group.size() == 2 && !group.joint() && arbitration_.witness_votes().quorum() > 0};
 }

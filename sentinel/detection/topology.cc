@@ -458,15 +458,17 @@ std::vector<NodeId> Topology::LivingPeers() const {
   return living;
 }
 
-bool Topology::VotersHaveDisks() const {
-  const auto lacks_disk = [this](const Instance& node) {
-    const std::optional<replication::MemberView>& view = node.view ? node.view : own().view;
-    return view && view->memory_only;
-  };
+bool Topology::KnowsAllVoters() const {
   // A joining node does not know the voters yet.
-  if (configuration_.members.empty()) return !lacks_disk(own());
-  return std::ranges::none_of(
-      instances_, [&](const Instance& node) { return IsNamed(node) && lacks_disk(node); });
+  return !configuration_.members.empty() &&
+         std::ranges::all_of(instances_,
+                             [this](const Instance& node) { return !IsNamed(node) || node.view; });
+}
+
+bool Topology::AVoterLacksDisk() const {
+  return std::ranges::any_of(instances_, [this](const Instance& node) {
+    return IsNamed(node) && node.view && node.view->memory_only;
+  });
 }
 
 bool Topology::IsReader(const Instance& instance) const {

@@ -221,7 +221,9 @@ class Topology {
   std::vector<replication::MemberView> ReachableViews() const;
   // Returns the identities of the other nodes that are reachable, including read replicas.
   std::vector<NodeId> LivingPeers() const;
-  bool VotersHaveDisks() const;  // See Voters::have_disks.
+  // See Voters.
+  bool KnowsAllVoters() const;
+  bool AVoterLacksDisk() const;
 
   // True if the configuration lists the node as a read replica, and the node does not consider
   // itself a member.

@@ -44,10 +44,10 @@ struct PeerReport : PeerStatus {
   Profile profile = {};  // From the peer's last answer.
 };
 
-// What the default Ack depends on. A voter that is down counts as it last described itself. A voter
-// that has never answered is assumed to have a disk if this node has one.
+// What the default Ack depends on. A voter that is down counts as it last described itself.
 struct Voters {
-  bool have_disks = false;
+  bool are_all_known = false;  // True if each has answered since this node started.
+  bool one_lacks_disk = false;
   // True if there are two voters, and a witness has been heard since this node started. One voter
   // may then go on without the other.
   bool are_witnessed_pair = false;

@@ -383,7 +383,8 @@ void Process::OnDropped(const replication::DroppedReport& report) {
 
 // As NodeParts::UpdateOffer. WritePath hides the available mode from the Writer, so it counts here.
 void Process::UpdateOffer() {
-  const Ack offer = OfferOfGroup(monitor().voters(), world_.profile.fsync != Fsync::kNever);
+  const Ack offer = OfferOfGroup(monitor().voters(), !world_.profile.memory_only,
+                                 world_.profile.fsync != Fsync::kNever);
   writes().writer().admission().SetOffer(member().write_terms().strict ? offer : Ack::kMemory);
 }
 

@@ -633,9 +633,10 @@ void NodeParts::ApplyOptions(const Options& changed) {
 
 void NodeParts::UpdateOffer() {
   const MutexLock lock(offer_mu_);
+  const bool has_disk = !options.data_dir.empty();
   commands->writer().admission().SetOffer(
-      monitor ? OfferOfGroup(monitor->voters(), relies_on_disk_)
-              : OfferOfPrivateStore(!options.data_dir.empty(), relies_on_disk_));
+      monitor ? OfferOfGroup(monitor->voters(), has_disk, relies_on_disk_)
+              : OfferOfPrivateStore(has_disk, relies_on_disk_));
 }
 
 void NodeParts::Tick() {

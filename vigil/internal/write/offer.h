@@ -33,9 +33,11 @@ inline Ack OfferOfPrivateStore(bool has_disk, bool relies_on_disk) {
 
 // Returns the offer of a group in the strict mode. WriteAdmission::offer() accounts for the mode,
 // which must be read together with the other terms of a write.
-inline Ack OfferOfGroup(const sentinel::Voters& voters, bool relies_on_disk) {
+inline Ack OfferOfGroup(const sentinel::Voters& voters, bool has_disk, bool relies_on_disk) {
   if (voters.are_witnessed_pair) return Ack::kMemory;
-  return voters.have_disks && relies_on_disk ? Ack::kInSyncDurable : Ack::kInSync;
+  // A voter that has never answered is assumed to be like this node.
+  const bool have_disks = !voters.one_lacks_disk && (voters.are_all_known || has_disk);
+  return have_disks && relies_on_disk ? Ack::kInSyncDurable : Ack::kInSync;
 }
 
 }  // namespace vigil
