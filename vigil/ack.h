@@ -106,7 +106,7 @@ class Ack {
   friend struct internal::Command;
 
   // What a write waits for in addition to `durability_`. See engine/command/acks.h.
-  enum Waits : uint16_t { kNodesInSync = 1, kAllOffered = 2, kOfferedDisks = 4, kUnnamed = 8 };
+  static constexpr int kNodesInSync = 1, kAllOffered = 2, kOfferedDisks = 4, kUnnamed = 8;
 
   constexpr Ack(Level durability, int waits)
       : durability_(durability), waits_(static_cast<uint16_t>(waits)), replicas_(0) {}

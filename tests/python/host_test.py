@@ -91,7 +91,7 @@ if os.fork() == 0:
 
     def test_a_stronger_default_ack_applies_at_once(self):
         members = dict(zip("ab", programs.free_addresses(2)))
-        old = self.open(group="g", node_id="a", members=members, down_after=10)
+        old = self.open(group="g", node_id="a", members=members, down_after=10, default_ack="memory")
         self.enterContext(vigil.Node(group="g", node_id="b", members=members, priority=0, data_dir=self.directory / "b", shared=True))
         old.wait_until_ready(200), old.set("k", "v", ack="quorum", timeout=60)
         new = self.open(group="g", node_id="a", members=members, down_after=10, default_ack="quorum")

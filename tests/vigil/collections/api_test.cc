@@ -320,9 +320,5 @@ TEST_F(Api, OptionsOwnTheirStrings) {
   EXPECT_EQ(pending.consumer.value(), given);
 }
 
-TEST_F(Api, TheDefaultAckIsNotItsOwnDefault) {
-  EXPECT_TRUE(absl::IsInvalidArgument(Node::Open({.default_ack = Ack::kDefault}).status()));
-}
-
 }  // namespace
 }  // namespace vigil

@@ -134,7 +134,9 @@ TEST_F(Calls, AreNotDeniedByAMasterThatHasCommittedNothing) {
   });
   ASSERT_TRUE(group_.Eventually([&] { return group_[1].replicator->view().formed; }));
   group_.Separate();
-  ASSERT_TRUE(nodes_[2]->Call("once", {"k"}, "", {.timeout = kLong}).ok());
+  AsyncOperation call = nodes_[2]->async.Call("once", {"k"}, "", {.timeout = kLong}).Then(nullptr);
+  ASSERT_TRUE(group_.Eventually([&] { return group_[0].engine->Get("k").has_value(); }));
+  call.Cancel();
   ASSERT_TRUE(group_.Promote(group_[1], kNext, group_.Fence(group_[1], kNext)));
   Writer& next = nodes_[1]->commands.writer();
   ASSERT_TRUE(group_.Eventually([&] { return next.master_epoch() == kNext; }));

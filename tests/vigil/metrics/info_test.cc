@@ -222,6 +222,7 @@ unreplicated_age_ms:7
 group_protocol:0
 newest_protocol:0
 failover_state:none
+default_ack:memory
 failover_mode:strict
 
 # Forwarding
@@ -319,6 +320,7 @@ epoch:3
 commit_index:118
 group_protocol:0
 newest_protocol:0
+default_ack:memory
 failover_mode:strict
 master_refusal:it lost its identity
 )");

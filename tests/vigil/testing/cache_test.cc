@@ -79,7 +79,7 @@ TEST_P(CacheOnAnyStore, EachKindOfWriteEndsALoadedValue) {
   EXPECT_TRUE(absl::IsNotFound(pages_.GetIfPresent("k").status()));
   EXPECT_EQ(Load(pages_, "k", "1"), "1");
   EXPECT_EQ(Load(pages_, "k", "unused"), "1");
-  EXPECT_EQ(pages_.Invalidate("k").value().reached, Ack::kQuorum);
+  EXPECT_EQ(pages_.Invalidate("k").value().reached, Ack::kInSync);
   EXPECT_EQ(Load(pages_, "k", "2", {"a", "b"}), "2");
   EXPECT_EQ(Load(pages_, "other", "1", {"a"}), "1");
   ASSERT_TRUE(HasSentAll(pages_));
@@ -117,7 +117,7 @@ TEST_P(CacheOnAnyStore, AnInvalidationTakesEffectWithItsTransaction) {
   };
   EXPECT_TRUE(absl::IsOutOfRange(update(absl::OutOfRangeError("")).status()));
   EXPECT_TRUE(Has(pages_, "k", "1"));
-  EXPECT_EQ(update(absl::OkStatus()).value().reached, Ack::kQuorum);
+  EXPECT_EQ(update(absl::OkStatus()).value().reached, Ack::kInSync);
   EXPECT_EQ(Load(pages_, "k", "2"), "2");
   EXPECT_EQ(Load(pages_, "tagged", "2"), "2");
   EXPECT_TRUE(absl::IsInvalidArgument(

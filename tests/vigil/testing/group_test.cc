@@ -64,7 +64,7 @@ TEST(TestGroup, AMasterInAMinorityLosesItsClientsAndItsWrites) {
   const int first = group.master();
   group.Partition({first, group.replicas()[0]});
   EXPECT_TRUE(client.Set("k", "kept", kSafely).ok());
-  EXPECT_TRUE(group[first].Set("k", "lost").ok());
+  EXPECT_TRUE(group[first].Set("k", "lost", {.ack = Ack::kMemory}).ok());
   EXPECT_NE(group.WaitForMaster(), first);
 
   group.Heal();

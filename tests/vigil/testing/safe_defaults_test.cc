@@ -161,13 +161,16 @@ TEST(SafeDefaultsInRealTime, AClientReadsOldDataOnlyIfItAsksForThem) {
   for (const absl::Status& status : reads()) EXPECT_TRUE(status.ok()) << status;
 }
 
-// Reads on one node without a pause, and counts the reads that fail.
+// Reads on one node every few milliseconds, and counts the reads that fail.
 class SteadyReader {
  public:
   SteadyReader(const Node& node, std::atomic<int>& failures)
       : thread_([&](const std::stop_token& stop) {
-          for (; !stop.stop_requested(); std::this_thread::sleep_for(1ms))
-            failures += !node.Get("k").ok();
+          const auto read = [&] {
+            failures += node.Get("k").ok() ? 0 : 1;
+            return stop.stop_requested();
+          };
+          while (!stop.stop_requested()) test::Eventually(read);
         }) {}
 
  private:
