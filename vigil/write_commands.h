@@ -169,7 +169,7 @@ class WriteCommands : public Collections<WriteCommands> {
                                   const CallOptions& options = {});
 
   // Empties the database of `options`, or all of them. All keys disappear at once; their memory is
-  // freed in the background.
+  // freed in the background. FlushAll also clears every cache, and discards the loads that have begun.
   absl::StatusOr<Receipt> FlushDatabase(const WriteOptions& options = {});
   absl::StatusOr<Receipt> FlushAll(const WriteOptions& options = {});
   // Exchanges the keys of two databases at once. A write that runs at the same time may go to

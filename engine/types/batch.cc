@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
+#include "engine/record/cache_marks.h"
 #include "engine/types/invocation.h"
 
 namespace vigil::engine {
@@ -63,10 +64,13 @@ bool MayEmpty(Invocation& op, int64_t database) {
   return op.ok() && op.workspace().RequireAllKeys();
 }
 
+// Frees the entries of all caches, and leaves the marks of a Clear. Without the marks, a value that
+// was loaded earlier could still be served by its process, and be stored later.
 // REQUIRES: all shards are locked.
-bool HasCacheEntries(const LockPlan& locks) {
-  return std::ranges::any_of(
-      locks.shards(), [&](size_t shard) { return locks.at()(shard).keys(kCacheDatabase) > 0; });
+void FlushCaches(Invocation& op) {
+  op.workspace().Flush(kCacheDatabase);
+  for (uint64_t bucket = 0; bucket < kClearBuckets; ++bucket)
+    op.draft().PutOwn(BucketKey({CacheScope::kCache, bucket}), BucketWithOwnFloor());
 }
 
 // Arguments: whether to flush all databases instead of only the command's. Result: none.
@@ -75,10 +79,7 @@ void FlushDatabases(Invocation& op) {
   const int first = all ? 0 : op.command().key.database;
   const int end = all ? op.limits().databases : first + 1;
   for (int i = first; i < end && MayEmpty(op, i); ++i) op.workspace().Flush(i);
-  // Flush the caches only if they have entries. A group that has never used a cache may still have
-  // nodes of an older version, which could not apply a flush of the cache database.
-  if (all && op.ok() && HasCacheEntries(op.workspace().locks()))
-    op.workspace().Flush(kCacheDatabase);
+  if (all && op.ok()) FlushCaches(op);
 }
 
 // Arguments: the numbers of the two databases. Result: none.

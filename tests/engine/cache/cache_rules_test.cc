@@ -293,7 +293,7 @@ TEST_F(EngineCache, ATransactionThatIsGivenUpLeavesNoMark) {
 
 // --- The rest of the engine
 
-TEST_F(EngineCache, AFlushOfAllDatabasesRemovesEntriesAndKeepsMarks) {
+TEST_F(EngineCache, AFlushOfAllDatabasesRemovesEntriesAndClearsEveryCache) {
   Invalidate({EntryKey("k")});
   ASSERT_TRUE(Fill("k", "v"));
   ASSERT_TRUE(Flush(*engine_, {0}, kForever).ok());
@@ -303,8 +303,17 @@ TEST_F(EngineCache, AFlushOfAllDatabasesRemovesEntriesAndKeepsMarks) {
     EXPECT_EQ(Cached("k"), kNoEntry);
     EXPECT_EQ(engine_->status().cache_entries, 0u);
     EXPECT_EQ(MarkOf(EntryKey("k")), 1u);
+    for (const std::string& cache : KeysOfAllCaches()) EXPECT_EQ(MarkOf(cache), 4u);
     OpenOnDisk();
   }
+}
+
+TEST_F(EngineCache, AValueThatWasLoadedBeforeAFlushOfAllDatabasesIsNotServed) {
+  ASSERT_TRUE(Try({.rule = "database.flush", .arguments = TupleOf(true)}).ok());
+  Do(CacheWrite::Fill("k", {.load_index = 0, .value = "old"}));
+  EXPECT_EQ(Cached("k"), kNoEntry);
+  ASSERT_TRUE(Fill("k", "new"));
+  EXPECT_EQ(Cached("k"), "new");
 }
 
 TEST_F(EngineCache, AStreamOfChangesHasNothingOfCaches) {

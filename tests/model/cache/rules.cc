@@ -32,6 +32,10 @@ Stored Replay(Flaw flaw, const Log& log) {
       case Kind::kClear:
         data.clear_mark = index;
         break;
+      case Kind::kFlushAll:
+        if (flaw != kFlushLeavesNoMark) data.clear_mark = index;
+        data.entry.reset();
+        break;
       case Kind::kSet:
         if (flaw != kSetLeavesNoMark) data.key_mark = index;
         data.entry = record.value;

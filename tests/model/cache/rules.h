@@ -33,6 +33,7 @@ enum class Flaw {
   kNoMarkOfMissingKey,
   kEntryStays,
   kSetLeavesNoMark,
+  kFlushLeavesNoMark,
   kBucketHasNoFloor,
   // Rule 2.
   kPositionAfterLoad,

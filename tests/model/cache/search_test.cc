@@ -11,6 +11,7 @@ using enum Kind;
 constexpr Scope kKey{.name = "key", .others_call = kInvalidate, .overflow = true};
 constexpr Scope kTag{.name = "tag", .others_call = kInvalidateTag, .overflow = true};
 constexpr Scope kCleared{.name = "clear", .others_call = kClear};
+constexpr Scope kFlushed{.name = "flush", .others_call = kFlushAll};
 constexpr Scope kSets{.name = "set", .others_call = kSet};
 constexpr Scope kFailover{
     .name = "failover", .others_call = kInvalidate, .changes = 1, .failover = true};
@@ -37,8 +38,8 @@ constexpr Scope kOwnFailover{.name = "own_failover",
                              .full_sync = true};
 
 TEST(CacheModel, NoAnswerIsStale) {
-  for (const Scope& scope : {kKey, kTag, kCleared, kSets, kFailover, kTagFailover, kFullSync,
-                             kExpiry, kOwnKey, kOwnTag, kOwnSet, kOwnFailover}) {
+  for (const Scope& scope : {kKey, kTag, kCleared, kFlushed, kSets, kFailover, kTagFailover,
+                             kFullSync, kExpiry, kOwnKey, kOwnTag, kOwnSet, kOwnFailover}) {
     const Result result = Search({scope});
     EXPECT_EQ(result.stale_answer, "") << scope.name << "\n" << result.trace;
   }
@@ -56,6 +57,7 @@ TEST(CacheModel, EachConditionThatIsLeftOutGivesAStaleAnswer) {
   } kCases[] = {{Flaw::kNoMarkOfMissingKey, kKey, kRunning, 4},
                 {Flaw::kEntryStays, kKey, kStored, 6},
                 {Flaw::kSetLeavesNoMark, kSets, kRunning, 4},
+                {Flaw::kFlushLeavesNoMark, kFlushed, kRunning, 4},
                 {Flaw::kBucketHasNoFloor, kTag, kPending, 6},
                 {Flaw::kPositionAfterLoad, kKey, kPending, 5},
                 {Flaw::kMasterIgnoresMark, kKey, kStored, 6},

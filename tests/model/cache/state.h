@@ -15,10 +15,11 @@ namespace vigil::model::cache {
 enum class Kind : uint8_t {
   kNone,
   kEpoch,
-  // These four follow a change of the source.
+  // These five follow a change of the source.
   kInvalidate,
   kInvalidateTag,
   kClear,
+  kFlushAll,
   kSet,
   kFill,
   kRemoval,   // the entry is evicted, or deleted after its expiry

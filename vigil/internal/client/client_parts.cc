@@ -152,7 +152,7 @@ AsyncOperation ClientParts::BeginWrite(const Command& command, Forwarder::Done d
     done(valid);
     return {};
   }
-  bool may_invalidate = false;
+  bool may_invalidate = command.rule == internal::RuleId("database.flush");
   ForEachKey(command,
              [&](const KeyName& key) { may_invalidate |= key.database == engine::kCacheDatabase; });
   if (may_invalidate) {
