@@ -18,6 +18,8 @@ constexpr uint64_t kGainDivisor = 8;
 constexpr double kUndampedGrowthMax = 1.25;
 // The commit of a larger backlog measures the bandwidth, and not the round trip.
 constexpr uint64_t kRoundTripBacklogMax = 512 << 10;
+// A commit that exceeds the round trip by at most this time shows that the round trip still holds.
+constexpr absl::Duration kJitterMax = absl::Milliseconds(5);
 
 }  // namespace
 
@@ -29,6 +31,7 @@ void FillWindow::OnCommitted(uint64_t backlog, MonoTime appended_at, MonoTime no
   if (backlog <= kRoundTripBacklogMax || round_trip_ != absl::InfiniteDuration())
     round_trip_ = std::min(round_trip_, took);
   if (round_trip_ == absl::InfiniteDuration()) return;
+  if (took <= round_trip_ + kJitterMax) round_trip_seen_at_ = now;
 
   const double factor = std::min(absl::FDivDuration(round_trip_ + kDelayMax, took), kGrowthMax);
   const auto times_backlog = [&](double multiple) {
@@ -37,7 +40,12 @@ void FillWindow::OnCommitted(uint64_t backlog, MonoTime appended_at, MonoTime no
   const uint64_t in_time = times_backlog(factor);
   if (factor < 1) {
     // A small backlog is usually late only because the master has held it.
-    if (backlog >= held_bytes_max()) bytes_ = std::clamp(in_time, kBytesMin, bytes_);
+    if (backlog < held_bytes_max()) return;
+    bytes_ = std::clamp(in_time, kBytesMin, bytes_);
+    // An expired round trip does no harm until it makes a commit seem late.
+    if (now - round_trip_seen_at_ < kRoundTripLifetime) return;
+    *this = FillWindow(now);
+    bytes_ = kBytesMin;
   } else if (in_time > bytes_) {
     bytes_ = std::max(bytes_ + (in_time - bytes_) / kGainDivisor,
                       times_backlog(std::min(factor, kUndampedGrowthMax)));

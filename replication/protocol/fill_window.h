@@ -7,6 +7,11 @@
 // the backlog that the quorum commits within the round trip and kDelayMax. Only the quorum counts,
 // so a slow replica does not hold back the others.
 //
+// The round trip expires, because a route can change, and a commit can seem instant if its record was
+// noticed late. The commits of a full window include the delay that the window itself causes, so they
+// cannot replace the round trip. The window starts over instead, and its queue drains, as in the
+// slowdown of LEDBAT++.
+//
 // Pure. Thread-safety: thread-compatible.
 #ifndef VIGIL_REPLICATION_PROTOCOL_FILL_WINDOW_H_
 #define VIGIL_REPLICATION_PROTOCOL_FILL_WINDOW_H_
@@ -22,6 +27,8 @@ class FillWindow {
  public:
   // A tenth of the time after which a replica that delays an invalidation is out of sync.
   static constexpr absl::Duration kDelayMax = absl::Milliseconds(25);
+  // The round trip expires if no commit has come close to it for this long.
+  static constexpr absl::Duration kRoundTripLifetime = absl::Seconds(30);
   // Small, because the master sends these bytes to every replica before it knows its bandwidth.
   static constexpr uint64_t kInitialBytes = 16 << 10;
 
@@ -39,6 +46,7 @@ class FillWindow {
  private:
   MonoTime began_at_;
   absl::Duration round_trip_ = absl::InfiniteDuration();
+  MonoTime round_trip_seen_at_;
   uint64_t bytes_ = kInitialBytes;
 };
 

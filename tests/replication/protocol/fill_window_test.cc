@@ -61,6 +61,30 @@ TEST_F(SaturatedLink, TheDelayStaysShortOnALinkThatManyReplicasShare) {
   EXPECT_LT(window_.held_bytes_max(), window_.bytes());
 }
 
+TEST_F(SaturatedLink, TheWindowRecoversFromOneCommitThatSeemsInstant) {
+  Run(100, 50e6, absl::Milliseconds(40));
+  const uint64_t before = window_.bytes();
+  Commit(100, absl::ZeroDuration());
+  Run(1000, 50e6, absl::Milliseconds(40));
+  EXPECT_GT(window_.bytes(), before * 9 / 10);
+}
+
+TEST_F(SaturatedLink, TheWindowRecoversWhenTheRouteBecomesLonger) {
+  Run(100, 50e6, absl::Milliseconds(1));
+  Run(400, 50e6, absl::Milliseconds(100));
+  EXPECT_GE(window_.bytes(), 5'000'000u);
+}
+
+TEST_F(SaturatedLink, AnExpiredRoundTripIsNotReplacedByTheDelayOfTheWindowItself) {
+  Commit(100, absl::Milliseconds(1));
+  for (int i = 0; i < 10'000; ++i) {
+    // A commit is late now and then, because values are not split.
+    ASSERT_LT(Run(10, 500e3, absl::Milliseconds(1)), absl::Milliseconds(40));
+    const uint64_t backlog = window_.bytes() + 4000;
+    Commit(backlog, absl::Seconds(static_cast<double>(backlog) / 500e3));
+  }
+}
+
 TEST_F(SaturatedLink, OneEarlyCommitDoesNotEvenDoubleTheWindow) {
   const uint64_t before = window_.bytes();
   Commit(before, absl::Milliseconds(1));
