@@ -101,6 +101,26 @@ TEST_F(PrivateCacheNode, AnAnswerFromAnEarlierInnerNodeIsNotAwaitedInTheLogOfThe
   EXPECT_TRUE(Eventually([&] { return named->local_invalidations.size() == 0; }));
 }
 
+// A replica that a full group refuses is connected again and again, but is never attached.
+TEST_F(PrivateCacheNode, AnAcknowledgedClearIsSentAgainOnlyToAnotherLineage) {
+  const auto connect = [&](uint64_t lineage) {
+    inner_.Discard();
+    ASSERT_EQ(inner_.Open({}), absl::OkStatus());
+    backend_.Connect(*inner_.parts()->cache_backend, *backend_.caches(), Lineage{lineage});
+  };
+  const auto has_cleared = [&] {
+    return inner_.parts()->engine->caches().Mark(engine::MarkId::Of(KeyName(cache_.all()).name)) >
+           0;
+  };
+  connect(1);
+  ASSERT_TRUE(cache_.Clear().ok());
+  connect(1);
+  EXPECT_EQ(cache_.status().undelivered_invalidations, 0u);
+  EXPECT_FALSE(has_cleared());
+  connect(2);
+  EXPECT_TRUE(Eventually(has_cleared));
+}
+
 TEST_F(PrivateCacheNode, CloseReportsAnInvalidationThatNoGroupHasTaken) {
   inner_.Discard();
   EXPECT_FALSE(cache_.Clear().ok());

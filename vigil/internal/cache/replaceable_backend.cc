@@ -94,8 +94,10 @@ void ReplaceableBackend::HoldWrites(bool holds) {
 }
 
 // The held writes begin in their order, and before any later write can use `inner`.
-void ReplaceableBackend::Connect(CacheBackend& inner, CacheService& service) {
-  service.WithCore(std::mem_fn(&CacheCore::OnGroupReplaced));
+void ReplaceableBackend::Connect(CacheBackend& inner, CacheService& service, Lineage lineage) {
+  // A replica that a full group refuses connects again and again. It must not repeat a Clear each time.
+  if (!lineage || lineage != lineage_) service.WithCore(std::mem_fn(&CacheCore::OnGroupReplaced));
+  lineage_ = lineage;
   for (;;) {
     std::vector<std::shared_ptr<HeldWrite>> writes;
     {

@@ -37,8 +37,10 @@ class ReplaceableBackend : public CacheBackend {
   // Passing false fails the writes that wait. Initially false.
   void HoldWrites(bool holds);
   // Lets the writes of `service` use `inner`, whose Begin() must not need the callback thread for
-  // its answer. REQUIRES: no backend is connected.
-  void Connect(CacheBackend& inner, CacheService& service);
+  // its answer. `lineage` is that of the group which `inner` joins, or {} if it is unknown. Unless the
+  // previous backend had the same lineage, acknowledged writes that this process still keeps are sent
+  // again. REQUIRES: no backend is connected.
+  void Connect(CacheBackend& inner, CacheService& service, Lineage lineage = {});
   // Lets the reads use `inner`, too. Calls Connect() if necessary.
   // REQUIRES: no backend is attached, and a quorum has confirmed the data of `inner`.
   void Attach(CacheBackend& inner, CacheService& service);
@@ -86,6 +88,7 @@ class ReplaceableBackend : public CacheBackend {
 
   RcuPointer<CacheBackend> inner_;
   RcuPointer<CacheBackend> connected_;  // Published only while mu_ is held and held_ is empty.
+  Lineage lineage_;                     // The argument of the last Connect().
   mutable Mutex mu_;
   bool holds_writes_ ABSL_GUARDED_BY(mu_) = false;
   std::vector<std::shared_ptr<HeldWrite>> held_ ABSL_GUARDED_BY(mu_);  // Oldest first.
