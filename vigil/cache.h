@@ -129,14 +129,15 @@ class Cache {
   // load, and share its value or its error. If that error is kCancelled or kDeadlineExceeded, they
   // share a new load instead: one runs its loader, and the others wait within their time-outs. An
   // error is not cached, except for kNotFound with CacheOptions::not_found_ttl. A value above
-  // Options::max_value_bytes is returned, but it is not cached. An exception from the loader
+  // Options::max_value_bytes, or with entry options that are out of range, is returned, but it is not
+  // cached. A value whose copies for all replicas exceed 16 MiB is cached only in this process. An exception from the loader
   // propagates to this caller, unless it is a std::exception and a stale value covers the failure.
   // This call waits for its own loader even within stale_while_revalidate.
   //   kDeadlineExceeded    the load of another caller did not end within CacheOptions::timeout
   //   kUnknown             the loader of another caller threw an exception
   //   kFailedPrecondition  this thread is in the loader of this key, even in another fiber; or in
   //                        the body of a transaction
-  //   kInvalidArgument     the key is too long, or an option of the entry is out of range
+  //   kInvalidArgument     the key is too long
   //   kDataLoss            the codec cannot parse the value that was just loaded
   //   kCancelled           the store is closing
   //   others               those of the loader and of the codec

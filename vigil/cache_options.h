@@ -55,8 +55,8 @@ struct CacheOptions {
   Duration abandon_load_after = absl::Minutes(1);
 
   // If true, a miss asks the master first, and waits if another process is loading the key. Use
-  // this for expensive loaders. If the master does not answer within 250 ms, the caller runs its
-  // own loader. If the loading process dies, another process loads the key after two seconds.
+  // this for expensive loaders. If the master does not answer within 250 ms, or within half of
+  // `timeout`, the caller runs its own loader. If the loading process dies, another process loads the key after two seconds.
   bool once_per_group = false;
 
   // The Ack that Set and the invalidations wait for. The default combines the store's default_ack
@@ -76,7 +76,8 @@ struct CacheOptions {
   Duration max_staleness = absl::Seconds(10);
 };
 
-// The options of one entry, which a loader or a Set can provide.
+// The options of one entry, which a loader or a Set can provide. If they are out of range, a Set is
+// kInvalidArgument, and a loaded value is returned but not cached (CacheStatus::uncacheable_loads).
 struct CacheEntryOptions {
   static constexpr size_t kMaxTags = 64;
 
@@ -84,7 +85,7 @@ struct CacheEntryOptions {
   // or more.
   std::optional<Duration> ttl = {};
   // The tags by which InvalidateTag finds this entry. Each cache has its own tags. Range: up to
-  // kMaxTags tags.
+  // kMaxTags tags, each no longer than a key may be.
   Owned<std::vector<std::string>> tags = {};
 };
 

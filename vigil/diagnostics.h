@@ -339,6 +339,12 @@ struct CacheDiagnostics {
   // objects that the node remembers (Options::max_object_memory).
   uint64_t decodes = 0;
   uint64_t object_bytes = 0;
+
+  // Loaded values that have stayed in this process, because their copies for all replicas would
+  // exceed 16 MiB.
+  uint64_t oversized_fills = 0;
+  // Loaded values that were returned but not cached, because their CacheEntryOptions were out of range.
+  uint64_t uncacheable_loads = 0;
 };
 
 // One of the largest entries found by the last background scan of all keys.

@@ -36,6 +36,7 @@ bool MasterCore::SetConfiguration(const Configuration& configuration, MonoTime n
   // Cap the count at the size of held_by. While one of seven members is being replaced, there is
   // one replica more than that.
   point_.replicas = std::min(point_.replicas, static_cast<int>(point_.held_by.size()));
+  point_.followers = replicas_.size();
   return Recompute();
 }
 
@@ -108,6 +109,7 @@ void MasterCore::OnLinked(NodeId id, MonoTime now, bool continues) {
   replica.starved = true;
   replica.formed = replica.formed && continues;
   replica.heard = now;
+  point_.followers = replicas_.size();
 }
 
 void MasterCore::CountStream(NodeId id, bool formed, absl::Duration patience, MonoTime now) {
@@ -130,6 +132,7 @@ void MasterCore::OnUnlinked(NodeId id, bool silent) {
   if (!silent) it->second.formed = false;
   if (Votes(id)) return RestartFillWindow();
   replicas_.erase(it);
+  point_.followers = replicas_.size();
 }
 
 void MasterCore::RestartFillWindow() {

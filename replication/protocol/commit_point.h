@@ -25,6 +25,8 @@ struct CommitPoint {
   // have asked for (Replicator::AskInSync).
   uint64_t in_sync = 0;
   uint64_t fill_window = 0;  // FillWindow::bytes().
+  // The nodes to which the master sends its log: the other members, and the linked nodes without a vote.
+  uint64_t followers = 0;
 
   friend bool operator==(const CommitPoint&, const CommitPoint&) = default;
 };

@@ -73,7 +73,7 @@ Outcome Simulation::Run() {
   for (const auto& process : processes_) process->Start();
   for (int i = 0; i < world_.profile.witnesses; ++i)
     witnesses_.emplace_back(world_, calls_, i).Restart();
-  clients_.Start(3);
+  clients_.Start(world_.profile.flush_all ? 0 : 3);
   plain_reads_.Start();
   if (world_.profile.collections) collection_clients_.Start();
   if (world_.profile.collections) recipe_clients_.Start();

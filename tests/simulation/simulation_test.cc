@@ -162,6 +162,15 @@ TEST(Simulation, AtTheBoundCachesForgetOnlyFailedSets) {
   for (const auto& [kind, times] : seen) EXPECT_GT(times, 0u) << kind;
 }
 
+TEST(Simulation, FlushAllAndInvalidationsEndTheValuesThatStayInTheirProcess) {
+  std::map<std::string, uint64_t> seen = {
+      {"cache_flush_all", 0}, {"cache_oversized_fill", 0}, {"cache_uncacheable_load", 0}};
+  RunSeeds(2, {"caches", "flush_all", "oversized_loads"}, [&](const Outcome& outcome) {
+    for (auto& [kind, times] : seen) times += Count(outcome, kind);
+  });
+  for (const auto& [kind, times] : seen) EXPECT_GT(times, 0u) << kind;
+}
+
 TEST(Simulation, AFaultOfOneReplicaMakesNoOtherNodeReload) {
   RunSeeds(2, {"caches_beside_a_fault"}, [](const Outcome&) {});
 }

@@ -237,8 +237,10 @@ TEST(MasterCore, AJoiningNodeIsTrackedWhileItFollowsAndCountsForNothing) {
   EXPECT_EQ(master.commit_point().held_by[0], 0u);
   EXPECT_EQ(master.commit_point().replicas, 2);
   EXPECT_TRUE(master.IsIsolated(At(10'000), absl::Seconds(1)));
+  EXPECT_EQ(master.commit_point().followers, 3u);
   master.OnUnlinked(newcomer);
   EXPECT_FALSE(master.replicas().contains(newcomer));
+  EXPECT_EQ(master.commit_point().followers, 2u);
 }
 
 // --- Changes of members

@@ -48,6 +48,7 @@ WritePath::WritePath(Host& host, engine::Engine& engine, Member& member, DiskWor
       disk_(disk),
       clock_(clock),
       expects_takeovers_(faults.takeovers()),
+      has_many_followers_(faults.oversized_loads),
       writer_(engine, *this, clock,
               {.sync_all = faults.fsync == Fsync::kAlways,
                .bounds = faults.write_bounds ? kLowBounds : WriteBounds{},

@@ -68,7 +68,11 @@ class WritePath final : private ReplicationPort {
     terms.strict |= expects_takeovers_;
     return terms;
   }
-  replication::CommitPoint commit_point() const override { return member_.commit_point(); }
+  replication::CommitPoint commit_point() const override {
+    replication::CommitPoint point = member_.commit_point();
+    if (has_many_followers_) point.followers = 100'000;
+    return point;
+  }
   replication::EndedEpoch ended_epoch() const override { return member_.ended_epoch(); }
   bool isolated() const override { return member_.isolated(); }
   Lineage lineage() const override { return member_.view().lineage; }
@@ -90,6 +94,7 @@ class WritePath final : private ReplicationPort {
   DiskWorker& disk_;
   const NodeClock& clock_;
   const bool expects_takeovers_;
+  const bool has_many_followers_;
   Writer writer_;
   AckQueue queue_;
   Subscription append_procedure_;

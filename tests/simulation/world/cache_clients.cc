@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/command/cache_update.h"
+#include "engine/command/requests.h"
 #include "tests/engine/cache/cache_writes.h"
 #include "tests/simulation/checks/convergence.h"
 #include "tests/simulation/checks/shared_strings.h"
@@ -56,6 +57,8 @@ constexpr absl::Duration kFailoverTimeout = absl::Seconds(3);
 constexpr absl::Duration kCacheStaleness = absl::Milliseconds(1200);
 // A value that a Set has stored ends with this.
 constexpr char kSetSuffix[] = " set";
+// An oversized value is padded with so many spaces. See FaultProfile::oversized_loads.
+constexpr size_t kOversizedBytes = 200;
 
 absl::Status SourceIsDown() { return absl::UnknownError("the source is down"); }
 
@@ -86,6 +89,15 @@ void CheckSeals(World& world, const Branch& branch) {
   });
 }
 
+void CheckSizesOfEntries(World& world, const Branch& branch) {
+  world.checks.tree.ForEach(branch, [&](const Position& at, const engine::RecordView& record) {
+    engine::ForEachEffect(record, [&](const engine::RecordView& effect) {
+      if (effect.database == engine::kCacheDatabase && effect.value.size() > kOversizedBytes)
+        world.checks.Fail("cache: an oversized value is stored at " + ToString(at));
+    });
+  });
+}
+
 }  // namespace
 
 void CacheClients::Start() {
@@ -112,6 +124,7 @@ void CacheClients::Next() {
       }
       if (process.get() != chosen) continue;
       if (random.Uniform(6) == 0) ChangeSource(application);
+      if (world_.profile.flush_all && random.Uniform(6) == 0) ChangeSourceAndFlush(application);
       const CacheShape& cache = AnyCache();
       std::vector<std::string> keys = {AnyKey(cache)};
       while (random.Uniform(4) == 0) keys.push_back(AnyKey(cache));
@@ -230,9 +243,14 @@ void CacheClients::Load(const Call& call, const std::vector<std::string>& keys,
     world_.trace.Say(application.process.name(), absl::StrCat("loads ", key, " = ", source_[key]));
     const uint64_t version = versions.emplace_back(source_[key]);
     entries->push_back({absl::StrCat(version), {.tags = TagsOf(key)}});
+    if (world_.profile.oversized_loads && random.Uniform(2) == 0)
+      entries->back().value->append(kOversizedBytes, ' ');
     if (MayBeAbsent(key) && version % 2 == 1)
       entries->back().value = absl::NotFoundError(absl::StrCat(version));
     if (random.Uniform(3) == 0) entries->back().options.ttl = absl::Milliseconds(100);
+    // A value with too many tags is not cached, but its callers must get it.
+    std::vector<std::string>& tags = entries->back().options.tags;
+    if (version % 16 == 15) tags.resize(CacheEntryOptions::kMaxTags + 1, "surplus");
   }
   if (!has_healed_ && random.Uniform(8) == 0) entries = SourceIsDown();
   const absl::Duration longest =
@@ -379,6 +397,26 @@ void CacheClients::ChangeSource(Application& application) {
   });
 }
 
+// A process does not keep a FlushAll that has failed, so only its acknowledgement binds anybody. It is
+// not forwarded, or else it could arrive after the write that shows that the group has healed.
+void CacheClients::ChangeSourceAndFlush(Application& application) {
+  if (!application.process.member().commit_point().epoch) return;
+  const uint64_t version = fresh_.Tick();
+  for (auto& [key, each] : source_) each = version;
+  world_.trace.Say(application.process.name(), absl::StrCat("flushes for version ", version));
+  const FreshValues::Invalidation flush{
+      .by = application.id, .name = "FlushAll", .versions = source_, .time = fresh_.Tick()};
+  CachePath& backend = application.process.caches();
+  const WriteOptions options{.ack = backend.invalidation_ack(), .timeout = kCacheTimeout};
+  backend.Send(internal::FlushRequest(/*all=*/true, options).command(), [this, flush](
+                                                                            const auto& outcome) {
+    if (!outcome.ok()) return;
+    ++world_.faults["cache_flush_all"];
+    const Receipt& receipt = outcome->receipt;
+    fresh_.OnAcked(flush, ToPosition(receipt), IsQuorum(receipt.reached), world_.scheduler.now());
+  });
+}
+
 FreshValues::Invalidation CacheClients::InvalidationOf(const Application& application,
                                                        std::string_view name) {
   const std::string_view cache = engine::CacheNameIn(name);
@@ -479,12 +517,15 @@ void CacheClients::CheckAtEnd() {
   if (!Await("cache: a call never ends", [&] { return last_calls_ == 0 && group.IsLevel(); }))
     return;
   CheckSeals(world_, processes_[0]->member().branch());
+  CheckSizesOfEntries(world_, processes_[0]->member().branch());
   for (const auto& [id, application] : applications_) {
     for (const auto& [name, ref] : application.caches) {
       const CacheStatus status = ref->service->StatusOf(*ref->cache);
       world_.faults["cache_unconfirmed_miss"] += status.misses_unconfirmed;
       world_.faults["cache_stale_hit"] += status.stale_hits;
       world_.faults["cache_dropped_fill"] += status.dropped_fills;
+      world_.faults["cache_oversized_fill"] += status.oversized_fills;
+      world_.faults["cache_uncacheable_load"] += status.uncacheable_loads;
     }
   }
 }

@@ -10,6 +10,7 @@
 //     that this master has. FreshValues then allows that node no older value.
 //   - After the healing, the living processes deliver all their invalidations, and then keep none.
 //     Only a Set may be forgotten, and only with a warning.
+//   - No oversized value reaches the log.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_CACHE_CLIENTS_H_
@@ -74,6 +75,7 @@ class CacheClients {
   MonoTime OverdueFor(const Call& call, size_t index, bool has_timed_out);
 
   void ChangeSource(Application& application);
+  void ChangeSourceAndFlush(Application& application);
   // The invalidation of the key `name` of kCacheDatabase, if it is made now.
   FreshValues::Invalidation InvalidationOf(const Application& application, std::string_view name);
   std::function<void(const Receipt&)> OnSent(const Application& application,

@@ -45,6 +45,8 @@ constexpr std::pair<std::string_view, bool FaultProfile::*> kKinds[] = {
     {"collections", &FaultProfile::collections},
     {"caches", &FaultProfile::caches},
     {"few_kept_invalidations", &FaultProfile::few_kept_invalidations},
+    {"oversized_loads", &FaultProfile::oversized_loads},
+    {"flush_all", &FaultProfile::flush_all},
     {"versions", &FaultProfile::versions},
     {"bursts", &FaultProfile::bursts},
     {"lulls", &FaultProfile::lulls},

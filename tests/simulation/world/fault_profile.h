@@ -140,6 +140,11 @@ struct FaultProfile {
   bool caches = false;  // CacheClients run, too
   // A process may keep only two failed Sets, and two other invalidations. It needs `caches`.
   bool few_kept_invalidations = false;
+  // Some loaded values are too large to share, because the master counts 100,000 followers. It needs
+  // `caches`.
+  bool oversized_loads = false;
+  // The users of caches also call FlushAll. No client writes keys meanwhile. It needs `caches`.
+  bool flush_all = false;
   bool versions = false;  // Delete and Expire with if_version
   bool bursts = false;    // of load
   // For a while there are reads, but no writes.

@@ -120,6 +120,8 @@ class VirtualNode final : public CacheBackend {
   bool is_unloaded = false;
   bool delays_fills = false;
   bool next_post_fails = false;
+  uint64_t entry_bytes_max = 0;  // See FillsAnswer.
+  size_t uploaded_bytes = 0;     // Of all fills that have reached the master.
   // If true, a lookup is answered only when the test calls `answer_observation`, as on a client.
   bool observes_late = false;
   absl::AnyInvocable<void()> answer_observation;
@@ -130,13 +132,16 @@ class VirtualNode final : public CacheBackend {
 
  private:
   void ExecuteFills(std::string_view bytes, Outcome& results) {
-    internal::TupleWriter<> out(results.tuple);
+    FillsAnswer answer{.entry_bytes_max = entry_bytes_max};
+    uploaded_bytes += bytes.size();
     for (internal::TupleReader in(bytes); !in.done();) {
       const auto fill = in.Read<EncodedFill>();
-      out.Item(Execute(FillRequest(fill).command()).As<bool>() ? FillResult::kStored
-                                                               : FillResult::kOutdated);
+      FillResult& result = answer.results.emplace_back(FillResult::kRefused);
+      if (answer.IsOversized(fill.entry.size())) continue;
+      result = Execute(FillRequest(fill).command()).As<bool>() ? FillResult::kStored
+                                                               : FillResult::kOutdated;
     }
-    out.End();
+    internal::TupleWriter<>(results.tuple).Add(answer);
   }
 
   ManualClock clock_;
@@ -254,6 +259,51 @@ class ObjectsInVirtualTime : public CacheInVirtualTime {
 TEST_F(ObjectsInVirtualTime, AHitBesideTheInvalidationOfAnotherKeyDoesNotNeedTheLockOfTheCore) {
   InvalidateInVain(CacheKey::OfEntry("c", "other"));
   EXPECT_EQ(service_->WithCore([&](CacheCore&) { return Hit(); }), "load 1");
+}
+
+TEST_F(ObjectsInVirtualTime, TheWaitersOfALoadShareOneObjectThatTheTableHasNoRoomFor) {
+  node_.allowed.object_bytes_max = 0;
+  for (const CacheEntryOptions& entry : {CacheEntryOptions{}, CacheEntryOptions{.tags = {"t"}}}) {
+    const uint64_t before = status().decodes;
+    const std::string key = absl::StrCat("v", loads_.size());
+    std::vector<Result> results(64);
+    for (Result& result : results) result = BeginGet(key);
+    EndLoad(loads_.size() - 1, "large", entry);
+    for (const Result& result : results) EXPECT_EQ(*result, "large");
+    EXPECT_EQ(status().decodes, before + 1);
+  }
+}
+
+TEST_F(ObjectsInVirtualTime, ConcurrentHitsDecodeALargeValueOnce) {
+  node_.allowed.object_bytes_max = 0;
+  const std::string large(64 << 10, 'v');
+  BeginGet("v");
+  EndLoad(1, large);
+  node_.AnswerAll();
+  const uint64_t before = status().decodes;
+  const auto held_by_another_hit = service_->decodes().Join(*cache_, "v", decoder_);
+  std::thread other([&] { EXPECT_EQ(Hit("v"), large); });
+  EXPECT_EQ(Hit("v"), large);
+  other.join();
+  EXPECT_EQ(status().decodes, before + 1);
+}
+
+TEST_F(ObjectsInVirtualTime, TheWaitersOfAnotherNodesLoadShareOneObject) {
+  node_.allowed.object_bytes_max = 0;
+  options_.once_per_group = true;
+  const CacheKey key = CacheKey::OfEntry("c", "k");
+  InvalidateOnAnotherNode(key);
+  ASSERT_TRUE(ClaimOnAnotherNode().As<bool>());
+  const uint64_t before = status().decodes;
+  const Result first = BeginGet(), second = BeginGet();
+  const engine::CacheEntry entry{.load_index = node_.log_end()->index,
+                                 .fresh_until = engine::CacheEntry::kNever,
+                                 .value = "theirs"};
+  node_.Execute(FillRequest({KeyName(key).name, entry.Encode(), 0, /*ends_claim=*/true}).command());
+  node_.AnswerAll();
+  node_.Pass(absl::Milliseconds(50));
+  EXPECT_EQ(*first + *second, "theirstheirs");
+  EXPECT_EQ(status().decodes, before + 1);
 }
 
 TEST_F(ObjectsInVirtualTime, TheFastPathServesAValueUntilItIsInvalidated) {
@@ -663,6 +713,85 @@ TEST_F(CacheInVirtualTime, AValueThatIsTooLargeCountsAsDroppedOnce) {
   node_.Pass(absl::Seconds(2));
   EXPECT_EQ(status().pending_fills, 0u);
   EXPECT_EQ(status().dropped_fills, 1u);
+}
+
+class OversizedFills : public CacheInVirtualTime {
+ protected:
+  OversizedFills() {
+    node_.delays_fills = true;
+    node_.entry_bytes_max = FillBytesMax(100);
+  }
+  void Load(const std::string& key, size_t bytes) {
+    BeginGet(key);
+    node_.AnswerAll();
+    EndLoad(loads_.size() - 1, std::string(bytes, 'v'));
+    for (int i = 0; i < 5; ++i) {
+      node_.AnswerAll();
+      node_.Pass(absl::Seconds(1));
+    }
+  }
+  bool IsStored(const std::string& key) {
+    const auto entry =
+        node_.data()->Find(cache_->entry_prefix + key, cache_->hash, node_.clock().Wall());
+    return entry && entry->kind == engine::CacheEntry::Kind::kValue;
+  }
+};
+
+TEST_F(OversizedFills, ALargeValueIsNotEvenUploadedAndIsServedUntilItsInvalidation) {
+  Load("k", 300'000);
+  EXPECT_EQ(node_.uploaded_bytes, 0u);
+  EXPECT_EQ(status().oversized_fills, 1u);
+  EXPECT_EQ(Get().size(), 300'000u);
+  InvalidateOnAnotherNode(CacheKey::OfEntry("c", "k"));
+  EXPECT_EQ(Get(), "load 2");
+}
+
+TEST_F(OversizedFills, AValueThatTheMasterRefusesForItsSizeCountsOnce) {
+  Load("k", 200'000);
+  EXPECT_LT(node_.uploaded_bytes, 2 * 200'000u);
+  EXPECT_EQ(status().oversized_fills, 1u);
+  EXPECT_EQ(Get().size(), 200'000u);
+}
+
+TEST_F(OversizedFills, AGroupThatHasShrunkSharesLargeValuesAgain) {
+  Load("before", 300'000);
+  node_.entry_bytes_max = FillBytesMax(2);
+  Load("after", 300'000);
+  EXPECT_FALSE(IsStored("before"));
+  EXPECT_TRUE(IsStored("after"));
+}
+
+TEST_F(OversizedFills, TheQuestionForTheLimitBacksOffLikeABatch) {
+  BeginGet();
+  EndLoad(0, std::string(300'000, 'v'));
+  ASSERT_EQ(node_.messages.size(), 1u);
+  auto question = std::move(node_.messages.front());
+  node_.messages.pop_front();
+  question.done(absl::UnavailableError("the group is behind"));
+  EXPECT_TRUE(node_.messages.empty());
+  node_.Pass(absl::Seconds(1));
+  EXPECT_EQ(node_.messages.size(), 1u);
+}
+
+TEST_F(OversizedFills, AnOversizedValueEndsItsClaimAndLaterLoadsTakeNone) {
+  options_.once_per_group = true;
+  for (const size_t bytes : {200'000, 300'000}) {
+    InvalidateOnAnotherNode(CacheKey::OfEntry("c", "k"));
+    BeginGet();
+    node_.AnswerAll();
+    EndLoad(loads_.size() - 1, std::string(bytes, 'v'));
+    node_.AnswerAll();
+    EXPECT_TRUE(ClaimOnAnotherNode().As<bool>());
+    node_.Pass(absl::Seconds(5));
+    EXPECT_EQ(Get().size(), bytes);
+  }
+  EXPECT_EQ(status().oversized_fills, 2u);
+
+  // Like any other process, this one now has only the stored data.
+  service_->WithCore(std::mem_fn(&CacheCore::OnDataReplaced));
+  node_.Pass(absl::Seconds(1));
+  ASSERT_TRUE(ClaimOnAnotherNode().As<bool>());
+  EXPECT_EQ(Get(), "load 3");
 }
 
 TEST_F(CacheInVirtualTime, AFillThatIsEvictedInFlightCountsAsDroppedOnlyIfItIsNotStored) {
@@ -1264,7 +1393,30 @@ TEST_F(CacheInVirtualTime, TheLoaderSetsTheTtlOfItsEntry) {
   node_.AnswerAll();
   node_.Pass(absl::Hours(1000));
   EXPECT_EQ(Get(), "load 2");
-  EXPECT_EQ(Get("other", {.ttl = absl::Seconds(-1)}), "INVALID_ARGUMENT");
+}
+
+TEST_F(CacheInVirtualTime, AValueWithInvalidEntryOptionsIsReturnedButNotCached) {
+  const std::string longest(node_.allowed.max_key_bytes - cache_->entry_prefix.size(), 't');
+  const std::vector<std::string> too_many(CacheEntryOptions::kMaxTags + 1, "t");
+  EXPECT_EQ(Get("k", {.tags = too_many}), "load 1");
+  EXPECT_EQ(Get("k", {.tags = {longest + "t"}}), "load 2");
+  EXPECT_EQ(Get("k", {.ttl = absl::Seconds(-1)}), "load 3");
+  EXPECT_TRUE(node_.messages.empty());
+  EXPECT_EQ(Get("k", {.tags = {longest}}), "load 4");
+  EXPECT_EQ(Get(), "load 4");
+  EXPECT_EQ(status().uncacheable_loads, 3u);
+  EXPECT_EQ(status().load_errors, 0u);
+  EXPECT_THAT(node_.warnings, ElementsAre(HasSubstr("65 tags")));
+}
+
+TEST_F(CacheInVirtualTime, ALaterCallerDoesNotTakeAValueWithTooManyTags) {
+  const Result first = BeginGet();
+  InvalidateOnAnotherNode(CacheKey::OfTag("c", "t"));
+  const Result later = BeginGet();
+  EndLoad(0, "old", {.tags = std::vector<std::string>(CacheEntryOptions::kMaxTags + 1, "t")});
+  EndLoad(1, "new");
+  EXPECT_EQ(*first, "old");
+  EXPECT_EQ(*later, "new");
 }
 
 TEST_F(CacheInVirtualTime, JitterSpreadsTheExpiriesOverItsShareOfTheTtl) {
@@ -1305,11 +1457,22 @@ TEST_F(CacheOncePerGroup, WithoutAnAnswerTheNodeLoadsAfterAShortWait) {
   EXPECT_EQ(loads_.size(), 1u);
 }
 
+TEST_F(CacheOncePerGroup, WithoutAnAnswerAllCallersGetTheValueWithinAShortTimeout) {
+  options_.timeout = absl::Milliseconds(20);
+  const Result first = BeginGet(), second = BeginGet();
+  node_.Pass(absl::Milliseconds(15));
+  EndLoad(0, "value");
+  EXPECT_EQ(*first, "value");
+  EXPECT_EQ(*second, "value");
+}
+
 TEST_F(CacheOncePerGroup, ACallWithOneKeyTwiceIsWokenAfterOneOfThemTimesOut) {
-  options_.timeout = CacheService::kClaimTimeout / 2;
+  options_.timeout = absl::Milliseconds(200);
+  ASSERT_TRUE(ClaimOnAnotherNode().As<bool>());
   const Result result = BeginGetMany({"k", "k"});
-  // The second occurrence times out while the first still waits for its claim.
-  node_.Pass(CacheService::kClaimTimeout);
+  PassConnected(absl::Milliseconds(150));
+  // The master hangs. The second occurrence times out, and the first loads.
+  node_.Pass(absl::Milliseconds(50));
   ASSERT_EQ(*result, "(waiting)");
   EndLoad(0, "value");
   EXPECT_EQ(*result, "DEADLINE_EXCEEDED");  // of the second occurrence

@@ -24,6 +24,12 @@ TEST(GoldenBytes, OfABatchOfFillsAndItsResults) {
   const std::vector<FillResult> results = {FillResult::kStored, FillResult::kOutdated,
                                            FillResult::kRefused};
   EXPECT_EQ(absl::BytesToHexString(engine::TupleOf(results)), "02000202020400");
+  const std::string answer = engine::TupleOf(FillsAnswer{results, 5});
+  EXPECT_EQ(absl::BytesToHexString(answer), "02000202020400ffffffffffffffffffff14010a");
+  // A node that does not know the limit reads only the results, and sends only those.
+  EXPECT_EQ(engine::TupleReader(answer).Read<std::vector<FillResult>>(), results);
+  EXPECT_FALSE(
+      engine::TupleReader(engine::TupleOf(results)).Read<FillsAnswer>().IsOversized(SIZE_MAX));
   EXPECT_EQ(absl::BytesToHexString(ClaimKeyOf(std::string("c\0k", 3))), "6303006b");
 }
 

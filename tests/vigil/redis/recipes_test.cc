@@ -233,6 +233,11 @@ TEST_F(RedisCache, OneLoadHasAllMissingKeys) {
   EXPECT_EQ(client_("cache.get c b notfoundttl 3600000"), kNil);
 }
 
+TEST_F(RedisCache, ALoadedValueWithANegativeTtlIsReturnedButNotCached) {
+  EXPECT_EQ(client_(FillOf("cache.get c k") + "value v ttl -1"), kV);
+  EXPECT_EQ(client_("cache.getifpresent c k"), kNil);
+}
+
 TEST_F(RedisCache, AnInvalidationDuringALoadKeepsItsValueOut) {
   const std::string fill = FillOf("cache.get c k");
   EXPECT_EQ(client_("cache.invalidate c k"), kDone);

@@ -104,6 +104,15 @@ TEST_P(CacheOnAnyStore, AnInvalidationDuringALoadWins) {
   EXPECT_EQ(Load(pages_, "k", "new"), "new");
 }
 
+TEST_P(CacheOnAnyStore, FlushAllDuringALoadWins) {
+  const auto page = pages_.Get("k", [&] {
+    EXPECT_TRUE(store().FlushAll().ok());
+    return "old";
+  });
+  EXPECT_EQ(page.value(), "old");
+  EXPECT_EQ(Load(pages_, "k", "new"), "new");
+}
+
 TEST_P(CacheOnAnyStore, AnInvalidationTakesEffectWithItsTransaction) {
   Load(pages_, "k", "1");
   Load(pages_, "tagged", "1", {"t"});
@@ -270,6 +279,8 @@ TEST_P(CacheOnAnyStore, OutOfRangeArgumentsAreRefused) {
   const std::string long_key(70'000, 'k');
   EXPECT_TRUE(absl::IsInvalidArgument(pages_.Get(long_key, [] { return ""; }).status()));
   EXPECT_TRUE(absl::IsInvalidArgument(pages_.Invalidate(long_key).status()));
+  EXPECT_TRUE(absl::IsInvalidArgument(pages_.Set("k", "v", {.tags = {long_key}}).status()));
+  EXPECT_TRUE(absl::IsInvalidArgument(pages_.Set("k", "v", {.ttl = -absl::Seconds(1)}).status()));
 }
 
 INSTANTIATE_TEST_SUITE_P(
@@ -344,6 +355,21 @@ TEST(CacheInAGroup, AValueThatOneNodeHasLoadedServesAllEvenIfAnotherLoadFails) {
   EXPECT_FALSE(failed.ok());
   EXPECT_TRUE(Eventually([&] { return Has(failing, "k", "good"); }));
   EXPECT_TRUE(Has(Pages(group.Connect(), "pages"), "k", "good"));
+}
+
+TEST(CacheInAGroup, AValueWhoseCopiesExceed16MiBStaysInItsProcess) {
+  Group group(3, InMemory([](Options& o) { o.sentinel.down_after = absl::Seconds(10); }));
+  const std::string large(8 << 20, 'v');
+  const Pages other(Replica(group, 1), "pages");
+  for (Store* store : std::array<Store*, 3>{&Master(group), &Replica(group, 0), &group.Connect()}) {
+    const Pages pages(*store, "pages", kPatientCache);
+    Load(pages, "k", large);
+    EXPECT_TRUE(Eventually([&] { return pages.status().oversized_fills == 1; }));
+    EXPECT_TRUE(Has(pages, "k", large));
+  }
+  EXPECT_EQ(Master(group).status().cache_entries, 0u);
+  Load(other, "k", std::string(1 << 20, 'v'));
+  EXPECT_TRUE(Eventually([&] { return Master(group).status().cache_entries == 1; }));
 }
 
 // Delays one replica, and makes each kind of write with each of `acks` on each kind of store.
@@ -496,6 +522,17 @@ TEST(CacheInAGroup, AClientThatHasJustBeenCutOffSeesItsOwnInvalidation) {
   EXPECT_EQ(Load(pages, "k", "new"), "new");
 }
 
+TEST(CacheInAGroup, AClientThatHasJustBeenCutOffSeesItsOwnFlushAll) {
+  Group group(1);
+  Client& client = group.Connect({.default_timeout = absl::Milliseconds(100)});
+  const Pages pages(client, "pages", kPatientCache);
+  group.Isolate(0);
+  EXPECT_EQ(Load(pages, "k", "old"), "old");
+  group.Heal();
+  ASSERT_TRUE(client.FlushAll({.timeout = absl::Seconds(30)}).ok());
+  EXPECT_EQ(Load(pages, "k", "new"), "new");
+}
+
 TEST(CacheInAGroup, AClockThatIsAheadDoesNotProlongEntriesOnOtherNodes) {
   Group group(3);
   const int ahead = group.replicas()[0];
@@ -520,18 +557,19 @@ TEST(CacheInAGroup, EntriesThatNothingEvictsLeaveRoomForKeys) {
   EXPECT_EQ(SetKeys(*node, "key", 50, value), absl::OkStatus());
 }
 
-TEST(CacheInAGroup, PendingFillsUseFreeMemoryUntilTheDataNeedIt) {
+TEST(CacheInAGroup, PendingFillsTakeAnEighthOfTheLimitUntilTheDataNeedHalfOfThat) {
   Group group(2, InMemory([](Options& o) {
-                o.max_memory = 8 << 20;
+                o.max_memory = 16 << 20;
+                o.eviction = Eviction::kS3Fifo;
                 o.forward_writes = false;  // The replica's fills stay pending.
                 o.sentinel.down_after = absl::Seconds(10);
               }));
   const Pages pages(Replica(group), "pages");
   const std::string value(10'000, 'v');
   for (int i = 0; i < 600; ++i) Load(pages, std::to_string(i), value);
-  EXPECT_EQ(pages.status().pending_fills, 600u);
-  EXPECT_EQ(SetKeys(Master(group), "key", 550, value), absl::OkStatus());
-  EXPECT_TRUE(Eventually([&] { return pages.status().pending_bytes < (4u << 20); }));
+  EXPECT_NEAR(pages.status().pending_bytes, 2 << 20, 2 * value.size());
+  EXPECT_EQ(SetKeys(Master(group), "key", 1700, value), absl::OkStatus());
+  EXPECT_TRUE(Eventually([&] { return pages.status().pending_bytes < (3u << 19); }));
   EXPECT_TRUE(Has(pages, "599", value));
 }
 

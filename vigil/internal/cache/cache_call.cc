@@ -34,7 +34,9 @@ bool ParseEntry(const CacheRef& ref, std::string_view key, const engine::CacheEn
              entry.id && entry.id == known.id) {
     value.object = std::move(known.object);
   } else {
-    internal::DecodedObject decoded = DecodeObject(ref, entry.value);
+    const auto decode = [&] { return DecodeObject(ref, entry.value); };
+    internal::DecodedObject decoded =
+        ref.service->decodes().Join(*ref.cache, key, ref.decoder)->Run(entry.id, decode);
     if (decoded.object == nullptr) return false;
     // A blocking call may get the value of its own loader after the store has closed.
     ref.service->WithBackend([&](CacheBackend&) { RememberObject(ref, key, entry.id, decoded); });
@@ -71,7 +73,7 @@ bool ParsesAsValue(absl::FunctionRef<internal::UntypedCache::Parse> parse, size_
 [[gnu::noinline]] void RememberObject(const CacheRef& ref, std::string_view key, engine::ValueId id,
                                       const internal::DecodedObject& decoded) {
   // A destructor may read a cache while the store releases its objects. No new object must remain.
-  if (ref.service->stopped()) return;
+  if (ref.service->stopped() || !decoded.space_used) return;
   ref.service->objects().Remember(*ref.cache, key, ref.decoder, id, decoded,
                                   ref.service->backend().limits().object_bytes_max);
 }
@@ -154,7 +156,10 @@ void CacheCall::Cancel(uint64_t) {
 }
 
 void CacheCall::End() {
-  for (Key& key : keys_) Leave(key);
+  for (Key& key : keys_) {
+    Leave(key);
+    key.decode = nullptr;
+  }
   ref_->service->RemoveCall(number_);
 }
 
@@ -251,6 +256,8 @@ void CacheCall::Decide(Key& key, Observation seen, CacheBackend& backend) {
     return core.Decide(key.read, std::move(seen), time_.wall, time_.now);
   });
   const CacheDecision& decision = key.decision;
+  if (decision.load != nullptr && ref_->decoder != nullptr && key.decode == nullptr)
+    key.decode = ref_->service->decodes().Join(*ref_->cache, NameOf(key), ref_->decoder);
   switch (decision.kind) {
     case CacheDecision::kObserveAgain:
       key.state = State::kToObserve;
@@ -277,9 +284,11 @@ void CacheCall::Decide(Key& key, Observation seen, CacheBackend& backend) {
       break;
   }
   if (absl::Status s = backend.limits().CheckKey(key.read.query.key); !s.ok()) return Fail(key, s);
-  if (!ref_->options.once_per_group || decision.load->is_stopgap) return;
+  if (!decision.claims) return;
   key.state = State::kClaiming;
-  key.until = time_.now + CacheService::kClaimTimeout;
+  // Leave half of the time-out for the load, for which other callers of this process may be waiting.
+  key.until = time_.now + std::min(CacheService::kClaimTimeout, ref_->timeout / 2);
+  if (time_.deadline) key.until = std::min(key.until, *time_.deadline);
   key.claim = std::make_shared<Reply<bool>>();
   ref_->service->Claim(decision.load,
                        [reply = key.claim, service = ref_->service, call = number_](bool may_load) {
@@ -371,8 +380,7 @@ bool CacheCall::Serve(Key& key, const engine::CacheEntry& entry, NamedCache::Ans
     Conclude(key, absl::NotFoundError(entry.value), counted_as);
     return true;
   }
-  const auto name = std::string_view(key.read.query.key).substr(ref_->cache->entry_prefix.size());
-  if (!ParseEntry(*ref_, name, entry, request_.parse, key.index)) return false;
+  if (!ParseEntry(*ref_, NameOf(key), entry, request_.parse, key.index)) return false;
   Conclude(key, absl::OkStatus(), counted_as);
   return true;
 }
@@ -390,6 +398,7 @@ bool CacheCall::ServeStale(Key& key) {
 
 void CacheCall::Conclude(Key& key, const absl::Status& status, NamedCache::Answer counted_as) {
   Leave(key);
+  key.decode = nullptr;
   key.state = State::kDone;
   ref_->cache->answers.Add(counted_as);
   if (counted_as == NamedCache::kMiss)
@@ -406,6 +415,10 @@ void CacheCall::Leave(Key& key) {
     ref_->service->WithCore([&](CacheCore&) { load->callers.extract(number_); });
   }
   key.owns_load = false;
+}
+
+std::string_view CacheCall::NameOf(const Key& key) const {
+  return std::string_view(key.read.query.key).substr(ref_->cache->entry_prefix.size());
 }
 
 bool CacheCall::Any(State state) const {

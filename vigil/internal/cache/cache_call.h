@@ -9,8 +9,8 @@
 //   kObserving  The lookup finds a value, or finds none and there is no loader.    kDone
 //   kObserving  The lookup must be repeated, or its value cannot be parsed.        kToObserve
 //   kObserving  Another caller in this process is loading the key.                 kWaiting
-//   kObserving  The key must be loaded, and once_per_group is off.                 kToLoad
-//   kObserving  The key must be loaded, and once_per_group is on.                  kClaiming
+//   kObserving  The key must be loaded, and needs no claim.                        kToLoad
+//   kObserving  The key must be loaded, and needs a claim.                         kClaiming
 //   kClaiming   The master grants the claim, or does not answer in time.           kToLoad
 //   kClaiming   Another process is loading the key.                                kPausing
 //   kPausing    The pause ends.                                                    kToObserve
@@ -94,6 +94,8 @@ class CacheCall final : public Cancellable, public std::enable_shared_from_this<
     bool owns_load = false;
     bool has_waited = false;  // True if the key waited for a load, and so counts as a miss.
     std::shared_ptr<Reply<bool>> claim = nullptr;
+    // Held from the first wait on, so that all callers who wait for the key get one object.
+    std::shared_ptr<SharedDecodes::Flight> decode = nullptr;
     MonoTime until = {};  // The deadline of the states kClaiming and kPausing.
   };
 
@@ -118,6 +120,7 @@ class CacheCall final : public Cancellable, public std::enable_shared_from_this<
   void Leave(Key& key);
   void Resume();
   void End();
+  std::string_view NameOf(const Key& key) const;  // Returns the application's key.
   bool Any(State state) const;
 
   const std::shared_ptr<const CacheRef> ref_;
@@ -151,6 +154,7 @@ bool ParsesAsValue(absl::FunctionRef<internal::UntypedCache::Parse> parse, size_
 // would return false.
 internal::DecodedObject DecodeObject(const CacheRef& ref, std::string bytes);
 // Remembers the object of the bytes that `id` identifies. `key` is the application's key.
+// Does nothing if `decoded` is the result of another caller's decode.
 // REQUIRES: the store is still alive.
 void RememberObject(const CacheRef& ref, std::string_view key, engine::ValueId id,
                     const internal::DecodedObject& decoded);

@@ -30,11 +30,21 @@ constexpr absl::Duration kFillPauseMax = absl::Seconds(2);
 constexpr size_t kUrgentBytesMax = 64 << 10;
 // The pause before a fill that somebody waits for is sent again.
 constexpr absl::Duration kUrgentFillPause = absl::Milliseconds(100);
+// The master's limit on the size of a fill changes with the number of its replicas. A sender relies
+// on the limit for this long, which outlasts kFillPauseMax.
+constexpr absl::Duration kSizeLimitLifetime = absl::Seconds(3);
 
 uint64_t HashOfCacheKey(std::string_view key) { return engine::MarkId::Of(key).hash; }
 
 CacheCore::Marks MarksOf(const Fill& fill) {
   return {HashOfCacheKey(fill.key), fill.cache->hash, fill.entry->tags};
+}
+
+// Returns an entry that is never served, to be stored in place of `entry`.
+SharedEntry TombstoneFor(const CacheEntry& entry, WallTime expires_at) {
+  return std::make_shared<const CacheEntry>(CacheEntry{.kind = CacheEntry::Kind::kTombstone,
+                                                       .load_index = entry.load_index,
+                                                       .expires_at = expires_at});
 }
 
 // Returns true if `read` has already failed to parse the value of `entry`. After kRepeatsMax
@@ -54,7 +64,9 @@ CacheLimits CacheLimits::OfNode(const engine::WriteLimits& limits, size_t max_me
   if (max_object_memory == 0) max_object_memory = max_memory == 0 ? 64 << 20 : max_memory / 4;
   const size_t share =
       max_memory == 0 ? size_t{64} << 20 : std::max<size_t>(max_memory / 16, 1 << 20);
-  return {.pending_bytes_max = share + free_memory,
+  // malloc keeps the memory of dropped fills, and the data cannot reuse it. So even in an empty store,
+  // the fills must leave room for the two data sets of a later full sync (WarningOfSmallContainer).
+  return {.pending_bytes_max = share + std::min(free_memory, max_memory / 16),
           .invalidation_bytes_max = share,
           .batch_bytes_max = std::min(kBatchBytesMax, limits.record_bytes_max / 2),
           .object_bytes_max = max_object_memory,
@@ -132,6 +144,9 @@ CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, M
   if (is_outdated && read.repeats++ < kRepeatsMax) return {CacheDecision::kObserveAgain};
   read.repeats = 0;
 
+  // A tombstone shows that the key's last value was not shared. Processes that claimed such a key
+  // would only load one after the other.
+  const bool is_unshared = seen.stored && seen.stored->kind == CacheEntry::Kind::kTombstone;
   CacheDecision decision;
   if (!is_outdated) decision = FindEntry(read, hash, seen, now, mono);
   if (decision.kind == CacheDecision::kFresh) return decision;
@@ -161,6 +176,7 @@ CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, M
     }
   }
   decision.kind = may_join ? CacheDecision::kWait : CacheDecision::kLoad;
+  decision.claims = read.options.once_per_group && !is_stopgap && !is_unshared;
   // A new load records the end of the log before the loader runs. Any invalidation at a later index
   // then makes the loaded value invalid (rule 2 in README.md).
   decision.load = may_join
@@ -289,10 +305,7 @@ void CacheCore::AddFill(const Load& load, SharedEntry entry, const CacheLimits& 
     // that would otherwise still be served, or to release the load's exclusive right to load the
     // key (its claim).
     if (load.stale_until <= now && load.claim == 0) return;
-    entry = std::make_shared<const CacheEntry>(
-        CacheEntry{.kind = CacheEntry::Kind::kTombstone,
-                   .load_index = entry->load_index,
-                   .expires_at = std::max(load.stale_until, After(now, absl::Seconds(1)))});
+    entry = TombstoneFor(*entry, std::max(load.stale_until, After(now, absl::Seconds(1))));
   }
   next_batch_.bytes += kEncodedFillOverheadBytes + load.key.size() + entry->encoded_bytes();
   if (next_batch_.bytes >= limits.batch_bytes_max) next_batch_.due_at = {};
@@ -337,18 +350,20 @@ std::vector<std::shared_ptr<Load>> CacheCore::ClaimedLoads(MonoTime mono) const 
 // --- Fills
 
 MonoTime CacheCore::FillsDueAt() const {
-  if (!pending_.has_unsent() || pending_.in_flight() > 0) return MonoTime::InfiniteFuture();
+  if (!pending_.has_unsent() || pending_.in_flight() > 0 || size_limit_.is_asked)
+    return MonoTime::InfiniteFuture();
   if (!pending_.has_urgent()) return std::max(pause_.until, next_batch_.due_at);
   // All fills of a cache may end claims, and would flood the link without this bound.
   if (pause_.urgent_bytes >= kUrgentBytesMax) return pause_.until;
   return std::min(pause_.until, pause_.urgent_at);
 }
 
-std::vector<Fill> CacheCore::TakeFills(size_t bytes_max, absl::Duration period,
-                                       const std::optional<LogEnd>& end, MonoTime mono) {
+std::optional<std::vector<Fill>> CacheCore::TakeFills(size_t bytes_max, absl::Duration period,
+                                                      const std::optional<LogEnd>& end,
+                                                      MonoTime mono) {
   using Visit = PendingFills::Visit;
   std::vector<Fill> batch;
-  if (mono < FillsDueAt()) return batch;
+  if (mono < FillsDueAt()) return std::nullopt;
   const bool backs_off = pause_.length > absl::ZeroDuration();
   bytes_max = std::min(bytes_max, batch_size_.limit);
   // The master may cut a batch short, so urgent fills do not travel behind others. The others are
@@ -357,17 +372,34 @@ std::vector<Fill> CacheCore::TakeFills(size_t bytes_max, absl::Duration period,
   next_batch_.is_overdue = mono >= next_batch_.due_at;
   size_t bytes = 0;
   bool has_more = false;
+  const bool knows_limit = mono < size_limit_.known_until;
   pending_.VisitUnsent(only_urgent, [&](const Fill& fill) {
     // Do not send a fill that an outstanding invalidation covers. The invalidation would remove the
     // stored entry again, and would hide the entry from this node in the meantime.
     if (!invalidations_.empty() && HidesEntry(MarksOf(fill), end.value_or(LogEnd{})))
       return Visit::kKeepLocal;
-    const size_t size = kEncodedFillOverheadBytes + fill.key.size() + fill.entry->encoded_bytes();
+    // The master would refuse an oversized value, but even the uploads of all replicas can block its
+    // link. So a large value waits until the limit is known.
+    const size_t entry_bytes = fill.entry->encoded_bytes();
+    if (!knows_limit && entry_bytes > CacheLimits::kBatchBytesMax &&
+        period > absl::ZeroDuration()) {
+      size_limit_.is_asked = batch.empty();
+      has_more = true;
+      return Visit::kStop;
+    }
+    const bool is_oversized = knows_limit && size_limit_.answer.IsOversized(entry_bytes);
+    if (is_oversized && !fill.ends_claim) {
+      ++fill.cache->status.oversized_fills;
+      return Visit::kKeepLocal;
+    }
+    const SharedEntry sent =
+        is_oversized ? TombstoneFor(*fill.entry, fill.entry->expires_at) : fill.entry;
+    const size_t size = kEncodedFillOverheadBytes + fill.key.size() + sent->encoded_bytes();
     has_more = !batch.empty() &&
                (bytes + size > bytes_max || !fill.stamp.end.SameEpochAs(batch[0].stamp.end));
     if (has_more) return Visit::kStop;
     assert(fill.stamp.end.epoch && fill.entry->load_index == fill.stamp.end.index);
-    batch.push_back(fill);
+    batch.emplace_back(fill).entry = sent;
     bytes += size;
     return Visit::kNext;
   });
@@ -377,16 +409,21 @@ std::vector<Fill> CacheCore::TakeFills(size_t bytes_max, absl::Duration period,
   if (pause_.is_bypassed) pause_.urgent_bytes += bytes;
   if (!only_urgent)
     next_batch_ = {.due_at = batch.empty() || has_more ? MonoTime{} : mono + period};
+  if (batch.empty() && !size_limit_.is_asked) return std::nullopt;
   return batch;
 }
 
-void CacheCore::OnFillsAnswered(absl::Span<const FillResult> results, uint64_t record,
+void CacheCore::OnFillsAnswered(const std::optional<FillsAnswer>& answer, uint64_t record,
                                 bool is_in_doubt, MonoTime mono) {
-  const bool has_failed = results.size() < pending_.in_flight();
-  PauseFills(has_failed, /*was_cut_short=*/has_failed && !results.empty(), mono);
+  size_limit_.is_asked = false;
+  if (answer)
+    size_limit_ = {{.entry_bytes_max = answer->entry_bytes_max}, mono + kSizeLimitLifetime};
+  const bool has_failed = !answer || answer->results.size() < pending_.in_flight();
+  PauseFills(has_failed, /*was_cut_short=*/has_failed && answer && !answer->results.empty(), mono);
   size_t& limit = batch_size_.limit;
   limit = has_failed ? kFirstBatchBytesMax : std::max(limit, 2 * batch_size_.last);
-  pending_.EndBatch(results, record, is_in_doubt);
+  const FillsAnswer none;
+  pending_.EndBatch(answer ? *answer : none, record, is_in_doubt);
 }
 
 // The pause also follows a success, so that the senders together stay below the group's capacity.

@@ -94,6 +94,7 @@ struct CacheDecision {
   SharedEntry entry = nullptr;
   bool is_pending = false;   // True if `entry` comes from a pending fill, not from the stored data.
   bool revalidates = false;  // True if `entry` is within stale_while_revalidate.
+  bool claims = false;       // With kLoad: true if the caller must first claim the key.
   // The time at which `entry` exceeds max_staleness. Afterwards only stale_if_error covers it.
   MonoTime trusted_until = {};
   WallTime stale_until = {};  // The time up to which `entry` may be served as a stale value.
@@ -175,10 +176,11 @@ class CacheCore {
 
   // --- Fills. One batch is in flight at a time. The next batch is due `period` after this one, or as
   // soon as it is full or somebody waits for one of its fills. README.md describes the back-off.
-  // Returns the next batch. All its loads began in the same epoch. If the batch is not empty, the
-  // caller must later call OnFillsAnswered().
-  std::vector<Fill> TakeFills(size_t bytes_max, absl::Duration period,
-                              const std::optional<LogEnd>& end, MonoTime mono);
+  // Returns the next batch, or nullopt if there is nothing to send. All loads of a batch began in the
+  // same epoch. An empty batch asks the master for its limit on the size of a fill. The caller must
+  // call OnFillsAnswered() for each batch. `period` is zero if a fill needs no message.
+  std::optional<std::vector<Fill>> TakeFills(size_t bytes_max, absl::Duration period,
+                                             const std::optional<LogEnd>& end, MonoTime mono);
   // Returns when the next batch is due. Returns the infinite future if there is nothing to send, or
   // while a batch is in flight.
   MonoTime FillsDueAt() const;
@@ -186,10 +188,10 @@ class CacheCore {
   void ExpediteFill(std::string_view key) { pending_.MakeUrgent(key); }
   // Makes the next batch due at once, even during a back-off.
   void ExpediteFills() { next_batch_.due_at = pause_.until = pause_.urgent_at = {}; }
-  // Records the master's answer to the batch in flight. `record` is the log index in that answer.
-  // `results` may be shorter than the batch. Fills without a result are resent after a pause.
+  // Records the master's answer to the batch in flight, or nullopt after an error. `record` is the log
+  // index in that answer. Fills without a result are resent after a pause.
   // `is_in_doubt` is true if the master may have stored those fills nevertheless.
-  void OnFillsAnswered(absl::Span<const FillResult> results, uint64_t record, bool is_in_doubt,
+  void OnFillsAnswered(const std::optional<FillsAnswer>& answer, uint64_t record, bool is_in_doubt,
                        MonoTime mono);
 
   // --- Invalidations.
@@ -226,7 +228,7 @@ class CacheCore {
              WallTime now);
   // Call this when a CacheNode gains or loses its stored data. Sweep() then frees the older fills.
   void OnDataReplaced() { replaced_at_ = sequence_; }
-  // Call this when a CacheNode begins to write to a group, which may be another one than before.
+  // Call this when a CacheNode begins to write to a group that may have another lineage than before.
   void OnGroupReplaced() { invalidations_.ResendDelivered(); }
   bool idle() const { return pending_.empty() && invalidations_.empty() && loads_.empty(); }
 
@@ -286,6 +288,12 @@ class CacheCore {
     size_t limit = kFirstBatchBytesMax;
     size_t last = 0;
   } batch_size_;
+  // What the master's last answer has said about the size of a fill.
+  struct {
+    FillsAnswer answer;  // Has no results.
+    MonoTime known_until{INT64_MIN};
+    bool is_asked = false;  // True while an empty batch is in flight.
+  } size_limit_;
 };
 
 }  // namespace vigil

@@ -252,8 +252,25 @@ void CacheService::NoteIfTooSlow(const Load& load) {
     WithCore([&](CacheCore& core) { core.NoteLostFill(mark.hash, MissCause::kSlowLoad); });
 }
 
+// The load has worked, so its callers get the value. The entry keeps its tags, because they decide
+// which of those callers may take it.
+void CacheService::SkipCachingIfInvalid(NamedCache& cache, internal::LoadedEntry& loaded,
+                                        const CacheLimits& limits) {
+  if (!loaded.value.ok() && !absl::IsNotFound(loaded.value.status())) return;
+  const absl::Status valid = CheckEntryOptions(cache, loaded.options, limits.max_key_bytes);
+  if (valid.ok()) return;
+  loaded.options.ttl = absl::ZeroDuration();
+  if (WithCore([&](CacheCore&) { return ++cache.status.uncacheable_loads; }) > 1) return;
+  WithBackend([&](CacheBackend& backend) {
+    backend.Warn(absl::StrCat("the cache '", std::string(cache.name()),
+                              "' has returned a loaded value without caching it: ", valid.message(),
+                              ". Further such values are only counted, in uncacheable_loads"));
+  });
+}
+
 void CacheService::FinishOne(Load& load, const CacheOptions& options, internal::LoadedEntry loaded,
                              const CacheLimits& limits, const Clock& clock) {
+  SkipCachingIfInvalid(load.cache, loaded, limits);
   const WallTime now = clock.Wall();
   const MonoTime mono = clock.Mono();
   absl::StatusOr<engine::CacheEntry> entry = MakeEntry(load.cache, options, std::move(loaded), now);
@@ -336,9 +353,10 @@ void CacheService::SendFills() {
   const std::optional<LogEnd> end = backend_.log_end();
   const absl::Duration period = backend_.fills_need_messages() ? kFillPeriod : absl::ZeroDuration();
   const size_t bytes_max = backend_.limits().batch_bytes_max;
-  const std::vector<Fill> fills =
+  const std::optional<std::vector<Fill>> batch =
       WithCore([&](CacheCore& core) { return core.TakeFills(bytes_max, period, end, mono); });
-  if (fills.empty()) return;
+  if (!batch) return;
+  const std::vector<Fill>& fills = *batch;
 
   is_sending = true;
   const bool sent = CatchBadAlloc([&] {
@@ -348,7 +366,7 @@ void CacheService::SendFills() {
       internal::TupleWriter(bytes).Add(EncodedFill{
           fill.key, fill.entry->Encode(), fill.entry->cell_expiry().ms, fill.ends_claim, now.ms});
     }
-    internal::Request request = FillsRequest(fills[0].stamp.end, bytes);
+    internal::Request request = FillsRequest(fills.empty() ? LogEnd{} : fills[0].stamp.end, bytes);
     request.command().timeout = kBackgroundTimeout;
     backend_.Send(request.command(), [self = shared_from_this(), count = fills.size()](
                                          const absl::StatusOr<Outcome>& outcome) {
@@ -359,7 +377,7 @@ void CacheService::SendFills() {
   });
   is_sending = false;
   const MonoTime due = WithCore([&](CacheCore& core) {
-    if (!sent) core.OnFillsAnswered({}, 0, /*is_in_doubt=*/false, mono);
+    if (!sent) core.OnFillsAnswered(std::nullopt, 0, /*is_in_doubt=*/false, mono);
     return core.FillsDueAt();
   });
   ScheduleTick(std::max(due, mono + absl::Milliseconds(1)));
@@ -376,18 +394,18 @@ void CacheService::FlushFill(std::string_view key) {
 }
 
 void CacheService::OnFillsAnswered(size_t count, const absl::StatusOr<Outcome>& outcome) {
-  std::vector<FillResult> results;
+  std::optional<FillsAnswer> answer;
   bool is_in_doubt = true;
   CatchBadAlloc([&] {
-    if (outcome.ok()) results = outcome->As<std::vector<FillResult>>();
+    if (outcome.ok()) answer = outcome->As<FillsAnswer>();
     // Give up on the fills after a permanent error. Resending them would only delay other fills.
-    if (IsPermanentRefusal(outcome.status())) results.assign(count, FillResult::kRefused);
+    if (IsPermanentRefusal(outcome.status())) answer = {std::vector(count, FillResult::kRefused)};
     is_in_doubt = !outcome.ok() && MayHaveBeenApplied(outcome.status());
   });
   const std::optional<LogEnd> end = backend_.log_end();
   const MonoTime mono = backend_.clock().Mono();
   WithCore([&](CacheCore& core) {
-    core.OnFillsAnswered(results, outcome.ok() ? outcome->receipt.index : 0, is_in_doubt, mono);
+    core.OnFillsAnswered(answer, outcome.ok() ? outcome->receipt.index : 0, is_in_doubt, mono);
     core.RemoveArrivedFills(end);
   });
   SendFills();

@@ -31,6 +31,7 @@
 #include "vigil/internal/cache/cache_backend.h"
 #include "vigil/internal/cache/cache_core.h"
 #include "vigil/internal/cache/object_table.h"
+#include "vigil/internal/cache/shared_decodes.h"
 #include "vigil/internal/tasks/callback_gate.h"
 #include "vigil/internal/write/transaction_impl.h"
 
@@ -39,7 +40,7 @@ namespace vigil {
 class CacheService : public std::enable_shared_from_this<CacheService> {
  public:
   static constexpr size_t kCachesMax = 1024;  // Each cache takes 8 KB.
-  // How long a miss waits for the answer to Claim().
+  // How long a miss waits at most for the answer to Claim().
   static constexpr absl::Duration kClaimTimeout = absl::Milliseconds(250);
 
   // `seed` must be secret, because it seeds the hash of keys that an attacker may choose.
@@ -70,6 +71,7 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
   // The store clears the table when it is destroyed. Stop() does not, because it also runs during
   // exit(), when the objects' destructors may depend on static objects that are gone.
   ObjectTable& objects() { return objects_; }
+  SharedDecodes& decodes() { return decodes_; }
 
   // Returns the cache called `name`, creating it if necessary. If there are already kCachesMax
   // caches, first drops the unused caches and their statistics. Returns kInvalidArgument if the
@@ -126,6 +128,8 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
   };
 
   void NoteIfTooSlow(const Load& load);
+  void SkipCachingIfInvalid(NamedCache& cache, internal::LoadedEntry& loaded,
+                            const CacheLimits& limits);
   void FinishOne(Load& load, const CacheOptions& options, internal::LoadedEntry loaded,
                  const CacheLimits& limits, const Clock& clock);
   void WakeCallersOf(Load& load);
@@ -142,6 +146,7 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
 
   CacheBackend& backend_;
   ObjectTable objects_;
+  SharedDecodes decodes_;
   const CallGuard guard_;
   CallbackGate gate_;  // Prevents the use of backend_ after Stop().
   std::atomic<uint64_t> last_call_{0};

@@ -15,6 +15,15 @@ internal::DecodedObject NotFoundObject(const std::string& message) {
           [bytes = kStatusBytes + message.size()] { return bytes; }};
 }
 
+// Hits share the decoding of a value only from this size on, because sharing takes a lock of all keys.
+constexpr size_t kSharedDecodeBytesMin = 64 << 10;
+
+[[gnu::noinline]] internal::DecodedObject DecodeOnce(const CacheRef& ref, std::string_view key,
+                                                     ValueId id, std::string& bytes) {
+  const auto decode = [&] { return DecodeObject(ref, std::move(bytes)); };
+  return ref.service->decodes().Join(*ref.cache, key, ref.decoder)->Run(id, decode);
+}
+
 // One run of FindAnyHit(). It chooses the entry that CacheCore::Decide() would choose: a fresh stored
 // entry, or else the pending fill, or else a stale stored entry.
 struct HitLookup {
@@ -113,9 +122,10 @@ Observation HitLookup::ObserveMarksOf(absl::Span<const uint64_t> tags) const {
 
 [[gnu::noinline]] std::shared_ptr<const void> MakeObject(const CacheRef& ref, std::string_view key,
                                                          ValueId id, Hit& hit) {
-  const internal::DecodedObject decoded = hit.is_not_found
-                                              ? NotFoundObject(hit.value.bytes)
-                                              : DecodeObject(ref, std::move(hit.value.bytes));
+  const internal::DecodedObject decoded = hit.is_not_found ? NotFoundObject(hit.value.bytes)
+                                          : hit.value.bytes.size() < kSharedDecodeBytesMin
+                                              ? DecodeObject(ref, std::move(hit.value.bytes))
+                                              : DecodeOnce(ref, key, id, hit.value.bytes);
   if (decoded.object != nullptr) RememberObject(ref, key, id, decoded);
   return decoded.object;
 }

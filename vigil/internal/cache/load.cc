@@ -49,10 +49,17 @@ absl::Status CheckCacheOptions(const CacheOptions& options) {
   return valid;
 }
 
-absl::Status CheckEntryOptions(const CacheEntryOptions& options) {
+absl::Status CheckEntryOptions(const NamedCache& cache, const CacheEntryOptions& options,
+                               size_t max_key_bytes) {
   if (options.tags.size() > CacheEntryOptions::kMaxTags) {
     return absl::InvalidArgumentError(absl::StrCat(
         "the entry has ", options.tags.size(), " tags; allowed: ", CacheEntryOptions::kMaxTags));
+  }
+  for (const std::string& tag : options.tags) {
+    const size_t bytes = cache.entry_prefix.size() + tag.size();
+    if (bytes <= max_key_bytes) continue;
+    return absl::InvalidArgumentError(absl::StrCat("a tag and the cache's name have ", bytes,
+                                                   " bytes; max_key_bytes is ", max_key_bytes));
   }
   if (!options.ttl) return absl::OkStatus();
   return CheckPeriod("the entry's ttl", *options.ttl, true);
@@ -74,7 +81,6 @@ absl::StatusOr<engine::CacheEntry> MakeEntry(const NamedCache& cache, const Cach
                                              double random) {
   const bool found = loaded.value.ok();
   if (!found && !absl::IsNotFound(loaded.value.status())) return loaded.value.status();
-  if (absl::Status s = CheckEntryOptions(loaded.options); !s.ok()) return s;
 
   engine::CacheEntry entry;
   absl::Duration ttl = loaded.options.ttl.value_or(found ? options.ttl : options.not_found_ttl);

@@ -76,7 +76,10 @@ struct Load {
 // These functions return kInvalidArgument with a message that names the invalid value.
 absl::Status CheckCacheName(std::string_view name);
 absl::Status CheckCacheOptions(const CacheOptions& options);
-absl::Status CheckEntryOptions(const CacheEntryOptions& options);
+// A tag is invalid if its key in kCacheDatabase exceeds `max_key_bytes`, because InvalidateTag would
+// refuse that tag.
+absl::Status CheckEntryOptions(const NamedCache& cache, const CacheEntryOptions& options,
+                               size_t max_key_bytes);
 
 // Returns `now` + `period`, or CacheEntry::kNever on overflow.
 WallTime After(WallTime now, absl::Duration period);
@@ -87,6 +90,7 @@ WallTime StaleUntil(WallTime fresh_until, const CacheOptions& options);
 // Returns the entry for a loaded value or a kNotFound result, with `load_index` unset. Returns any
 // other error of the loader unchanged. An entry that must not be cached expires at `now`. `random`
 // determines the TTL jitter, and must be uniform in [0, 1).
+// REQUIRES: the entry's options are valid, or its ttl is zero.
 absl::StatusOr<engine::CacheEntry> MakeEntry(const NamedCache& cache, const CacheOptions& options,
                                              internal::LoadedEntry loaded, WallTime now,
                                              double random);

@@ -65,16 +65,19 @@ void PendingFills::VisitUnsent(bool only_urgent, absl::FunctionRef<Visit(const F
 void PendingFills::BeginBatch(absl::Span<const Fill> fills) {
   assert(batch_.empty());
   batch_.reserve(fills.size());
-  for (const Fill& fill : fills) batch_.push_back({fill.stamp.sequence});
+  for (const Fill& fill : fills)
+    batch_.push_back({fill.stamp.sequence, fill.entry != Find(fill.key)->entry});
   assert(std::ranges::is_sorted(batch_, {}, &Sent::sequence));
 }
 
-void PendingFills::EndBatch(absl::Span<const FillResult> results, uint64_t record,
-                            bool is_in_doubt) {
+void PendingFills::EndBatch(const FillsAnswer& answer, uint64_t record, bool is_in_doubt) {
+  const std::vector<FillResult>& results = answer.results;
   const std::vector<Sent> batch = std::exchange(batch_, {});
   // Count first, because the second loop can run out of memory.
   for (size_t i = 0; i < batch.size(); ++i) {
-    const bool may_be_stored = i < results.size() ? results[i] == FillResult::kStored : is_in_doubt;
+    const bool may_be_stored =
+        !batch[i].is_placeholder &&
+        (i < results.size() ? results[i] == FillResult::kStored : is_in_doubt);
     if (NamedCache* const cache = batch[i].counted_in) {
       --cache->status.pending_fills;
       cache->status.dropped_fills += !may_be_stored;
@@ -84,13 +87,21 @@ void PendingFills::EndBatch(absl::Span<const FillResult> results, uint64_t recor
     }
   }
   for (size_t i = 0; i < std::min(batch.size(), results.size()); ++i) {
-    urgent_.erase(batch[i].sequence);
-    const auto found = unsent_.extract(batch[i].sequence);
-    if (found.empty() || (results[i] != FillResult::kStored && results[i] != FillResult::kOutdated))
+    const auto found = unsent_.find(batch[i].sequence);
+    if (found == unsent_.end()) continue;
+    const Slots::iterator slot = found->second;
+    const bool is_refused =
+        results[i] != FillResult::kStored && results[i] != FillResult::kOutdated;
+    if (is_refused && !batch[i].is_placeholder &&
+        answer.IsOversized(slot->fill.entry->encoded_bytes()))
       continue;
-    awaiting_.emplace(std::pair(record, batch[i].sequence), found.mapped());
-    found.mapped()->record = record;
-    AssertInvariants(*found.mapped());
+    unsent_.erase(found);
+    urgent_.erase(batch[i].sequence);
+    slot->fill.cache->status.oversized_fills += batch[i].is_placeholder;
+    if (is_refused || batch[i].is_placeholder) continue;
+    awaiting_.emplace(std::pair(record, batch[i].sequence), slot);
+    slot->record = record;
+    AssertInvariants(*slot);
   }
 }
 

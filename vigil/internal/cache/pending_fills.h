@@ -2,7 +2,7 @@
 // key has at most one fill.
 //
 //   Add ─▶ unsent ─▶ the master has answered ─▶ this node's log has that record ─▶ removed
-//            └──▶ local: it is never sent
+//            └──▶ local: it is never sent, or the master has refused it
 //
 // A fill is also removed when it expires or a newer fill replaces it. When the fills exceed their
 // memory limit, the least recently used fills are evicted. The newest fill is always kept.
@@ -62,13 +62,14 @@ class PendingFills {
   // `visit` returns kKeepLocal, or EndBatch() has a result for the fill.
   enum class Visit { kNext, kKeepLocal, kStop };
   void VisitUnsent(bool only_urgent, absl::FunctionRef<Visit(const Fill&)> visit);
-  // Notes that `fills` are in flight. REQUIRES: they are in the order of VisitUnsent(), and no other
-  // batch is in flight.
+  // Notes that `fills` are in flight. A fill with another entry than the pending one is a
+  // placeholder for an oversized value, which becomes local at the master's answer.
+  // REQUIRES: the fills are in the order of VisitUnsent(), and no other batch is in flight.
   void BeginBatch(absl::Span<const Fill> fills);
   // Takes the results of the batch's first fills. Such a fill then waits for the log index `record`,
-  // or becomes local if the master has refused it. `is_in_doubt` is true if the master may have
-  // stored the other fills.
-  void EndBatch(absl::Span<const FillResult> results, uint64_t record, bool is_in_doubt);
+  // or becomes local if the master has refused it. A fill that was oversized stays unsent, because it
+  // may have a claim to end. `is_in_doubt` is true if the master may have stored the other fills.
+  void EndBatch(const FillsAnswer& answer, uint64_t record, bool is_in_doubt);
   size_t in_flight() const { return batch_.size(); }
 
   // Removes the fills that wait for a record at or before `index`. Calls `removed` just before
@@ -92,6 +93,7 @@ class PendingFills {
   };
   struct Sent {
     uint64_t sequence = 0;
+    bool is_placeholder = false;
     NamedCache* counted_in = nullptr;  // Set if the answer decides whether a removed fill counts.
   };
   using Slots = std::list<Slot>;

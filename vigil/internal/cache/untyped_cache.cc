@@ -136,6 +136,9 @@ CacheHandle::WriteCommand CacheHandle::InvalidateCommand(const KeyName& key) con
 CacheHandle::WriteCommand CacheHandle::SetCommand(const KeyName& key,
                                                   internal::LoadedEntry loaded) const {
   if (!loaded.value.ok()) return {loaded.value.status()};
+  const size_t max_key_bytes = ref->service->backend().limits().max_key_bytes;
+  if (absl::Status s = CheckEntryOptions(*ref->cache, loaded.options, max_key_bytes); !s.ok())
+    return {s};
   const WallTime now = ref->service->backend().clock().Wall();
   absl::StatusOr<engine::CacheEntry> entry =
       ref->service->MakeEntry(*ref->cache, ref->options, std::move(loaded), now);

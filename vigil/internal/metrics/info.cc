@@ -310,7 +310,8 @@ void Caches(const NodeStatus& s, Lines& lines) {
               ",misses_other_tags=", cache.misses_other_tags,
               ",misses_slow_load=", cache.misses_slow_load,
               ",misses_no_room=", cache.misses_no_room, ",decodes=", cache.decodes,
-              ",object_bytes=", cache.object_bytes, ",name=", Quoted(cache.name));
+              ",object_bytes=", cache.object_bytes, ",oversized_fills=", cache.oversized_fills,
+              ",uncacheable_loads=", cache.uncacheable_loads, ",name=", Quoted(cache.name));
   }
 }
 

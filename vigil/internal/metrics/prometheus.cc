@@ -194,6 +194,10 @@ void ExposeCaches(const NodeStatus& s, Exposition& out) {
           &CacheStatus::load_errors);
   of_each(Counter("cache_dropped_fills_total", "Loaded values that the group has not stored."),
           &CacheStatus::dropped_fills);
+  of_each(Counter("cache_oversized_fills_total", "Loaded values that were too large to share."),
+          &CacheStatus::oversized_fills);
+  of_each(Counter("cache_uncacheable_loads_total", "Loaded values with an invalid tag or ttl."),
+          &CacheStatus::uncacheable_loads);
   of_each(Gauge("cache_pending_fills", "Loaded values that only this node has."),
           &CacheStatus::pending_fills);
   of_each(Gauge("cache_pending_bytes", "The memory of the pending fills."),

@@ -13,6 +13,7 @@
 #include <string>
 #include <string_view>
 #include <tuple>
+#include <vector>
 
 #include "engine/record/cache_marks.h"
 #include "replication/protocol/position.h"
@@ -34,14 +35,37 @@ struct EncodedFill {
   int64_t sent_at_ms = 0;  // The send time, on the same clock as the times in `entry`.
 };
 
-// The result of one fill. The outcome of the command lists one result per fill. The list is cut
-// short if the master is under back-pressure. The numeric values are part of the wire format.
+// The result of one fill. The numeric values are part of the wire format.
 enum class FillResult : uint8_t {
   kStored = 0,
   // An invalidation or a later fill, at or before the receipt's index, has superseded the value.
   kOutdated = 1,
-  kRefused = 2,  // The load began in another epoch, or the master has no room for the value.
+  // The load began in another epoch, the value is oversized, or the master has no room for it.
+  kRefused = 2,
 };
+
+// The outcome of a kCacheFills command. A command without fills only asks for `entry_bytes_max`.
+struct FillsAnswer {
+  static auto Members(auto& self) {
+    return std::tuple(std::tie(self.results), internal::Added{20, self.entry_bytes_max});
+  }
+  bool IsOversized(size_t entry_bytes) const {
+    return entry_bytes_max != 0 && entry_bytes > entry_bytes_max;
+  }
+
+  // One result for each fill. The list is cut short if the master is under back-pressure.
+  std::vector<FillResult> results = {};
+  uint64_t entry_bytes_max =
+      0;  // The size of the largest entry that the master takes, or 0 for any.
+};
+
+// Returns FillsAnswer::entry_bytes_max for a master that sends its log to so many nodes. Heartbeats
+// and invalidations wait behind all copies of a value. At 1 Gbit/s, these 16 MiB take about half of
+// the time after which a replica is out of sync.
+inline uint64_t FillBytesMax(uint64_t followers) {
+  constexpr uint64_t kCopiesBytesMax = 16 << 20;
+  return followers == 0 ? 0 : kCopiesBytesMax / followers;
+}
 
 // Returns the command for a batch of fills. All their loads must have begun in the epoch of
 // `began`.

@@ -232,7 +232,7 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack, absl::Duration t
     // began in another epoch: a failover may have shortened the log, so that a later invalidation
     // has a lower index.
     const bool is_of_this_epoch = began.SameEpochAs({port_.lineage(), admitted.epoch});
-    internal::TupleWriter<> results(outcome.tuple);
+    FillsAnswer answer{.entry_bytes_max = FillBytesMax(port_.commit_point().followers)};
     uint64_t last = 0;
     port_.BeginBatch();
     const absl::Cleanup end_batch = [this] { port_.EndBatch(); };
@@ -248,13 +248,14 @@ absl::StatusOr<Written> Writer::Rejoin(uint64_t index, Ack ack, absl::Duration t
       }
       const auto fill = fills.Read<EncodedFill>();
       const absl::StatusOr<FillResult> result =
-          is_of_this_epoch ? FillOne(fill, admitted, last) : FillResult::kRefused;
+          is_of_this_epoch && !answer.IsOversized(fill.entry.size()) ? FillOne(fill, admitted, last)
+                                                                     : FillResult::kRefused;
       if (!result.ok()) break;
-      results.Item(*result);
+      answer.results.push_back(*result);
       stored += *result == FillResult::kStored;
       is_awaited |= fill.ends_claim;
     }
-    results.End();
+    internal::TupleWriter<>(outcome.tuple).Add(answer);
     // Hold the records, unless another write came in between. Only a CacheNode holds them. In other
     // groups, linearizable reads and the max_unreplicated_ bounds wait for the commit of any record.
     const uint64_t own = stored + engine::MemoryLimit::EvictionsOfThisThread() - evictions_before;

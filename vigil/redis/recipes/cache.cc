@@ -161,7 +161,9 @@ std::optional<std::vector<CacheRead::Entry>> ParseEntries(Call& call) {
     } else if (Is(keyword, "value")) {
       entries.push_back({std::string(call[i])});
     } else if (Is(keyword, "ttl") && !entries.empty()) {
-      if (!ParseArgument(call, i, &entries.back().options.ttl.emplace())) return std::nullopt;
+      int64_t ms = 0;  // A negative time must not fail the load (see CacheEntryOptions).
+      if (!ParseArgument(call, i, &ms)) return std::nullopt;
+      entries.back().options.ttl = absl::Milliseconds(ms);
     } else if (Is(keyword, "tag") && !entries.empty()) {
       entries.back().options.tags.emplace_back(call[i]);
     } else {
