@@ -55,12 +55,18 @@ class Clock {
   virtual WallTime Wall() const = 0;
 };
 
-// The machine's clocks. Stateless.
+// The machine's clocks. Stateless. Mono() also advances while the machine is suspended, because the
+// other machines go on meanwhile: a confirmation or a lease must be as old as it really is.
 class SystemClock final : public Clock {
  public:
   MonoTime Mono() const override;
   WallTime Wall() const override;
 };
+
+// Converts a deadline on SystemClock to nanoseconds of CLOCK_MONOTONIC, on which futexes and condition
+// variables wait. That clock stops in a suspended machine, so a wait may end late, but never early.
+// The result is not negative.
+int64_t ToKernelDeadlineNs(MonoTime deadline);
 
 // Returns the monotonic time as an absl::Time, for code that keeps its deadlines in that type. The
 // value starts at the wall-clock time but ignores later steps of the wall clock, so use it only to

@@ -25,10 +25,10 @@ uint32_t* LowHalf(const std::atomic<uint64_t>& word) {
 bool FutexWait(const std::atomic<uint64_t>& word, uint64_t value, MonoTime deadline,
                uint32_t bits) {
   if (deadline.ns < 0) return false;
-  const timespec until{.tv_sec = deadline.ns / 1'000'000'000,
-                       .tv_nsec = deadline.ns % 1'000'000'000};
   const bool forever = deadline == MonoTime::InfiniteFuture();
-  // Unlike FUTEX_WAIT, FUTEX_WAIT_BITSET takes an absolute deadline on the monotonic clock.
+  // Unlike FUTEX_WAIT, FUTEX_WAIT_BITSET takes an absolute deadline on CLOCK_MONOTONIC.
+  const int64_t ns = forever ? 0 : ToKernelDeadlineNs(deadline);
+  const timespec until{.tv_sec = ns / 1'000'000'000, .tv_nsec = ns % 1'000'000'000};
   const long slept =
       syscall(SYS_futex, LowHalf(word), FUTEX_WAIT_BITSET | FUTEX_PRIVATE_FLAG,
               static_cast<uint32_t>(value), forever ? nullptr : &until, nullptr, bits);

@@ -90,7 +90,8 @@ class CondVar {
       return true;
     }
     std::unique_lock<std::mutex> lock(mu.mu_, std::adopt_lock);
-    const std::chrono::steady_clock::time_point until{std::chrono::nanoseconds(deadline.ns)};
+    const std::chrono::steady_clock::time_point until{
+        std::chrono::nanoseconds(ToKernelDeadlineNs(deadline))};
     const bool in_time = cv_.wait_until(lock, until) == std::cv_status::no_timeout;
     lock.release();
     return in_time;

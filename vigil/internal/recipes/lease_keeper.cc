@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdlib>
-#include <ctime>
 #include <functional>
 #include <memory>
 #include <utility>
@@ -21,19 +20,14 @@ LeaseKeeper& LeaseKeeper::OfThisProcess() {
   return *fresh.release();
 }
 
-MonoTime LeaseKeeper::Now() {
-  timespec now{};
-  clock_gettime(CLOCK_BOOTTIME, &now);
-  return MonoTime{} + absl::DurationFromTimespec(now);
-}
-
 absl::StatusOr<LeaseKeeper::Id> LeaseKeeper::Add(Entry entry) {
   if (absl::Status s = timer_.Hold(); !s.ok()) return s;
   MutexLock lock(mu_);
   // Wake the timer thread only if this lease is due before the thread would run anyway. While there
   // are leases, the thread runs at least every 250 ms (Worker::kLinger). So most locks and jobs
   // cost no wake-up.
-  if (std::min(entry.lease.renew_at(), entry.limit) < std::min(timer_at_, Now() + Worker::kLinger))
+  if (std::min(entry.lease.renew_at(), entry.limit) <
+      std::min(timer_at_, SystemClock().Mono() + Worker::kLinger))
     timer_.Wake();
   entries_.emplace(++last_id_, std::move(entry));
   return last_id_;
@@ -42,7 +36,7 @@ absl::StatusOr<LeaseKeeper::Id> LeaseKeeper::Add(Entry entry) {
 bool LeaseKeeper::IsValid(Id id) {
   if (fork_.forked()) return false;
   MutexLock lock(mu_);
-  return entries_.contains(id) && entries_.at(id).lease.ValidAt(Now());
+  return entries_.contains(id) && entries_.at(id).lease.ValidAt(SystemClock().Mono());
 }
 
 bool LeaseKeeper::Remove(Id id) {
@@ -77,7 +71,7 @@ MonoTime LeaseKeeper::OnTimer() {
   std::vector<std::stop_source> lost;
   {
     MutexLock lock(mu_);
-    const MonoTime now = Now();
+    const MonoTime now = SystemClock().Mono();
     for (auto& [id, entry] : entries_) {
       if (now >= entry.limit) entry.lease.End();
       if (!entry.lease.ValidAt(now)) {
@@ -96,11 +90,11 @@ MonoTime LeaseKeeper::OnTimer() {
     timer_at_ = next;
   }
   for (std::stop_source& each : lost) each.request_stop();
-  return next == Worker::kIdle ? next : SystemClock().Mono() + (next - Now());
+  return next;
 }
 
 void LeaseKeeper::Renew(HookedAsync* store) {
-  const MonoTime sent = Now();
+  const MonoTime sent = SystemClock().Mono();
   for (const Renewals& each : TakeDue(store, sent)) {
     const auto done = std::bind_front(&LeaseKeeper::OnRenewed, this, each.ids, sent);
     const AsyncOperation begun = store->Execute({.rule = internal::kBatchRule,
@@ -153,7 +147,7 @@ void LeaseKeeper::OnRenewed(const std::vector<Id>& ids, MonoTime sent,
     if (!outcome.ok()) {
       entry.lease.OnFailed(sent);
     } else if (holds) {
-      entry.lease.OnRenewed(sent, Now());
+      entry.lease.OnRenewed(sent, SystemClock().Mono());
     } else {
       entry.lease.End();
     }

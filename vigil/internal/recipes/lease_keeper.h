@@ -39,9 +39,6 @@ class LeaseKeeper {
 
   // Returns the singleton. It is never destroyed, because a lock may be a static object.
   static LeaseKeeper& OfThisProcess();
-  // Reads the clock for leases. Unlike SystemClock, this clock advances while the machine is
-  // suspended.
-  static MonoTime Now();
 
   // Starts renewing a lease. Returns kResourceExhausted if the timer thread cannot be started.
   absl::StatusOr<Id> Add(Entry entry);
@@ -66,7 +63,7 @@ class LeaseKeeper {
                  const absl::StatusOr<internal::Outcome>& outcome);
 
   const ForkDetector fork_;
-  // Validity checks and renewals both read Now() under this mutex. Otherwise a renewal could use an
+  // Validity checks and renewals both read the clock under this mutex. Otherwise a renewal could use an
   // older clock reading, and extend a lease that IsValid() has already reported as expired.
   Mutex mu_;
   CondVar sent_;

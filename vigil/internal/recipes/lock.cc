@@ -105,7 +105,8 @@ absl::StatusOr<std::shared_ptr<Contender>> NewContender(Store& store, LockComman
     return InvalidOption("timeout", absl::FormatDuration(commands.timeout()), "more than 0");
   if (options.holder.empty()) options.holder = HooksOf(store).name();
   if (options.holder.empty()) options.holder = ProcessName();
-  return std::make_shared<Contender>(std::move(commands), wait, RandomFromSystem, LeaseKeeper::Now);
+  return std::make_shared<Contender>(std::move(commands), wait, RandomFromSystem,
+                                     [] { return SystemClock().Mono(); });
 }
 
 }  // namespace

@@ -112,11 +112,10 @@ absl::Status WorkOn(const recipes::Popper& popper, const Queue::Handler& handler
                     const std::stop_token& ending) {
   recipes::LeaseKeeper& keeper = recipes::LeaseKeeper::OfThisProcess();
   const Job& job = *popper.result;
-  const MonoTime sent = keeper.Now() + (popper.sent - SystemClock().Mono());
   std::stop_source stop;
-  const MonoTime limit = keeper.Now() + queue.options.time_limit;
-  const auto id = keeper.Add(
-      {recipes::Lease(queue.options.lease, sent), &hooks, *queue.Extend(job).command, stop, limit});
+  const MonoTime limit = SystemClock().Mono() + queue.options.time_limit;
+  const auto id = keeper.Add({recipes::Lease(queue.options.lease, popper.sent), &hooks,
+                              *queue.Extend(job).command, stop, limit});
   if (!id.ok()) return id.status();
   // A closing store waits only a few seconds for the handler, so the store may be gone when the
   // handler returns. `closed` records that case. The code below holds `using_store` while it calls
@@ -132,7 +131,7 @@ absl::Status WorkOn(const recipes::Popper& popper, const Queue::Handler& handler
   const std::stop_callback on_end(ending, [&] { stop.request_stop(); });
   const absl::Status result = ending.stop_requested() ? absl::CancelledError("")
                                                       : RunHandler(handler, job, stop.get_token());
-  const std::string late = keeper.Now() < limit ? "" : "the time limit has passed: ";
+  const std::string late = SystemClock().Mono() < limit ? "" : "the time limit has passed: ";
   const SharedCommand end =
       *(result.ok() ? queue.Done(job)
         : ending.stop_requested()
