@@ -25,9 +25,9 @@ class RcuPointer {
   // Holds the pointer, which may be null, until the end of a scope.
   class [[nodiscard]] Reader {
    public:
-    explicit Reader(const RcuPointer& from) {
+    Reader(const RcuPointer& from, bool is_allowed) {
       // Without this check, threads that share a counter could keep it above zero for ever.
-      if (from.pointer_ == nullptr) return;
+      if (!is_allowed || from.pointer_ == nullptr) return;
       count_ = &from.readers_[static_cast<size_t>(ThisThreadSlot())].count;
       ++*count_;
       pointer_ = from.pointer_;
@@ -47,7 +47,8 @@ class RcuPointer {
     T* pointer_ = nullptr;
   };
 
-  Reader Read() const { return Reader(*this); }
+  // The result is null unless `is_allowed`.
+  Reader Read(bool is_allowed = true) const { return Reader(*this, is_allowed); }
 
   // REQUIRES: the pointer is null.
   void Publish(T& value) {

@@ -69,6 +69,17 @@ TEST_F(PrivateCacheNode, WithoutAnInnerNodeItCachesLocallyAndKeepsInvalidations)
   EXPECT_EQ(Get(5), 5);
 }
 
+TEST_F(PrivateCacheNode, AfterItsLeaseItServesNoStoredEntryAndSaysNoOk) {
+  const Cache<int> trusting(*node_, "t", {.max_staleness = absl::InfiniteDuration()});
+  const auto get = [&](int loaded) { return trusting.Get("k", [&] { return loaded; }).value(); };
+  backend_.SetLeaseEnd(SystemClock().Mono() + absl::Hours(1));
+  ASSERT_EQ(trusting.Set("k", 1).status(), absl::OkStatus());
+  EXPECT_EQ(get(2), 1);
+  backend_.SetLeaseEnd(SystemClock().Mono());
+  EXPECT_EQ(get(3), 3);
+  EXPECT_TRUE(absl::IsUnavailable(trusting.Invalidate("k").status()));
+}
+
 TEST_F(PrivateCacheNode, AHeldWriteEndsAtItsTimeoutAtCancelOrWhenNoGroupIsExpected) {
   inner_.Discard();
   backend_.HoldWrites(true);

@@ -48,15 +48,18 @@ engine::ValueId FindAnyHit(const CacheRef& ref, CacheBackend& backend,
                            const engine::CacheReader* data, std::string_view key, bool may_load,
                            engine::ValueId known, Hit& hit);
 
-// Like FindAnyHit(), but first tries the usual hit, which is a fresh stored value.
+// Like FindAnyHit(), but first tries the usual hit, which is a fresh stored value. `now` is {} unless
+// the caller has read the clock already.
 [[gnu::always_inline]] inline engine::ValueId FindHit(const CacheRef& ref, CacheBackend& backend,
                                                       const engine::CacheReader& data,
                                                       std::string_view key, bool may_load,
-                                                      engine::ValueId known, Hit& hit) {
+                                                      engine::ValueId known, Hit& hit,
+                                                      MonoTime now = {}) {
   const Clock& clock = backend.clock();
   const MonoTime confirmed_at = backend.confirmed_at();
   const bool is_trusted = confirmed_at == MonoTime::InfiniteFuture() ||
-                          clock.Mono() < TrustedUntil(confirmed_at, ref.options.max_staleness);
+                          (now == MonoTime{} ? clock.Mono() : now) <
+                              TrustedUntil(confirmed_at, ref.options.max_staleness);
   const NamedCache& cache = *ref.cache;
   if (is_trusted && !cache.local_invalidations.MayCover(key)) {
     if (const auto id = data.FindFresh(key, cache.hash, clock.Wall(), known, hit.value.bytes)) {
@@ -125,8 +128,9 @@ inline void AppendFullKey(std::string_view prefix, std::string_view key,
 [[gnu::always_inline]] inline bool TryHit(const CacheRef& ref, ReplaceableBackend& backend,
                                           const HitRequest& read, absl::Status& result) {
   const auto find = [&](std::string_view key, engine::ValueId known, Hit& hit) {
-    const auto inner = backend.inner();
-    return inner ? FindHit(ref, *inner, *inner->data(), key, read.may_load, known, hit)
+    const MonoTime now = backend.NowIfLeased();
+    const auto inner = backend.inner(now);
+    return inner ? FindHit(ref, *inner, *inner->data(), key, read.may_load, known, hit, now)
                  : FindAnyHit(ref, backend, nullptr, key, read.may_load, known, hit);
   };
   return TryHitBy(find, ref, read, result);

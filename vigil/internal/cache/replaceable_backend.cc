@@ -113,13 +113,14 @@ void ReplaceableBackend::Attach(CacheBackend& inner, CacheService& service) {
   if (!connected_.Read()) Connect(inner, service);
   service.WithCore(std::mem_fn(&CacheCore::OnDataReplaced));
   inner_.Publish(inner);
+  ++switches_;
 }
 
 void ReplaceableBackend::Detach(CacheService& service) {
   connected_.Retract();
-  if (!inner()) return;
+  if (!inner_.Read()) return;
   service.WithCore(std::mem_fn(&CacheCore::OnDataReplaced));
-  ++detachments_;
+  ++switches_;
   inner_.Retract();
 }
 
@@ -136,7 +137,7 @@ void ReplaceableBackend::NoteHit(std::string_view key) {
 
 std::optional<LogEnd> ReplaceableBackend::log_end() const {
   const auto backend = inner();
-  return backend ? backend->log_end() : LogEnd{.index = detachments_};
+  return backend ? backend->log_end() : LogEnd{.index = switches_};
 }
 
 MonoTime ReplaceableBackend::confirmed_at() const {
@@ -152,7 +153,7 @@ bool ReplaceableBackend::IsMergedAfter(const engine::MarkId& mark, uint64_t inde
 void ReplaceableBackend::Observe(absl::Span<const CacheQuery> queries, bool may_block,
                                  Observed done) {
   if (const auto backend = inner()) return backend->Observe(queries, may_block, std::move(done));
-  done({queries.size(), Observation{.end = {.index = detachments_}}});
+  done({queries.size(), Observation{.end = {.index = switches_}}});
 }
 
 // --- Writes
@@ -195,6 +196,7 @@ std::shared_ptr<ReplaceableBackend::HeldWrite> ReplaceableBackend::Hold(const Co
 // The end of an inner node cancels its writes, but the CacheNode itself goes on.
 absl::StatusOr<Outcome> ReplaceableBackend::WithoutEndOfNode(
     absl::StatusOr<Outcome> outcome) const {
+  if (outcome.ok() && !has_lease()) return engine::WithUnknownOutcome(NoGroupError());
   if (!absl::IsCancelled(outcome.status()) || connected_.Read()) return outcome;
   return engine::WithUnknownOutcome(NoGroupError());
 }

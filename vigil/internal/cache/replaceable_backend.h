@@ -47,8 +47,19 @@ class ReplaceableBackend : public CacheBackend {
   // Returns when no thread uses the connected backend, if there is one. The caller must then end the
   // writes that are in flight there, before it connects another backend.
   void Detach(CacheService& service);
+  // From `end` on, the reads are local and no write succeeds, as if no backend were connected.
+  // Initially there is no end.
+  void SetLeaseEnd(MonoTime end) { lease_end_ = end; }
+  // Returns the present time, or {} if there is no lease, so that a private cache reads no clock.
+  MonoTime NowIfLeased() const {
+    return lease_end_.load() == MonoTime::InfiniteFuture() ? MonoTime{} : clock().Mono();
+  }
+  bool has_lease() const { return HasLease(NowIfLeased()); }
   // Returns the attached backend, or null. Detach() waits until the result is destroyed.
-  RcuPointer<CacheBackend>::Reader inner() const { return inner_.Read(); }
+  RcuPointer<CacheBackend>::Reader inner() const { return inner(NowIfLeased()); }
+  RcuPointer<CacheBackend>::Reader inner(MonoTime now) const {
+    return inner_.Read(/*is_allowed=*/HasLease(now));
+  }
 
   // Like Begin(), but blocks until the command has ended.
   absl::StatusOr<Outcome> Execute(const Command& command);
@@ -76,6 +87,7 @@ class ReplaceableBackend : public CacheBackend {
   // Is called exactly once, on any thread, and must only signal.
   using Answered = std::function<void(absl::StatusOr<Outcome>)>;
 
+  bool HasLease(MonoTime now) const { return now == MonoTime{} || now < lease_end_.load(); }
   // Returns the limits while no backend is attached.
   virtual CacheLimits LocalLimits() const = 0;
   // Returns true if no backend will be attached again.
@@ -92,9 +104,10 @@ class ReplaceableBackend : public CacheBackend {
   mutable Mutex mu_;
   bool holds_writes_ ABSL_GUARDED_BY(mu_) = false;
   std::vector<std::shared_ptr<HeldWrite>> held_ ABSL_GUARDED_BY(mu_);  // Oldest first.
-  // Counts the ends of attached backends. Without one this is the index of the log's end, so that
-  // a value which was loaded in one local period is not served in the next.
-  std::atomic<uint64_t> detachments_{0};
+  // Counts the calls of Attach() and Detach(). While the reads are local, this is the index of the
+  // log's end, so that a value which was loaded in one local period is not served in the next.
+  std::atomic<uint64_t> switches_{0};
+  std::atomic<MonoTime> lease_end_{MonoTime::InfiniteFuture()};
 };
 
 // Returns the write that clears all caches, whatever their names.
