@@ -116,7 +116,8 @@ void vigil_options_destroy(vigil_options* options);
  * takes the options of CacheNodeOptions, and so neither data_dir nor members. Like the CACHE
  * commands, `peers` is a preview (docs/compatibility.md).
  *
- *   peers shop-headless:7001    with commas between addresses; without a value, the cache is private
+ *   peers shop-headless:7001    with commas between addresses. Without a value, the cache is
+ *                               private, and `group` and `secret` are refused
  *
  * The following options say where the node runs. The last two apply only to a shared node, which
  * logs to the file `host-log.txt` in its directory.

@@ -383,10 +383,16 @@ except vigil.UnavailableError:
         with self.assertWarns(RuntimeWarning):
             self.assertEqual((cache.add(key, 1), cache.incr(key), cache.get(key + "l"), cache.delete(key)), (True, 2, None, True))
 
+    def test_a_group_with_empty_peers_is_refused(self):
+        options = {"group": "g", "secret": "s" * 32, "peers": "", "socket_dir": self.directory / "socket"}
+        self.assertRaisesRegex(vigil.InvalidArgumentError, "peers is empty", vigil.Node, **options)
+        with self.assertRaisesRegex(vigil.InvalidArgumentError, "peers is empty"):
+            backends.Cache("", {"OPTIONS": options}).get("k")
+
     def test_a_host_with_empty_peers_takes_no_write_of_the_group(self):
-        self.options = {"group": "g", "secret": "s" * 32, "socket_dir": self.directory / "socket", "shared": True}
+        self.options = {"socket_dir": self.directory / "socket", "shared": True}
         self.open(peers="")
-        cache = self.backend(peers=programs.free_addresses(1))
+        cache = self.backend(group="g", secret="s" * 32, peers=programs.free_addresses(1))
         self.assertEqual((cache.add("lock", 1), cache.delete("k"), cache.node.close()), (False, False, None))
         [file] = self.journal_files("socket")
         vigil.stop_host(self.directory / "socket"), self.open(peers="")

@@ -194,7 +194,9 @@ TEST(OptionLines, AreTheSameIfTheyMeanTheSame) {
 
 TEST(OptionLines, OnlyPeersSelectACacheNodeWhichRefusesTheOptionsOfANode) {
   EXPECT_FALSE(NodeConfig::Of("max_memory 64mb")->cache_node);
-  EXPECT_EQ(NodeConfig::Of("peers\ngroup g\nmax_memory 64mb")->cache_node->max_memory, 64u << 20);
+  EXPECT_EQ(NodeConfig::Of("peers\nmax_memory 64mb")->cache_node->max_memory, 64u << 20);
+  for (const char* lines : {"peers\ngroup g", "peers\nsecret 0123456789abcdef"})
+    EXPECT_THAT(NodeConfig::Of(lines).status().ToString(), HasSubstr("peers is empty")) << lines;
   for (const char* lines :
        {"peers\ndata_dir d", "peers\nmembers a=a:1", "peers\ndown_after 3s", "advertise a:1"})
     EXPECT_THAT(NodeConfig::Of(lines).status().ToString(), HasSubstr("with peers")) << lines;

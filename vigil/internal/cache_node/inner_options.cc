@@ -48,6 +48,12 @@ absl::Status CacheNodeOptions::Validate() const {
   Options inner = InnerOptionsOf(*this, {"node", "localhost:1"}, {});
   inner.autopilot.reset();  // An application's own node may not have a min_members of 1.
   if (absl::Status s = inner.Validate(); !s.ok()) return s;
+  // Such a cache would answer OK to invalidations that reach no other replica.
+  if (peers.empty() && !(group.empty() && secret.empty() && second_secret.empty())) {
+    return absl::InvalidArgumentError(
+        "peers is empty, although a group or a secret is given; allowed: the addresses of the "
+        "replicas. For a private cache, give neither a group nor a secret");
+  }
   if (peers.empty() || replication::IsLocalOnly(inner.listen)) return absl::OkStatus();
   return ValidateProtectedMode(inner.security, inner.listen);
 }

@@ -64,6 +64,7 @@ class Node:
     Error after five seconds, or after its `timeout`. If the host hangs, that takes one second longer.
 
     With `peers`, even if that is empty, the node holds only caches, and refuses keys, locks and queues.
+    Empty `peers` make the cache private, and cannot be combined with a `group` or a `secret`.
     """
 
     def __init__(
