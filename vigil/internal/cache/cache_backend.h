@@ -78,6 +78,8 @@ class CacheBackend {
   // Returns an error if the group is known to be unable to accept an invalidation, even after a
   // failover.
   virtual absl::Status CheckDeliverable() const = 0;
+  // Returns an error if clients must not read data(), because the group has ended.
+  virtual absl::Status CheckLease() const { return absl::OkStatus(); }
   virtual bool keeps_quorum_acks() const = 0;
   // Returns the default Ack of a Set or an invalidation (rule 8 in README.md).
   Ack invalidation_ack() const {

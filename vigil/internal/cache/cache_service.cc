@@ -139,7 +139,8 @@ absl::Status CacheService::ObserveForClient(const Command& read, Outcome& outcom
   if (!queries.ok()) return queries.status();
   absl::Status status = absl::CancelledError("the node is closing");
   WithBackend([&](CacheBackend& backend) {
-    status = absl::OkStatus();
+    status = backend.CheckLease();
+    if (!status.ok()) return;
     const MonoTime confirmed_at = backend.confirmed_at();
     age_ms = ToAgeMs(confirmed_at, backend.clock().Mono());
     const LogEnd end = backend.log_end().value();

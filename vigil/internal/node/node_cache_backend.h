@@ -59,6 +59,7 @@ class NodeCacheBackend final : public CacheBackend {
     return !ports_.replicator.write_terms().epoch || ports_.replicator.has_followers();
   }
   absl::Status CheckDeliverable() const override;
+  absl::Status CheckLease() const override { return ports_.commands.admission().CheckLease(); }
   bool keeps_quorum_acks() const override { return ports_.replicator.write_terms().strict; }
   void Send(const Command& command, Done<Outcome> done) override {
     ports_.commands.Send(command, std::move(done));

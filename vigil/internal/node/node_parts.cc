@@ -466,6 +466,7 @@ void NodeParts::OpenOperations() {
   command_options.forwarder.catches_up_unconfirmed = owner == nullptr;
   command_options.forwarder.guessed_offer = [this] { return commands->admission().offer(); };
   command_options.writer.caches_only = owner != nullptr;
+  if (owner) command_options.writer.has_lease = owner->has_lease;
   commands.emplace(
       CommandExecutor::Ports{*engine, *replicator, network ? network->to_master() : no_network,
                              owner ? owner->callbacks : executor, clock,

@@ -74,6 +74,7 @@ struct NodeOwner {
   const CacheService& caches;         // The caches that the status describes.
   std::function<std::string()> note;  // Returns Pong::note.
   std::function<void(NodeStatus&)> amend_status;
+  std::function<bool()> has_lease;  // Returns false once the node must serve no client.
 };
 
 // NodeCallbacks: all the ways in which a node calls the application.

@@ -72,6 +72,7 @@ absl::StatusOr<Epoch> WriteAdmission::TryAdmit(const Command& command, bool from
     Count(epoch.status(), command);
     return epoch;
   }
+  if (absl::Status s = CheckLease(); !s.ok()) return s;
   if (suspended_ && !from_source) {
     CountRefusal(&RefusedWrites::replicas);
     return engine::WithReason(Reason::kNoReplicas, absl::UnavailableError(absl::StrCat(
@@ -160,6 +161,13 @@ absl::Status WriteAdmission::CheckTimeout(Ack ack, absl::Duration timeout) const
 Ack WriteAdmission::offer() const {
   const Ack offer = offer_;
   return IsQuorum(offer) && !port_.write_terms().strict ? Ack::kMemory : offer;
+}
+
+absl::Status WriteAdmission::CheckLease() const {
+  if (!options_.has_lease || options_.has_lease()) return absl::OkStatus();
+  return engine::WithReason(
+      Reason::kNoQuorum,
+      absl::UnavailableError("this node's group has ended; nothing was applied"));
 }
 
 bool WriteAdmission::AdmitsFills() const {

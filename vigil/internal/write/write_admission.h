@@ -12,6 +12,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -44,6 +45,8 @@ struct WriterOptions {
   bool refuses_when_isolated = false;
   bool caches_only = false;  // If true, only the writes of caches are admitted.
   Ack offer = Ack::kMemory;  // The initial value for SetOffer().
+  // NodeOwner::has_lease, or empty.
+  std::function<bool()> has_lease = {};
 };
 
 class WriteAdmission {
@@ -91,6 +94,8 @@ class WriteAdmission {
   // Replaces WriterOptions::bounds.
   void SetBounds(const WriteBounds& bounds) { bounds_.Store(bounds); }
   bool caches_only() const { return options_.caches_only; }
+  // Returns kUnavailable on the inner node of a CacheNode whose lease has ended.
+  absl::Status CheckLease() const;
   bool has_bounds() const { return bounds_.any(); }
 
   // Refuses writes for the given reason, or resumes them if `reason` is empty. See
