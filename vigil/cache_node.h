@@ -15,9 +15,10 @@
 // If the node has found no group, the call returns kUnavailable at once, and the invalidation is
 // delivered later. So the readiness of a service must not depend on the group.
 //
-// An OK from an invalidation speaks for the group of this node. Replicas that cannot reach each other
-// may form two groups, which clear all caches when they merge. docs/deploying.md describes a
-// deployment, and lists those cases.
+// The replicas never form two groups, so an OK from an invalidation speaks for all of them. A listed
+// address that does not answer may hide a group, and so delays a founding: by two minutes, or by
+// eleven if it refuses connections. While most listed addresses stay away, there is no group.
+// docs/deploying.md describes a deployment, and what these rules assume.
 //
 // Thread-safety: thread-safe. Callbacks, exit() and fork() are handled as for a Node (node.h).
 // Lifetime: the node must outlive every call of its caches. The destructor calls Close().
@@ -53,7 +54,8 @@ struct CacheNodeOptions {
   // The addresses of all replicas, including this one, as "host:port" or "[IPv6]:port". A host name
   // stands for all its addresses, so one name is enough. The name must list the replicas
   // themselves, not a load balancer. If `peers` is empty, the caches are private to this process,
-  // and the node opens no port. Range: up to 256 addresses.
+  // and the node opens no port. `group` and the secrets must then be empty, too, so that an unset
+  // variable cannot make a shared cache private. Range: up to 256 addresses.
   std::vector<std::string> peers = {};
 
   // The secret that all replicas share. See SecurityOptions::secrets. Range: empty, or 16 to 1024

@@ -57,6 +57,10 @@ CASES = {
     "DeadLetters": ({"queue_jobs queue=q state=dead": JUST_NOW},
                     {"queue_jobs queue=q state=dead": NEVER, "queue_jobs queue=q state=ready": ALWAYS}),
     "NodeUnconfirmed": ({"confirmed": "1x57 0x2"}, {"confirmed": "1x59 0"}, {"confirmed": JUST_NOW}),
+    "CacheNodeWithoutGroup": ({"confirmed": "1x57 0x2", "cache_node_restarts_total": NEVER},
+                              {"confirmed": "1x59 0", "cache_node_restarts_total": NEVER},
+                              {"confirmed": NEVER},  # an ordinary node
+                              {"confirmed group_id=1": NEVER, "cache_node_restarts_total group_id=1": NEVER}),
     "CacheNodeStartsOver": ({f"cache_node_{counter}_total node=n{i}": f"_x{56 + i} {value} stale"
                              for i in range(4) for counter, value in (("restarts", i), ("merges", 0))},
                             {"cache_node_restarts_total": "0x55 1x4", "cache_node_merges_total": "0x56 1x3"}),

@@ -145,6 +145,22 @@ TEST_F(CacheNodes, AGroupRefusesKeysAndOrdinaryNodes) {
   EXPECT_TRUE(ordinary.AwaitLog("this is a group of CacheNodes"));
 }
 
+TEST_F(CacheNodes, AMasterWhoseLeaseHasEndedServesNoClient) {
+  const auto node = OpenReady(0);
+  const auto client = Client::Connect({.addresses = {addresses_[0]}, .secret = kSecret}).value();
+  const Cache<int> cache(*client, "c", {.timeout = absl::Milliseconds(200)});
+  ASSERT_EQ(Cache<int>(*node, "c").Set("k", 1).status(), absl::OkStatus());
+  const auto is_stored = [&] { return cache.Get("k", [] { return 2; }).value() == 1; };
+  ASSERT_TRUE(Eventually(is_stored));
+  CacheNodeBackend& backend = CacheNodeParts::Of(*node).backend;
+  // The supervisor renews the lease every two seconds, so a single attempt could meet a renewal.
+  EXPECT_TRUE(Eventually([&] {
+    backend.SetLeaseEnd({});
+    return !is_stored() && !cache.Invalidate("other").status().ok();
+  }));
+  backend.SetLeaseEnd(MonoTime::InfiniteFuture());
+}
+
 TEST_F(CacheNodes, AnotherSecretGroupOrKindOfNodeCountsAsSilent) {
   const auto expect_silent = [&](const auto& other, const std::string& why) {
     ASSERT_EQ(other.status(), absl::OkStatus());

@@ -1,9 +1,9 @@
 #include "tests/simulation/cache_nodes/fleet.h"
 
 #include <algorithm>
-#include <variant>
+#include <vector>
 
-#include "absl/strings/str_cat.h"
+#include "engine/base/random.h"
 
 namespace vigil::simulation {
 
@@ -33,9 +33,19 @@ bool Fleet::IsFree(int machine) const {
   return std::ranges::count(living_, machine, &Pod::machine) == 0;
 }
 
+bool Fleet::IsStillListed(int machine) const {
+  return std::ranges::any_of(pods_, [&](const Pod& pod) {
+    return pod.machine() == machine &&
+           world_.scheduler.now() + -names.lag < records_.at(&pod).ended_at;
+  });
+}
+
 Pod* Fleet::Start() {
   if (living_.size() == machines_.size()) return nullptr;
   size_t machine = reuses_addresses_ ? 0 : pods_.size() % machines_.size();
+  // As a network plug-in does, let an address cool down if another one is free.
+  for (size_t n = machines_.size(); n > 0 && IsStillListed(static_cast<int>(machine)); --n)
+    machine = (machine + 1) % machines_.size();
   while (!IsFree(static_cast<int>(machine))) machine = (machine + 1) % machines_.size();
   Process& node = machines_[machine];
   world_.faults["reused_address"] += node.starts() > 0;
@@ -43,7 +53,7 @@ Pod* Fleet::Start() {
   Pod& pod = pods_.emplace_back(world_, calls_, node, static_cast<Observer&>(*this));
   world_.Fault("start", node.name());
   living_.push_back(&pod);
-  records_[&pod] = {.started_at = world_.scheduler.now()};
+  records_[&pod] = {.started_at = world_.scheduler.now(), .salt = world_.random.Next()};
   clients_.Start(pod);
   return &pod;
 }
@@ -68,14 +78,12 @@ void Fleet::OnEnded(Pod& pod) {
 
 // --- The name
 
-PeerListing Fleet::List(const Pod& pod) {
+std::set<int> Fleet::Answer(const Pod& pod) const {
+  if (names.failing.contains(pod.machine())) return {};
   const MonoTime now = world_.scheduler.now();
-  // As in PeerNames, the first call only begins the look-up.
-  if (!std::exchange(records_[&pod].has_resolved, true))
-    return {.failures = {"the name server has not answered yet"}, .is_resolving = true};
   std::set<int> listed = names.stale;
   for (const Pod& each : pods_) {
-    const Record& record = records_[&each];
+    const Record& record = records_.at(&each);
     if (record.started_at + names.lag <= now && now + -names.lag < record.ended_at)
       listed.insert(each.machine());
   }
@@ -83,89 +91,55 @@ PeerListing Fleet::List(const Pod& pod) {
     return names.hidden.contains(machine) != names.hidden.contains(pod.machine()) ||
            names.omitted.contains({pod.machine(), machine});
   });
-  if (listed.empty() || names.failing.contains(pod.machine()))
-    return {.failures = {"the name does not resolve"}};
-  for (const Pod* other : living_) {
-    if (other != &pod && !listed.contains(other->machine())) records_[&pod].misled_at = now;
+  for (Random random(records_.at(&pod).salt); names.cap > 0 && listed.size() > names.cap;)
+    listed.erase(static_cast<int>(random.Uniform(Network::kMachinesMax)));
+  return listed;
+}
+
+// As PeerNames::List.
+PeerListing Fleet::List(const Pod& pod, const PeerQuery& query) {
+  Record& record = records_[&pod];
+  if (!std::exchange(record.has_resolved, true))
+    return {.failures = {"the name server has not answered yet"}, .is_resolving = true};
+  const Network& network = world_.network;
+  std::set<int> listed = Answer(pod);
+  PeerListing listing{.answer_has_own = listed.contains(pod.machine())};
+  for (const int machine : listed) listing.answer.insert(network.AddressOf(machine));
+  if (!listed.empty()) record.last_answer = listed;
+  if (query.keeps_last_answers) listed = record.last_answer;
+  if (listed.empty()) listing.failures = {"the name does not resolve"};
+  if (!listed.empty() && Misleads(pod, listed)) clients_.OnMisled();
+  for (const std::string& address : query.more) {
+    const int machine = network.MachineAt(address);
+    if (listed.insert(machine).second && IsFree(machine) && !names.stale.contains(machine))
+      unlisted_asked_at_ = world_.scheduler.now();
   }
-  PeerListing listing{.own = listed.erase(pod.machine())};
-  for (const int machine : listed) listing.others.insert(world_.network.AddressOf(machine));
+  listing.own = listed.erase(pod.machine());
+  for (const int machine : listed) listing.others.insert(network.AddressOf(machine));
   return listing;
 }
 
-// --- Second groups
-
-void Fleet::BeforeAction(Pod& pod, const Formation::Action& action) {
-  clients_.BeforeAction(pod, action);
-  const auto* replace = std::get_if<Formation::ReplaceNode>(&action);
-  if (replace == nullptr || !replace->founds) return;
-  NoteCuts();
-  // Another pod may be founding at this moment, and has opened its new node by then.
-  world_.scheduler.After(Formation::kTick / 2, [this, &pod] { CheckFounding(pod); });
+// Only a founder and a master judge by their list.
+bool Fleet::Misleads(const Pod& pod, const std::set<int>& answer) const {
+  const bool has_group = pod.formation().note(pod.clock().Mono()).has_group;
+  if (has_group && !pod.node().member().core().is_master()) return false;
+  MonoTime due = world_.scheduler.now() + -names.lag;
+  if (!has_group && answer.contains(pod.machine()))
+    due = std::max(due, records_.at(&pod).started_at);
+  return std::ranges::any_of(living_, [&](const Pod* other) {
+    return other != &pod && records_.at(other).started_at <= due &&
+           !answer.contains(other->machine());
+  });
 }
 
-void Fleet::Reject(int a, int b) {
-  for (const auto& link : {std::pair(a, b), std::pair(b, a)}) {
-    if (!world_.network.Rejects(link.first, link.second))
-      rejected_since_[link] = world_.scheduler.now();
+absl::Duration Fleet::FoundingDelay() const {
+  absl::Duration delay;
+  for (const int machine : names.stale) {
+    if (!IsFree(machine)) continue;
+    const bool refuses = !world_.network.IsUnplugged(machine);
+    delay = std::max(delay, absl::Minutes(refuses ? 11 : 2));
   }
-  world_.network.Reject(a, b);
-}
-
-// An address may have refused before the firewall did, if it was listed without a pod.
-bool Fleet::HasLongRefused(int from, int to) const {
-  const auto since = rejected_since_.find({from, to});
-  if (since == rejected_since_.end() || !world_.network.Rejects(from, to)) return false;
-  return names.stale.contains(to) ||
-         world_.scheduler.now() - since->second + names.lag >= kRefusalsTolerated;
-}
-
-void Fleet::NoteCuts() {
-  const Network& network = world_.network;
-  for (const Pod* pod : living_) {
-    for (const Pod* other : living_) {
-      const int a = pod->machine(), b = other->machine();
-      if (HasLongRefused(a, b)) records_[pod].misled_at = world_.scheduler.now();
-      if (pod->paused() || other->paused() || !network.Reaches(a, b) || !network.Reaches(b, a))
-        records_[pod].cut_at[other] = world_.scheduler.now();
-    }
-  }
-}
-
-void Fleet::CheckFounding(const Pod& founder) {
-  world_.Fault("founding", founder.node().name());
-  NoteCuts();
-  // A founder acts on one survey, and the answers in it rest on the previous surveys of its peers.
-  const auto is_recent = [&](MonoTime at) {
-    return at != MonoTime{} && world_.scheduler.now() - at <= 2 * Formation::kVoteValidity;
-  };
-  const auto pod_of = [&](const replication::Member& member) -> const Pod* {
-    for (const Pod* pod : living_) {
-      if (pod->has_node() && pod->node().name() == member.name) return pod;
-    }
-    return nullptr;
-  };
-  std::vector<const Pod*> pods(living_.begin(), living_.end());
-  if (!founder.alive()) pods.push_back(&founder);  // It was closing, and has ended meanwhile.
-  for (const Pod* other : living_) {
-    if (other == &founder || !other->has_node()) continue;
-    const replication::Configuration& voters = other->node().member().core().configuration();
-    if (!IsMajority(voters, [&](const auto& voter) { return pod_of(voter) != nullptr; })) continue;
-    int cut_off = 0, replicas = 0;
-    bool is_misled = false;
-    for (const Pod* pod : pods) {
-      Record& record = records_[pod];
-      is_misled |= is_recent(record.misled_at);
-      ++replicas;
-      cut_off += !IsMajority(voters, [&](const auto& voter) {
-        return pod_of(voter) != nullptr && !is_recent(record.cut_at[pod_of(voter)]);
-      });
-    }
-    if (is_misled || 2 * cut_off > replicas) continue;
-    return Fail(absl::StrCat(founder.node().name(), " founds a second group beside that of ",
-                             other->node().name(), ", from which only ", cut_off, " of ", replicas,
-                             " replicas are cut off"));
-  }
+  return delay;
 }
 
 }  // namespace vigil::simulation

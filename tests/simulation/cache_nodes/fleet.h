@@ -1,9 +1,9 @@
 // Fleet: the pods of one service, their machines, and the name that lists their addresses. A machine
 // stands for an address, which a later pod may reuse.
 //
-// It checks that no pod founds a second group, except while the name hides replicas from each other,
-// once a firewall has long rejected their connections, or while most replicas are cut off from most
-// voters. A paused pod counts as cut off.
+// It tells PodClients when the name misleads a pod, because that breaks an assumption of the design:
+// the answer lacks a pod that is older than the name's lag, or a reused address makes the asker seem
+// listed before the older pods are. No cut, pause or other fault excuses a second group.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_CACHE_NODES_FLEET_H_
@@ -23,9 +23,6 @@ namespace vigil::simulation {
 
 class Fleet final : private Pod::Observer {
  public:
-  // Refusals that are shorter than this must not lead to a second group.
-  static constexpr absl::Duration kRefusalsTolerated = absl::Seconds(30);
-
   // How the name server errs. The numbers are machines.
   struct Names {
     absl::Duration lag = {};     // Its answers are this old.
@@ -33,6 +30,7 @@ class Fleet final : private Pod::Observer {
     std::set<int> failing = {};  // These get an error.
     std::set<int> stale = {};    // These are listed even without a pod.
     std::set<std::pair<int, int>> omitted = {};  // The answers to the first lack the second.
+    size_t cap = 0;  // Unless 0, each machine always gets the same random part of this size.
   };
 
   Fleet(World& world, Calls& calls, ForwardCalls& forward_calls);
@@ -44,10 +42,10 @@ class Fleet final : private Pod::Observer {
   const std::vector<Pod*>& living() const { return living_; }
   // Returns those of them that are not closing.
   std::vector<Pod*> Running() const;
-  // Lets a firewall, or the lack of a proxy, refuse the connections between two machines.
-  void Reject(int a, int b);
-  // Notes which pods are cut off from each other. Call this before any cut or pause ends.
-  void NoteCuts();
+  // Returns the documented wait of a founding, if the name lists addresses without a pod.
+  absl::Duration FoundingDelay() const;
+  // Returns the last time at which a pod has asked an address that has no pod and is not listed.
+  MonoTime unlisted_asked_at() const { return unlisted_asked_at_; }
 
   // Checks knows only one group, so these runs ignore its verdict.
   const std::string& violation() const { return violation_; }
@@ -61,17 +59,21 @@ class Fleet final : private Pod::Observer {
     MonoTime started_at;
     MonoTime ended_at = MonoTime::InfiniteFuture();
     bool has_resolved = false;
-    MonoTime misled_at = {};  // When the name or a firewall last hid a pod from this pod.
-    std::map<const Pod*, MonoTime> cut_at = {};
+    std::set<int> last_answer = {};
+    uint64_t salt = 0;  // Chooses the part for Names::cap.
   };
 
-  PeerListing List(const Pod& pod) override;
-  void BeforeAction(Pod& pod, const Formation::Action& action) override;
+  PeerListing List(const Pod& pod, const PeerQuery& query) override;
+  void BeforeAction(Pod& pod, const Formation::Action& action) override {
+    clients_.BeforeAction(pod, action);
+  }
   void BeforeConnect(Pod& pod) override { clients_.WatchWrites(pod); }
   void OnEnded(Pod& pod) override;
   bool IsFree(int machine) const;
-  bool HasLongRefused(int from, int to) const;
-  void CheckFounding(const Pod& founder);
+  bool IsStillListed(int machine) const;
+  // Returns the machines that the name server lists for `pod`, or none if it fails.
+  std::set<int> Answer(const Pod& pod) const;
+  bool Misleads(const Pod& pod, const std::set<int>& answer) const;
 
   World& world_;
   Calls& calls_;
@@ -80,7 +82,7 @@ class Fleet final : private Pod::Observer {
   std::deque<Pod> pods_;
   std::vector<Pod*> living_;
   std::map<const Pod*, Record> records_;  // Never iterated.
-  std::map<std::pair<int, int>, MonoTime> rejected_since_;
+  MonoTime unlisted_asked_at_;
   PodClients clients_{world_, [this](const std::string& what) { Fail(what); }};
   std::string violation_;
 };

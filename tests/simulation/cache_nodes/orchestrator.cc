@@ -42,7 +42,7 @@ enum class Orchestrator::Fault {
 enum class Orchestrator::Sickness {
   kNoNameServer,
   kNotListedForItself,
-  kNotListedForHalf,
+  kRefusesHalf,
   kCannotDial,
   kSlow,
   kStutters,
@@ -56,10 +56,12 @@ std::string Orchestrator::Run() {
     OverfillGroup();
     return fleet_.violation();
   }
-  if (OneIn(2)) fleet_.names.lag = world_.random.Between({}, absl::Seconds(3));
+  if (OneIn(2)) fleet_.names.lag = world_.random.Between({}, absl::Seconds(OneIn(4) ? 30 : 3));
   if (OneIn(6)) world_.streams.SetSyncGap(world_.random.Between({}, absl::Milliseconds(500)));
-  if (OneIn(12)) {
-    StartBesideVacantAddresses();
+  if (OneIn(16)) {
+    StartBesideAnAbsentPod();
+  } else if (OneIn(20)) {
+    StartBehindCappedAnswers();
   } else if (OneIn(5)) {
     OneIn(10) ? StartAfterASickReplica() : StartBesideASickReplica();
   } else {
@@ -78,7 +80,8 @@ std::string Orchestrator::Run() {
   has_early_faults ? PlayFaults() : AwaitOneGroup();
   Deploy();
   if (!has_early_faults) PlayFaults();
-  if (ok() && fleet_.living().size() <= 3 && OneIn(3)) InterruptCopy();
+  if (ok() && fleet_.living().size() <= 3 && OneIn(2))
+    OneIn(3) ? OutnumberGroup() : InterruptCopy();
   return fleet_.violation();
 }
 
@@ -115,17 +118,32 @@ void Orchestrator::OverfillGroup() {
   AwaitOneGroup();
 }
 
-// At least half of the listed addresses have no pod, and refuse connections.
-void Orchestrator::StartBesideVacantAddresses() {
-  world_.Fault("vacant_addresses", "*");
-  for (uint64_t n = 1 + world_.random.Uniform(3); n > 0; --n) {
-    const int vacant = Network::kMachinesMax - 1 - fleet_.Start()->machine();
-    world_.network.PlugIn(vacant);
-    fleet_.names.stale.insert(vacant);
-  }
-  RunFor(Fleet::kRefusalsTolerated);
-  AwaitOneGroup();
+// A listed address is silent, or refuses connections. All pods end their wait at the same time, so
+// two of them that cannot see each other compete for the votes.
+void Orchestrator::StartBesideAnAbsentPod() {
+  constexpr int kAbsent = Network::kMachinesMax - 1;
+  const bool refuses = OneIn(8);  // The long wait takes much time.
+  const bool has_rivals = !refuses && OneIn(2);
+  world_.Fault(refuses ? "pending_pod" : "dead_pod", "*");
+  if (refuses) world_.network.PlugIn(kAbsent);
+  fleet_.names.stale.insert(kAbsent);
+  for (int n = has_rivals ? 4 : 2; n > 0; --n) fleet_.Start();
+  if (has_rivals) SeparateCandidates();
+  RunFor(fleet_.names.lag);
+  Await(fleet_.FoundingDelay() + kOneGroupWithin, "a majority founds no group after its wait",
+        [&] { return std::ranges::any_of(fleet_.living(), &Pod::ready); });
+  RunFor(absl::Seconds(5));
   fleet_.names.stale.clear();
+  EndFaults();
+  AwaitOneGroup();
+}
+
+void Orchestrator::StartBehindCappedAnswers() {
+  world_.Fault("capped_answers", "*");
+  fleet_.names.cap = 4;
+  for (uint64_t n = 6 + world_.random.Uniform(3); n > 0; --n) fleet_.Start();
+  AwaitOneGroup();
+  fleet_.names.cap = 0;
 }
 
 void Orchestrator::StartBesideASickReplica() {
@@ -138,8 +156,12 @@ void Orchestrator::StartBesideASickReplica() {
       static_cast<Sickness>(world_.random.Uniform(static_cast<int>(Sickness::kFailingNode) + 1));
   world_.Fault("sick_replica", sick.node().name());
   Sicken(sick, sickness);
+  absl::Duration timeout = kOneGroupWithin;
   // A replica that loses its large packets shows no fault until it has founded a group.
-  AwaitGroupOf(healthy, /*foundings=*/sickness == Sickness::kDropsLargePackets ? 2 : 1);
+  if (sickness == Sickness::kDropsLargePackets) timeout *= 2;
+  // A replica that is mostly paused is a silent address.
+  if (sickness == Sickness::kStutters) timeout += absl::Minutes(2);
+  AwaitGroupOf(healthy, timeout);
   sick.is_slow = sick.stutters = sick.node_fails = false;
   EndFaults();
 }
@@ -153,15 +175,15 @@ void Orchestrator::StartAfterASickReplica() {
   Sicken(sick, Sickness::kDropsLargePackets);
   std::vector<Pod*> healthy;
   for (uint64_t n = 2 + world_.random.Uniform(3); n > 0; --n) healthy.push_back(fleet_.Start());
-  AwaitGroupOf(healthy, /*foundings=*/2);
+  AwaitGroupOf(healthy, 2 * kOneGroupWithin);
   EndFaults();
 }
 
-void Orchestrator::AwaitGroupOf(const std::vector<Pod*>& healthy, int foundings) {
+void Orchestrator::AwaitGroupOf(const std::vector<Pod*>& pods, absl::Duration timeout) {
   RunFor(fleet_.names.lag);
-  Await(foundings * kOneGroupWithin, "one sick replica keeps the others from forming a group", [&] {
-    return std::ranges::all_of(healthy, [&](const Pod* pod) {
-      return pod->ready() && pod->lineage() == healthy.front()->lineage();
+  Await(timeout, "a minority keeps the other replicas from forming a group", [&] {
+    return std::ranges::all_of(pods, [&](const Pod* pod) {
+      return pod->ready() && pod->lineage() == pods.front()->lineage();
     });
   });
 }
@@ -177,12 +199,12 @@ void Orchestrator::Sicken(Pod& pod, Sickness sickness) {
     case Sickness::kNotListedForItself:
       fleet_.names.omitted.insert({machine, machine});
       return;
-    case Sickness::kNotListedForHalf:
+    case Sickness::kRefusesHalf:
       // The next candidate still sees the pod, and so gives its own vote away.
       std::ranges::sort(others, std::greater(),
                         [](const Pod* each) { return each->formation().id(); });
       others.resize(std::min(others.size() / 2 + 1, others.size() - 1));
-      for (const Pod* other : others) fleet_.names.omitted.insert({other->machine(), machine});
+      for (const Pod* other : others) world_.network.RejectQuestions(other->machine(), machine);
       return;
     case Sickness::kCannotDial:
       for (const Pod* other : others) world_.network.RejectQuestions(machine, other->machine());
@@ -302,6 +324,43 @@ void Orchestrator::InterruptCopy() {
   AwaitOneGroup();
 }
 
+// Starts a majority of new pods that cannot reach the group. The group goes on taking requests and
+// may replace its master, or else it is paused until the new pods have a group of their own.
+void Orchestrator::OutnumberGroup() {
+  const std::vector<Pod*> old = fleet_.living();
+  const bool refuses = OneIn(8);  // The long wait takes much time.
+  const bool sleeps = !refuses && OneIn(3);
+  const bool changes_master = !sleeps && OneIn(2);
+  world_.Fault("outnumbered_group", "*");
+  std::vector<Pod*> majority;
+  while (majority.size() <= old.size() + changes_master) majority.push_back(fleet_.Start());
+  Partition(refuses ? Fault::kFirewall : Fault::kPartition, majority);
+  if (sleeps) std::ranges::for_each(old, &Pod::Pause);
+  absl::Duration wait = absl::Minutes(refuses ? 11 : 2);
+  if (changes_master) {
+    const absl::Duration before = world_.random.Between({}, absl::Seconds(50));
+    RunFor(before);
+    fleet_.Start();
+    RunFor(absl::Seconds(3));
+    for (Pod* pod : old) {
+      if (pod->has_node() && pod->node().member().core().is_master()) Close(*pod);
+    }
+    wait -= before;
+  }
+  AwaitGroupOf(majority, wait + kOneGroupWithin);
+  RunFor(absl::Seconds(10));
+  for (Pod* pod : old) {
+    if (!sleeps || !ok()) break;
+    world_.Fault("wake_after_lease", pod->node().name());
+    pod->Resume();  // The next two calls come before the pod's next tick.
+    fleet_.clients().ReadAll(*pod);
+    fleet_.clients().Invalidate(*pod, {});
+  }
+  RunFor(absl::Seconds(1));
+  EndFaults();
+  AwaitOneGroup();
+}
+
 // The group first gets the time to remove the voters that earlier faults have killed. Each replica
 // must also have seen the end of those faults, because a replica without a quorum does not leave.
 void Orchestrator::StoreEntries() {
@@ -357,6 +416,11 @@ void Orchestrator::PlayFaults() {
   // The name may go on listing dead addresses, as long as the living replicas outnumber them.
   std::set<int>& stale = fleet_.names.stale;
   while (!stale.empty() && stale.size() >= fleet_.Running().size()) stale.erase(stale.begin());
+  // The wait for a refusing address takes much time, so most dead addresses fall silent.
+  for (const int machine : OneIn(16) ? std::set<int>() : stale) {
+    if (std::ranges::count(fleet_.living(), machine, &Pod::machine) == 0)
+      world_.network.Unplug(machine);
+  }
   AwaitOneGroup();
   stale.clear();
 }
@@ -427,7 +491,7 @@ void Orchestrator::Partition(Fault fault, const std::vector<Pod*>& side) {
                  pod->node().name());
     for (int other = 0; other < Network::kMachinesMax; ++other) {
       if (std::ranges::count(side, other, &Pod::machine) > 0 || (is_partial && OneIn(2))) continue;
-      if (fault == Fault::kFirewall) fleet_.Reject(pod->machine(), other);
+      if (fault == Fault::kFirewall) world_.network.Reject(pod->machine(), other);
       if (!is_one_way || is_outbound) world_.network.Cut(pod->machine(), other);
       if (!is_one_way || !is_outbound) world_.network.Cut(other, pod->machine());
     }
@@ -444,11 +508,10 @@ void Orchestrator::SeparateCandidates() {
 }
 
 // Starts pods while the others are about to found a group, and cuts the links between the new pods
-// and the pod with the lowest id. A silent address makes each survey take its full time.
+// and the pod with the lowest id.
 void Orchestrator::StartLateCandidates() {
   const Pod& lowest = **std::ranges::min_element(
       fleet_.living(), {}, [](const Pod* pod) { return pod->formation().id(); });
-  fleet_.names.stale.insert(Network::kMachinesMax - 1);
   RunFor(world_.random.Between({}, 3 * Formation::kVoteValidity));
   for (uint64_t n = 1 + world_.random.Uniform(2); n > 0 && fleet_.living().size() < kPodsMax; --n) {
     const Pod& late = *fleet_.Start();
@@ -460,7 +523,6 @@ void Orchestrator::StartLateCandidates() {
 
 void Orchestrator::EndFaults() {
   world_.trace.Say("*", "the faults end");
-  fleet_.NoteCuts();
   world_.network.Mend();
   for (Pod* pod : fleet_.living()) pod->Resume();
   fleet_.names.hidden.clear();
@@ -490,13 +552,16 @@ Pod* Orchestrator::Master() const {
   return nullptr;
 }
 
-// The time counts from the moment at which the name lists the living replicas.
+// The time counts from the moment at which the name lists the living replicas. An address
+// that the name does not list may delay that: a voter is asked for 30 seconds, and a dead one is
+// removed after ten.
 void Orchestrator::AwaitOneGroup() {
   Await(absl::Seconds(20), "Close exceeds close_timeout",
         [&] { return fleet_.Running() == fleet_.living(); });
   RunFor(fleet_.names.lag);
   world_.trace.Say("*", "AWAIT one group");
   const MonoTime began = world_.scheduler.now();
+  const absl::Duration timeout = kOneGroupWithin + fleet_.FoundingDelay();
   std::map<const Pod*, absl::Duration> syncs;
   absl::Duration longest_sync;
   for (; ok() && Master() == nullptr; RunFor(kOrchestratorPoll)) {
@@ -505,8 +570,9 @@ void Orchestrator::AwaitOneGroup() {
       syncs[pod] = is_syncing ? syncs[pod] + kOrchestratorPoll : absl::ZeroDuration();
       longest_sync = std::clamp(syncs[pod], longest_sync, absl::Minutes(1));
     }
-    if (world_.scheduler.now() - began > kOneGroupWithin + longest_sync)
-      fleet_.Fail("the replicas are not one group after 20 seconds and a full sync");
+    const MonoTime from = std::clamp(fleet_.unlisted_asked_at(), began, began + absl::Seconds(40));
+    if (world_.scheduler.now() - from > timeout + longest_sync)
+      fleet_.Fail("the replicas are not one group after 20 seconds, their wait and a full sync");
   }
   world_.faults["long_full_sync"] += longest_sync > Formation::kOutageMax;
   AwaitRest();

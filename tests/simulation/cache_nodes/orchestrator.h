@@ -2,10 +2,11 @@
 // replicas, and then plays a deploy and a period of faults, in either order. It starts and stops
 // processes, but never acts as an operator.
 //
-// After each of these, the replicas must be one group within 20 seconds and a full sync, and must
-// deliver their invalidations. A deploy must also keep the entries. Some runs end with a new replica
-// whose invalidations must succeed while it copies. One sick replica must not keep the others from
-// founding a group. Fleet and PodClients have the other checks.
+// After each of these, the replicas must be one group within 20 seconds, a full sync and the wait for
+// listed addresses without a pod. They must also deliver their invalidations, and a deploy must keep
+// the entries. Some runs end with a new replica whose invalidations must succeed while it copies, or
+// with a majority of new replicas that cannot reach the group. One sick replica must not keep the
+// others from founding a group. PodClients has the other checks.
 //
 // `--faults full_group` instead starts more replicas than a group has room for.
 //
@@ -35,10 +36,11 @@ class Orchestrator {
   enum class Sickness;
 
   void OverfillGroup();
-  void StartBesideVacantAddresses();
+  void StartBesideAnAbsentPod();
+  void StartBehindCappedAnswers();
   void StartBesideASickReplica();
   void StartAfterASickReplica();
-  void AwaitGroupOf(const std::vector<Pod*>& healthy, int foundings);
+  void AwaitGroupOf(const std::vector<Pod*>& pods, absl::Duration timeout);
   void Sicken(Pod& pod, Sickness sickness);
   void Stutter(Pod& pod, absl::Duration run, absl::Duration pause);
   void Deploy();
@@ -50,6 +52,7 @@ class Orchestrator {
   void Close(Pod& pod);
   void CloseDuringPromotion();
   void InterruptCopy();
+  void OutnumberGroup();
   void EndFaults();
 
   void AwaitOneGroup();

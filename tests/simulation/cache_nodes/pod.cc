@@ -87,7 +87,7 @@ void Pod::Tick() {
                                       !node_.monitor().status().no_quorum_since);
   const MonoTime now = clock().Mono();
   if (leave_by_ && (now >= *leave_by_ || !formation_.DelaysClose(facts))) return LeaveGroup();
-  const auto list = [this] { return observer_.List(*this); };
+  const auto list = [this](const PeerQuery& query) { return observer_.List(*this, query); };
   const std::vector<Formation::Action> actions = formation_.Tick(facts, list, now);
   HoldWrites(formation_.ExpectsGroup());
   for (const Formation::Action& action : actions) {
@@ -107,6 +107,7 @@ void Pod::Perform(const Formation::SendProbe& action) {
 // The port is closed for a moment, which ends before the next tick.
 void Pod::Perform(const Formation::ReplaceNode& action) {
   EndNode();
+  SetLeaseEnd(action.lease_end);
   Post(world_.random.Between({}, Formation::kTick / 2), [this, action] {
     if (alive()) OpenNode(action);
   });

@@ -24,7 +24,7 @@ class Pod final : public ReplaceableBackend {
   class Observer {
    public:
     virtual ~Observer() = default;
-    virtual PeerListing List(const Pod& pod) = 0;
+    virtual PeerListing List(const Pod& pod, const PeerQuery& query) = 0;
     virtual void BeforeAction(Pod& pod, const Formation::Action& action) = 0;
     virtual void BeforeConnect(Pod& pod) = 0;
     virtual void OnEnded(Pod& pod) = 0;
@@ -70,6 +70,7 @@ class Pod final : public ReplaceableBackend {
   void Tick();
   void Perform(const Formation::SendProbe& action);
   void Perform(const Formation::ReplaceNode& action);
+  void Perform(const Formation::ExtendLease& action) { SetLeaseEnd(action.end); }
   void Perform(const Formation::ClearCaches& action);
   void Perform(const Formation::AttachCaches&) { Attach(node_.caches(), *service_); }
   void Perform(const Formation::Log& action) { Warn(action.text); }

@@ -90,6 +90,11 @@ void PodClients::CheckValue(Application& application, const Call& call, uint64_t
   };
   if (version < call.invalidated) return fail("its own invalidation");
   const MonoTime loaded_at = application.loaded_at[{call.key, version}];
+  const auto& oks = ok_at_[call.key];
+  for (auto ok = oks.upper_bound(version); ok != oks.end(); ++ok) {
+    if (call.began - std::max(ok->second, loaded_at) > kPodStaleness)
+      return fail("an OK and max_staleness");
+  }
   for (const Binding& binding : bindings_) {
     if (binding.versions[call.key] <= version || binding.since > call.began) continue;
     // A call that began without a group may have ended in a group that the binding does not concern.
@@ -120,15 +125,18 @@ void PodClients::ChangeSource(Application& application,
   if (const auto tags = TagsOfPodKey(chosen); !tags.empty() && world_.random.Uniform(2) == 0)
     name = engine::CacheKeyOf(kPodCache, CacheScope::kTag, tags[0]);
   if (world_.random.Uniform(64) == 0) name = application.cache->cache->clear_key;
+  Versions versions = {};
   for (size_t key = 0; key < kKeys; ++key) {
     if (!Covers(name, key)) continue;
-    application.invalidated[key] = ++source_[key];
+    versions[key] = application.invalidated[key] = ++source_[key];
     pod.Warn(absl::StrCat("invalidates key ", key, " for version ", source_[key]));
   }
   const auto write = std::make_shared<InvalidatingWrite>(*application.cache, name, nullptr);
-  const auto end = [this, &pod, write, done](const absl::StatusOr<internal::Outcome>& outcome) {
+  const auto end = [this, &pod, write, versions,
+                    done](const absl::StatusOr<internal::Outcome>& outcome) {
     world_.faults["kept_invalidation"] += !write->End(outcome).ok();
     world_.faults["invalidation_before_attach"] += outcome.ok() && !pod.inner();
+    if (outcome.ok()) OnOk(pod, versions);
     if (done) done(outcome.status());
   };
   if (const absl::Status refused = pod.CheckDeliverable(); !refused.ok()) return end(refused);
@@ -137,6 +145,16 @@ void PodClients::ChangeSource(Application& application,
                            .ack = pod.invalidation_ack(),
                            .timeout = internal::kFallbackTimeout},
                           end);
+}
+
+void PodClients::OnOk(const Pod& pod, const Versions& versions) {
+  ++world_.faults[is_misled_ ? "ok_while_misled" : "ok_for_all_replicas"];
+  if (is_misled_) return;
+  if (lineages_.contains(pod.lineage()) && pod.lineage() != newest_)
+    fail_("two groups: " + pod.node().name() + " says OK, although a newer group exists");
+  for (size_t key = 0; key < kKeys; ++key) {
+    if (versions[key] > 0) ok_at_[key][versions[key]] = world_.scheduler.now();
+  }
 }
 
 void PodClients::WatchWrites(Pod& pod) {
@@ -169,9 +187,13 @@ bool PodClients::HasDelivered(const Pod& pod) const {
 
 void PodClients::CheckDelivered(const std::vector<Pod*>& pods) {
   for (const Pod* pod : pods) BindGroupOf(*pod, applications_.at(pod).invalidated);
-  for (const Pod* pod : pods) {
-    for (size_t key = 0; key < kKeys; ++key) Read(applications_.at(pod), key);
-  }
+  for (const Pod* pod : pods) ReadAll(*pod);
+  newest_ = pods.front()->lineage();
+  is_misled_ = false;
+}
+
+void PodClients::ReadAll(const Pod& pod) {
+  for (size_t key = 0; key < kKeys && pod.alive(); ++key) Read(applications_.at(&pod), key);
 }
 
 void PodClients::BindGroupOf(const Pod& pod, const Versions& versions) {
@@ -199,6 +221,7 @@ void PodClients::OnAttached(Application& application) {
   const Lineage lineage = pod.lineage();
   const Lineage former = std::exchange(application.last_lineage, lineage);
   application.attached_at = world_.scheduler.now();
+  if (lineages_.insert(lineage).second) newest_ = lineage;
   world_.faults["return_to_own_lineage"] += former == lineage;
   Versions brought = {};
   for (const Binding& binding : bindings_) {
@@ -208,9 +231,7 @@ void PodClients::OnAttached(Application& application) {
   BindGroupOf(pod, brought);
 
   // Values from before the replacement are soon swept away, so all keys are read at once.
-  pod.Post({}, [this, &application] {
-    for (size_t key = 0; key < kKeys && application.pod.alive(); ++key) Read(application, key);
-  });
+  pod.Post({}, [this, &pod] { ReadAll(pod); });
 }
 
 }  // namespace vigil::simulation

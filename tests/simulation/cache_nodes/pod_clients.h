@@ -6,7 +6,11 @@
 //   - an invalidation that the same pod has made, in any group or in none;
 //   - an invalidation that binds the pod's group, if the inner node has the record, or if
 //     max_staleness has passed;
-//   - any acknowledged invalidation, if the pod has no group and max_staleness has passed.
+//   - any acknowledged invalidation, if the pod has no group and max_staleness has passed;
+//   - an invalidation that has returned OK in any pod, if max_staleness has passed.
+//
+// No invalidation returns OK in a group once a newer group exists. This check and the last one
+// above pause from OnMisled() until the pods are one group again.
 //
 // An invalidation binds the group that has acknowledged it. When a pod arrives in another group, all
 // that bound its former group binds that group, too.
@@ -21,6 +25,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -45,6 +50,10 @@ class PodClients {
   void Invalidate(const Pod& pod, std::function<void(const absl::Status&)> done) {
     ChangeSource(applications_.at(&pod), std::move(done));
   }
+  // Reads every key in `pod`.
+  void ReadAll(const Pod& pod);
+  // The name server has broken an assumption of the design, so there may be two groups.
+  void OnMisled() { is_misled_ = true; }
   // While the applications rest, they begin no calls.
   void Rest(bool rests) { rests_ = rests; }
   // Returns true if `pod` keeps no invalidation.
@@ -83,6 +92,7 @@ class PodClients {
   void Load(Application& application, size_t key, Done<internal::LoadedEntries> loaded);
   void CheckValue(Application& application, const Call& call, uint64_t version);
   void ChangeSource(Application& application, std::function<void(const absl::Status&)> done = {});
+  void OnOk(const Pod& pod, const Versions& versions);
   Lineage LineageOf(const Epoch& epoch) const;
   void OnAttached(Application& application);
   void BindGroupOf(const Pod& pod, const Versions& versions);
@@ -94,6 +104,11 @@ class PodClients {
   std::map<const Pod*, Application> applications_;  // Its order must not matter.
   Versions source_ = {};
   std::vector<Binding> bindings_;
+  // For each key, when the invalidation of each version has returned OK.
+  std::array<std::map<uint64_t, MonoTime>, kKeys> ok_at_;
+  std::set<Lineage> lineages_;  // All that a pod has used.
+  Lineage newest_;
+  bool is_misled_ = false;
   bool rests_ = false;
 };
 

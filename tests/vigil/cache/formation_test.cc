@@ -21,14 +21,21 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
+using ::testing::StartsWith;
 using Peers = std::map<std::string, sentinel::AskResult>;
 
 constexpr uint64_t kOwnId = 50;
+constexpr double kVoting = 4;  // The seconds in which a node changes its vote, and is elected.
 
 sentinel::AskResult Says(const PeerNote& note) {
   return {.answer = sentinel::Pong{.view = {.address = "advertised"}, .note = note.Encode()}};
 }
 sentinel::AskResult InLineage(uint64_t lineage) { return Says({99, true, {lineage}}); }
+sentinel::AskResult Elector(uint64_t id = 51) { return Says({.id = id, .vote = kOwnId}); }
+sentinel::AskResult Closes() {
+  return {.answer = absl::UnavailableError("Socket closed"),
+          .failure = sentinel::Failure::kRefused};
+}
 sentinel::AskResult Silent() { return {.answer = absl::UnauthenticatedError("another secret")}; }
 sentinel::AskResult Refuses() {
   return {.answer = absl::UnavailableError(""), .no_listener = true};
@@ -43,7 +50,7 @@ struct Replica {
       now = now + Formation::kTick;
       if (is_confirmed) node.confirmed_at = now;
       for (const Formation::Action& action : formation.Tick(
-               node, [&] { return List(); }, now))
+               node, [&](const PeerQuery& query) { return List(query); }, now))
         Execute(action, done);
     }
     return absl::StrJoin(done, " ");
@@ -66,9 +73,13 @@ struct Replica {
   }
 
   PeerNote note() const { return formation.note(now); }
-  PeerListing List() const {
+  PeerListing List(const PeerQuery& query) {
+    last_query = query;
     PeerListing all = listing;
-    for (const auto& [address, answer] : peers) all.others.insert(address);
+    for (const auto& [address, answer] : peers) {
+      if (!unlisted.contains(address)) all.others.insert(address);
+    }
+    all.others.insert(query.more.begin(), query.more.end());
     return all;
   }
   void Execute(const Formation::Action& action, std::vector<std::string>& done) {
@@ -82,6 +93,9 @@ struct Replica {
                                            : "join(" + absl::StrJoin(next->seeds, ",") + ")");
       node = {.is_open = true};
       is_confirmed = false;
+      lease_end = next->lease_end;
+    } else if (const auto* lease = std::get_if<Formation::ExtendLease>(&action)) {
+      lease_end = lease->end;
     } else if (const auto* request = std::get_if<Formation::ClearCaches>(&action)) {
       done.push_back("clear");
       clear = request->request;
@@ -98,6 +112,9 @@ struct Replica {
   Formation formation{kOwnId, now};
   InnerNodeFacts node{.is_open = true};
   bool is_confirmed = false;
+  std::set<std::string> unlisted;  // The name server omits these `peers`.
+  PeerQuery last_query;
+  MonoTime lease_end;
   int probes = 0;
   uint64_t clear = 0;
   std::vector<std::string> warnings;
@@ -108,7 +125,7 @@ TEST(Formation, ANodeJoinsTheLowestLineageEvenIfItIsNotListed) {
   Replica replica{{{"a", InLineage(8)}, {"b", InLineage(7)}, {"c", InLineage(7)}}, {.own = 0}};
   EXPECT_EQ(replica.Pass(1), "join(b,c)");
   EXPECT_EQ(replica.ArriveIn(7), "attach");
-  EXPECT_EQ(replica.note(), (PeerNote{kOwnId, true, {7}}));
+  EXPECT_THAT(replica.note().Encode(), StartsWith("cache-node 50 1 7 0 7 "));
 }
 
 TEST(Formation, ANodeJoinsWithoutWaitingForASilentAddress) {
@@ -143,12 +160,13 @@ TEST(Formation, ANodeFoundsAGroupOrWarnsWhyItDoesNot) {
   } cases[] = {
       {{}, {.own = 1}, ""},
       {{{"127.0.0.1:1", Refuses()}, {"[::1]:1", Refuses()}}, {.own = 1}, ""},
-      {{{"192.0.2.1:1", Refuses()}}, {.own = 1}, "refused connections for less than 30s"},
-      {{{"a", Says({.id = 51, .vote = kOwnId})}, {"b", Refuses()}}, {.own = 1}, ""},
-      {{{"a", Says({.id = 51, .vote = kOwnId})}, {"b", Silent()}}, {.own = 1}, ""},
-      {{{"a", Says({.id = 51, .vote = 49})}, {"b", Silent()}}, {.own = 1}, "has 1 of 3"},
+      {{{"192.0.2.1:1", Refuses()}}, {.own = 1}, "(192.0.2.1:1: it refuses connections). Start"},
+      {{{"a", Elector()}}, {.own = 1}, ""},
+      {{{"a", Elector()}, {"b", Refuses()}}, {.own = 1}, "waits another 10m56s before"},
+      {{{"a", Elector()}, {"b", Silent()}}, {.own = 1}, "(b: another secret). Start or reconnect"},
+      {{{"a", Says({.id = 51, .vote = 49})}, {"b", Says({52})}}, {.own = 1}, "has 1 of 3"},
       {{{"a", Says({51})}}, {.own = 1}, "more votes"},
-      {{{"a", Silent()}, {"b", Silent()}}, {.own = 3}, "too few peers"},
+      {{{"a", Silent()}, {"b", Silent()}}, {.own = 3}, "(a: another secret; b: another"},
       {{{"a", Says({49})}}, {.own = 1}, "waits for a"},
       {{{"a", Says({.id = 49 | PeerNote::kNoCandidate, .vote = kOwnId})}}, {.own = 1}, ""},
       {{{"a", Says({51, true})}}, {.own = 1}, "a group that has no quorum"},
@@ -169,34 +187,89 @@ TEST(Formation, ANodeFoundsAGroupOrWarnsWhyItDoesNot) {
   }
 }
 
-TEST(Formation, AFounderNamesAPeerThatMayHaveAnotherGroup) {
-  Replica replica{{{"a", Says({.id = 51, .vote = kOwnId})}, {"b", Refuses()}}};
-  ASSERT_EQ(replica.Pass(6), "found");
-  EXPECT_THAT(replica.notices, ::testing::Contains(HasSubstr("Not all peers answer (b: ")));
+TEST(Formation, AMajorityFoundsAGroupWithoutTheOthersOnlyAfterItsWait) {
+  const struct {
+    const char* name;
+    sentinel::AskResult elector, absent;
+    double wait;
+  } cases[] = {
+      {"silent", Elector(), Silent(), 120},
+      {"refusing", Elector(), Refuses(), 660},
+      {"refusing behind a proxy", Elector(), Closes(), 660},
+      {"refusing a peer", Says({.id = 51, .vote = kOwnId, .is_refused = true}), Silent(), 660},
+  };
+  for (const auto& [name, elector, absent, wait] : cases) {
+    Replica replica{{{"a", elector}, {"b", absent}}};
+    EXPECT_EQ(replica.Pass(wait), "") << name;
+    EXPECT_EQ(replica.note().is_refused, absent.answer.status() != Silent().answer.status());
+    EXPECT_EQ(replica.Pass(kVoting), "found") << name;
+    EXPECT_THAT(replica.notices, ::testing::Contains(HasSubstr("addresses are silent (b: ")));
+  }
 }
 
-TEST(Formation, AnAddressIsSilentUntilItHasRefusedForThirtySecondsInARow) {
-  Replica replica{{{"a", Refuses()}}};
-  EXPECT_EQ(replica.Pass(29), "");
-  replica.peers["a"] = Silent();
-  EXPECT_EQ(replica.Pass(1), "");
-  replica.peers["a"] = Refuses();
-  EXPECT_EQ(replica.Pass(30), "");
-  EXPECT_EQ(replica.Pass(2), "found");
+TEST(Formation, AWaitEndsAsSoonAsEveryAddressAnswers) {
+  Replica replica{{{"a", Elector()}, {"b", Refuses()}}};
+  EXPECT_EQ(replica.Pass(60), "");
+  replica.peers["b"] = Says({52});
+  EXPECT_EQ(replica.Pass(kVoting), "found");
 }
 
-TEST(Formation, RefusalsCountAcrossAStartOverButNotDuringAPause) {
-  Replica replica;
-  replica.BecomeMemberOf(7);
-  replica.peers["a"] = Refuses();
-  replica.is_confirmed = false;
-  EXPECT_EQ(replica.Pass(20), "start-over");
+TEST(Formation, AWaitBeginsAnewIfItsMajorityEndsButNotAfterAFewLostProbes) {
+  const struct {
+    const char* name;
+    Peers meanwhile;
+    double seconds, wait_left;
+  } cases[] = {
+      {"lost probes", {{"a", Silent()}, {"b", Silent()}}, 3, 57},
+      {"a cut", {{"a", Silent()}, {"b", Silent()}}, 10, 120},
+      {"a peer with a group", {{"a", Says({51, true})}, {"b", Silent()}}, 10, 120},
+      {"a refusal", {{"a", Elector()}, {"b", Refuses()}}, 1, 119.5},
+  };
+  for (const auto& [name, meanwhile, seconds, wait_left] : cases) {
+    Replica replica{{{"a", Elector()}, {"b", Silent()}}};
+    EXPECT_EQ(replica.Pass(60), "");
+    const Peers majority = std::exchange(replica.peers, meanwhile);
+    EXPECT_EQ(replica.Pass(seconds), "") << name;
+    replica.peers = majority;
+    EXPECT_EQ(replica.Pass(wait_left), "") << name;
+    EXPECT_EQ(replica.Pass(kVoting), "found") << name;
+  }
+}
+
+TEST(Formation, APauseDoesNotCountTowardsAWait) {
+  Replica replica{{{"a", Elector()}, {"b", Silent()}}};
+  replica.Pass(3);
   replica.now = replica.now + absl::Hours(1);
-  EXPECT_EQ(replica.Pass(9), "");
-  EXPECT_EQ(replica.Pass(6), "found");
+  EXPECT_EQ(replica.Pass(120), "");
+  EXPECT_EQ(replica.Pass(kVoting), "found");
 }
 
-// Release 0.6 votes for the lowest id that it sees, so the id alone must tell.
+TEST(Formation, ANodeAsksWhatItsPeersNameServersListUntilTheyNoLongerDo) {
+  Replica replica{{{"a", Says({.id = 49, .listed = {"dead"}})}}, {.own = 1, .answer = {"a"}}};
+  replica.Pass(10);
+  EXPECT_THAT(replica.formation.WhyLocal(), HasSubstr("dead: no answer"));
+  EXPECT_THAT(replica.note().listed, ElementsAre("a"));
+  replica.peers["a"] = Says({49});
+  replica.Pass(7);
+  EXPECT_THAT(replica.last_query.more, IsEmpty());
+}
+
+TEST(Formation, ANodeThatHasLostItsGroupAsksTheVotersThatTheNameHasYetToList) {
+  for (const bool was_listed : {false, true}) {
+    Replica replica;
+    replica.BecomeMemberOf(7);
+    replica.node.voters = {"a", "young"};
+    replica.listing.answer = {"a", was_listed ? "young" : "a"};
+    replica.Pass(3);
+    replica.LoseGroup();
+    replica.peers = {};
+    if (!was_listed) {
+      EXPECT_EQ(replica.Pass(17), "");
+    }
+    EXPECT_EQ(replica.Pass(2), "found");
+  }
+}
+
 bool IsCandidate(const Replica& replica) {
   const uint64_t id = replica.note().id;
   EXPECT_TRUE(id == kOwnId || id >> 32 == 0xffff'ffff) << id;
@@ -211,9 +284,9 @@ TEST(Formation, OnlyANodeThatCouldFoundIsACandidate) {
     PeerListing listing;
     bool is_candidate;
   } cases[] = {
-      {"undecided peers", {{"a", Says({51})}, {"b", Silent()}}, {.own = 1}, true},
+      {"undecided peers", {{"a", Says({51})}}, {.own = 1}, true},
+      {"must wait", {{"a", Says({51})}, {"b", Silent()}}, {.own = 1}, false},
       {"a lower candidate", {{"a", votes(49, 49)}}, {.own = 1}, true},
-      {"a vote of 0.6", {{"a", votes(51, kOwnId | PeerNote::kNoCandidate)}}, {.own = 1}, true},
       {"no name server", {}, {.own = 0, .failures = {"no DNS"}}, false},
       {"not listed", {{"a", Says({51})}}, {.own = 0}, false},
       {"cannot dial", {{"a", Silent()}, {"b", Refuses()}}, {.own = 1}, false},
@@ -231,9 +304,11 @@ TEST(Formation, OneSurveyWithoutAMajorityChangesNeitherVoteNorCandidacy) {
   replica.Pass(3);
   replica.peers = {{"a", Refuses()}, {"b", Refuses()}};
   replica.Pass(0.3);
-  EXPECT_EQ(replica.note(), (PeerNote{.id = kOwnId, .vote = 49}));
+  EXPECT_TRUE(IsCandidate(replica));
+  EXPECT_EQ(replica.note().vote, 49u);
   replica.Pass(0.3);
-  EXPECT_EQ(replica.note(), (PeerNote{.id = kOwnId | PeerNote::kNoCandidate}));
+  EXPECT_FALSE(IsCandidate(replica));
+  EXPECT_EQ(replica.note().vote, 0u);
 }
 
 TEST(Formation, ACandidateFoundsAGroupAlthoughEverySecondSurveyMissesItsPeers) {
@@ -292,7 +367,10 @@ TEST(Formation, ANodeWhoseFoundingHasFailedLetsTheOthersTry) {
 Replica OnlyVoterWith(const std::set<std::string>& replicas, size_t starved) {
   Replica replica;
   EXPECT_EQ(replica.Pass(3), "found");
-  replica.node = {.is_open = true, .lineage = {7}, .confirmed_at = MonoTime::InfiniteFuture()};
+  replica.node = {.is_open = true,
+                  .lineage = {7},
+                  .is_master = true,
+                  .confirmed_at = MonoTime::InfiniteFuture()};
   EXPECT_EQ(replica.Pass(60), "attach");
   replica.node.replicas = replicas;
   replica.node.starved_replicas = starved;
@@ -334,6 +412,70 @@ TEST(Formation, AGroupGoesOnBesideStarvedReplicasIfAnotherNodeFollows) {
   EXPECT_EQ(one_of_several_voters.Pass(60), "");
 }
 
+TEST(Formation, AGroupStartsOverIfMostListedAddressesStayStrangers) {
+  const sentinel::AskResult copies =
+      Says({.id = 51, .has_group = true, .member_of = {7}, .short_lease = {}, .long_lease = {}});
+  const struct {
+    const char* name;
+    Peers peers;
+    double lease;  // 0 if it does not end.
+  } cases[] = {
+      {"half are silent", {{"a", Silent()}}, 0},
+      {"most are silent", {{"a", Silent()}, {"b", Silent()}}, 60},
+      {"most close connections", {{"a", Closes()}, {"b", Closes()}}, 60},
+      {"most have no group", {{"a", Says({51})}, {"b", Says({52})}}, 60},
+      {"most have another group", {{"a", InLineage(8)}, {"b", InLineage(8)}}, 60},
+      {"most refuse", {{"a", Refuses()}, {"b", Refuses()}}, 600},
+      {"one is silent, one refuses", {{"a", Silent()}, {"b", Refuses()}}, 600},
+      {"most are vacant", {{"127.0.0.1:1", Refuses()}, {"127.0.0.1:2", Refuses()}}, 0},
+      {"one copies", {{"a", copies}, {"b", Silent()}}, 0},
+  };
+  for (const auto& [name, peers, lease] : cases) {
+    Replica replica = OnlyVoterWith({}, 0);
+    replica.peers = peers;
+    EXPECT_EQ(replica.Pass(lease == 0 ? 700 : lease - 2.5), "") << name;
+    EXPECT_GT(replica.lease_end, replica.now) << name;
+    if (lease == 0) continue;
+    EXPECT_EQ(replica.Pass(2.5).substr(0, 10), "start-over") << name;
+    EXPECT_THAT(replica.warnings, ::testing::Contains(HasSubstr("outside its group"))) << name;
+  }
+}
+
+TEST(Formation, OnlyANodeInAGroupJudgesByTheLastAnswerOfAFailingName) {
+  EXPECT_TRUE(OnlyVoterWith({}, 0).last_query.keeps_last_answers);
+  Replica local;
+  local.Pass(1);
+  EXPECT_FALSE(local.last_query.keeps_last_answers);
+}
+
+TEST(Formation, APauseCountsAgainstTheLeaseEvenBeforeTheNextTick) {
+  Replica replica = OnlyVoterWith({}, 0);
+  replica.now = replica.now + absl::Seconds(55);
+  EXPECT_EQ(replica.Pass(10), "");
+  replica.now = replica.now + absl::Seconds(60);
+  EXPECT_LE(replica.lease_end, replica.now);
+  EXPECT_EQ(replica.note().short_lease, absl::ZeroDuration());
+  EXPECT_EQ(replica.Pass(0.1), "start-over");
+}
+
+TEST(Formation, AMasterWithACappedAnswerCountsWhatItsReplicasNameServersList) {
+  Replica replica = OnlyVoterWith({"advertised", "omitted"}, 0);
+  PeerNote note{.id = 51, .has_group = true, .lineage = {7}, .short_lease = {}};
+  note.listed = {"x", "y", "z"};
+  replica.peers = {{"advertised", Says(note)}};
+  replica.listing.answer = {"advertised"};
+  EXPECT_EQ(replica.Pass(57), "");
+  EXPECT_THAT(replica.Pass(6), StartsWith("start-over"));
+}
+
+TEST(Formation, AClosingMasterStillRenewsTheLeaseForAReplicaThatCopies) {
+  Replica replica = OnlyVoterWith({"a"}, 0);
+  replica.formation.Close();
+  replica.Pass(100);
+  EXPECT_GT(replica.note().short_lease, absl::Seconds(55));
+  EXPECT_TRUE(replica.formation.DelaysClose(replica.node));
+}
+
 TEST(Formation, ANewNodeWaitsForAFoundingThatWasDecidedWithoutIt) {
   Replica replica{{{"a", Says({.id = 51, .vote = kOwnId})}}};
   EXPECT_EQ(replica.Pass(1.4), "");
@@ -354,13 +496,12 @@ TEST(Formation, ANodeVotesForAnotherCandidateOnlyAfterItsFormerVoteHasExpired) {
 }
 
 // Returns how many of four replicas found a group within 15 seconds. Replica 0 has the lowest id,
-// starts after `delay`, and cannot reach replica 1. A fifth address never answers, so that each
-// survey takes its full time.
+// starts after `delay`, and cannot reach replica 1.
 int FoundersWithALateReplica(absl::Duration delay) {
   std::vector<Replica> replicas;
   for (const uint64_t id : {1, 2, 3, 4}) {
     const MonoTime start = MonoTime{1} + (id == 1 ? delay : absl::ZeroDuration());
-    replicas.push_back({.listing = {1, {"dead"}}, .now = start, .formation = {id, start}});
+    replicas.push_back({.now = start, .formation = {id, start}});
   }
   for (MonoTime now{1}; now < MonoTime{} + absl::Seconds(15); now = now + Formation::kTick) {
     for (size_t i = 0; i < replicas.size(); ++i) {
@@ -415,7 +556,7 @@ TEST(Formation, APauseOfTheProcessIsNoReasonToStartOver) {
   Replica replica;
   replica.BecomeMemberOf(7);
   replica.is_confirmed = false;
-  replica.now = replica.now + absl::Hours(1);
+  replica.now = replica.now + absl::Seconds(50);
   EXPECT_FALSE(replica.note().lineage) << "the group may have ended meanwhile";
   replica.Pass(0.1);
   EXPECT_FALSE(replica.note().lineage);
@@ -529,10 +670,41 @@ TEST(Formation, InAFleetOfAHundredANodeThatHasAwaitedTheNameServerJoinsAfterTwoP
   EXPECT_EQ(replica.probes, 2);
 }
 
-TEST(Formation, InAFleetOfAHundredAddressesThatKeepRefusingBecomeVacant) {
-  Replica replica{NinetyNine(Refuses())};
-  EXPECT_EQ(replica.Pass(30), "");
-  EXPECT_EQ(replica.Pass(12), "found");
+TEST(Formation, InAFleetOfAHundredAMajorityFoundsAGroupAfterItsWait) {
+  Replica replica{NinetyNine(Silent())};
+  for (int i = 0; i < 50; ++i) replica.peers[std::to_string(i)] = Elector(51 + i);
+  EXPECT_EQ(replica.Pass(120), "");
+  EXPECT_THAT(replica.warnings.back(), HasSubstr("another secret; and 41 more)"));
+  EXPECT_EQ(replica.Pass(10), "found");
+}
+
+// The group's master has last renewed the lease 30 seconds before this node joins.
+TEST(Formation, InAFleetOfAHundredNeitherAJoinNorANewMasterExtendsTheLease) {
+  for (const bool becomes_master : {false, true}) {
+    Replica replica;
+    PeerNote note{.id = 99, .has_group = true, .lineage = {7}, .short_lease = absl::Seconds(30)};
+    replica.peers = {{"a", Says(note)}};
+    ASSERT_EQ(replica.Pass(0.2), "join(a)");
+    note.short_lease = {};
+    replica.peers = NinetyNine(Silent());
+    for (int i = 0; i < 49; ++i) replica.peers[std::to_string(i)] = Says(note);
+    replica.peers["new"] = Silent();
+    ASSERT_EQ(replica.ArriveIn(7), "attach");
+    replica.node.is_master = becomes_master;
+    EXPECT_EQ(replica.Pass(29.7), "");
+    EXPECT_EQ(replica.Pass(0.1), "start-over");
+  }
+}
+
+TEST(Formation, InAFleetOfAHundredAReplicaCopiesTheLeaseFromItsMaster) {
+  Replica replica;
+  replica.BecomeMemberOf(7);
+  replica.peers = NinetyNine(Silent());
+  replica.peers["master"] = InLineage(7);
+  replica.unlisted = {"master"};
+  replica.node.master_address = "master";
+  EXPECT_EQ(replica.Pass(200), "");
+  EXPECT_GT(replica.lease_end - replica.now, absl::Seconds(50));
 }
 
 TEST(Formation, InAFleetOfAHundredANodeVotesOnlyAfterItHasAskedAll) {
@@ -585,7 +757,7 @@ TEST(Formation, AClosingNodeFoundsNothingAndInvitesNobody) {
   EXPECT_EQ(alone.Pass(5), "");
   member.BecomeMemberOf(7);
   member.formation.Close();
-  EXPECT_EQ(member.note(), (PeerNote{kOwnId, true, {}}));
+  EXPECT_THAT(member.note().Encode(), StartsWith("cache-node 50 1 0 0 7 "));
 }
 
 TEST(InnerNodeFacts, ANodeInAFullSyncFollowsAQuorum) {
@@ -596,49 +768,69 @@ TEST(InnerNodeFacts, ANodeInAFullSyncFollowsAQuorum) {
   EXPECT_TRUE(InnerNodeFacts::Of(status, {}, /*reaches_quorum=*/true).follows_quorum);
 }
 
-TEST(PeerNote, KeepsItsTextAndAllowsFurtherWords) {
-  EXPECT_EQ((PeerNote{5, true, {7}}).Encode(), "cache-node 5 1 7 0");
-  EXPECT_EQ(PeerNote::Decode("cache-node 5 1 7 3 more"), (PeerNote{5, true, {7}, 3}));
+TEST(PeerNote, BeginsWithTheFieldsOfRelease07AndReadsThoseAlone) {
+  const PeerNote note{5, true, {7}, 3, {8}, absl::Seconds(1), absl::Seconds(2), true, {"a:1"}};
+  EXPECT_EQ(note.Encode(), "cache-node 5 1 7 3 8 1000 2000 1 a:1");
+  EXPECT_EQ(PeerNote::Decode(note.Encode()), note);
+  EXPECT_EQ(PeerNote::Decode("cache-node 5 1 7 3"),
+            (PeerNote{5, true, {7}, 3, {7}, GroupLease::kShort, GroupLease::kLong}));
   EXPECT_FALSE(PeerNote::Decode("cache-node 5 1"));
 }
 
-TEST(PeerNames, ANameThatStopsResolvingListsNobody) {
+TEST(PeerNote, NodesPassOnDifferentPartsOfALongAnswer) {
+  PeerNote note;
+  for (int i = 0; i < 48; ++i) note.listed.push_back("192.0.2." + std::to_string(i) + ":7001");
+  std::set<std::string> all;
+  for (note.id = 0; note.id < 48; note.id += 16) {
+    EXPECT_LE(note.Encode().size(), 512u);
+    const PeerNote read = PeerNote::Decode(note.Encode()).value();
+    all.insert(read.listed.begin(), read.listed.end());
+  }
+  EXPECT_THAT(all, ::testing::UnorderedElementsAreArray(note.listed));
+}
+
+TEST(PeerNames, ANameThatStopsResolvingListsNobodyOrItsLastAnswer) {
   absl::StatusOr<std::vector<std::string>> answer =
       std::vector<std::string>{"192.0.2.1:7001", "192.0.2.2:7001"};
   replication::Resolver resolver([&](const auto&, auto found) { found(answer); });
   PeerNames names({.peers = {"shop:7001"}, .listen = "127.0.0.1:1", .advertise = "192.0.2.2:7001"},
                   resolver);
-  EXPECT_EQ(names.List({}).own, 1u);
-  EXPECT_THAT(names.List({}).others, ElementsAre("192.0.2.1:7001"));
+  EXPECT_EQ(names.List({}, {}).own, 1u);
+  EXPECT_THAT(names.List({}, {}).others, ElementsAre("192.0.2.1:7001"));
   answer = absl::UnavailableError("SERVFAIL");
-  const PeerListing later = names.List(MonoTime{} + absl::Seconds(2));
+  const PeerListing later = names.List({}, MonoTime{} + absl::Seconds(2));
   EXPECT_EQ(later.own, 0u);
   EXPECT_THAT(later.others, IsEmpty());
   EXPECT_THAT(later.failures, ElementsAre(HasSubstr("SERVFAIL")));
+  const PeerListing last = names.List({.keeps_last_answers = true}, MonoTime{} + absl::Seconds(4));
+  EXPECT_EQ(last.own, 1u);
+  EXPECT_THAT(last.others, ElementsAre("192.0.2.1:7001"));
+  EXPECT_THAT(last.failures, IsEmpty());
+  EXPECT_THAT(last.answer, IsEmpty()) << "only a present answer is passed on";
 }
 
 TEST(PeerNames, ANameIsResolvingUntilItsFirstLookUpEndsOrHangs) {
   replication::Resolver::Found answer;
   replication::Resolver resolver([&](const auto&, auto found) { answer = found; });
   PeerNames names({.peers = {"shop:7001"}}, resolver);
-  EXPECT_TRUE(names.List(MonoTime{1}).is_resolving);
-  EXPECT_FALSE(names.List(MonoTime{1} + absl::Seconds(8)).is_resolving);
+  EXPECT_TRUE(names.List({}, MonoTime{1}).is_resolving);
+  EXPECT_FALSE(names.List({}, MonoTime{1} + absl::Seconds(8)).is_resolving);
   answer(absl::NotFoundError("no such name"));
-  EXPECT_FALSE(names.List(MonoTime{1} + absl::Seconds(9)).is_resolving);
+  EXPECT_FALSE(names.List({}, MonoTime{1} + absl::Seconds(9)).is_resolving);
 }
 
-TEST(PeerNames, ThePartsOfALongAnswerAddUpForTenSeconds) {
-  int first = 1;
+TEST(PeerNames, AnAddressThatWasOnlyHeardIsListedButNotPassedOn) {
   replication::Resolver resolver([&](const auto&, auto found) {
-    std::vector<std::string> part;
-    for (int i = first; i < first + 30; ++i) part.push_back("192.0.2." + std::to_string(i) + ":1");
-    found(part);
+    found(std::vector<std::string>{"192.0.2.1:1", "127.0.1.1:1"});
   });
-  PeerNames names({.peers = {"shop:1"}, .listen = "127.0.0.1:1"}, resolver);
-  EXPECT_EQ(names.List({}).others.size(), 30u);
-  first = 21;
-  EXPECT_EQ(names.List(MonoTime{} + absl::Seconds(10)).others.size(), 50u);
-  EXPECT_EQ(names.List(MonoTime{} + absl::Seconds(11)).others.size(), 30u);
+  PeerNames names({.peers = {"shop:1"}, .listen = "127.0.0.1:1", .advertise = "192.0.2.2:1"},
+                  resolver);
+  const PeerListing listing = names.List(
+      {.more = {"192.0.2.2:1", "192.0.2.3:1", "127.0.0.9:1", "name:1", "unix:/a", "word", ""}}, {});
+  EXPECT_EQ(listing.own, 1u);
+  EXPECT_FALSE(listing.answer_has_own);
+  EXPECT_THAT(listing.others, ElementsAre("127.0.1.1:1", "192.0.2.1:1", "192.0.2.3:1"));
+  EXPECT_THAT(listing.answer, ElementsAre("192.0.2.1:1"));
 }
 
 TEST(PeerNames, AnOldAnswerExpiresWhileTheNameServerHangs) {
@@ -647,7 +839,7 @@ TEST(PeerNames, AnOldAnswerExpiresWhileTheNameServerHangs) {
   });
   PeerNames names({.peers = {"shop:7001"}}, resolver);
   for (const int second : {0, 2, 8, 10})
-    EXPECT_EQ(names.List(MonoTime{} + absl::Seconds(second)).own, second < 10) << second;
+    EXPECT_EQ(names.List({}, MonoTime{} + absl::Seconds(second)).own, second < 10) << second;
   EXPECT_FALSE(names.HasLost("127.0.0.2:7001"));
   EXPECT_TRUE(names.HasLost("203.0.113.9:7001"));
 }
@@ -666,6 +858,9 @@ TEST(CacheNodeOptions, ErrorsNameTheOption) {
       {{.group = "g", .peers = {"2001:db8::1"}}, "peers[] is"},
       {{.group = "g", .peers = {"a:1", "a:2"}}, "listen is"},
       {{.group = "g", .peers = {"a:1"}, .listen = "a:1"}, "not a host name"},
+      {{.group = "g"}, "INVALID_ARGUMENT: peers is empty"},
+      {{.secret = secret}, "peers is empty"},
+      {{.second_secret = secret}, "peers is empty"},
       {{.secret = "short"}, "16 to 1024 bytes"},
       {{.max_memory = 0}, "max_memory is"},
   };

@@ -26,6 +26,8 @@ constexpr absl::Duration kFirstWarningAfter = absl::Seconds(5);
 constexpr absl::Duration kWarningPeriod = absl::Minutes(1);
 // A longer gap between two ticks means that the process was paused.
 constexpr absl::Duration kTickGapMax = absl::Seconds(1);
+// A replica asks its master for the lease when its own copy is this old.
+constexpr absl::Duration kLeaseCopyPeriod = absl::Seconds(5);
 
 }  // namespace
 
@@ -39,11 +41,16 @@ InnerNodeFacts InnerNodeFacts::Of(const replication::ReplicatorStatus& status,
   if (!view.healthy) return facts;
   const bool has_stream = view.linked || status.syncing;
   facts.follows_quorum = reaches_quorum && (facts.is_master ? !status.isolated : has_stream);
-  facts.is_voter = view.configuration.Find(view.id) != nullptr;
+  const replication::Member* const self = view.configuration.Find(view.id);
+  facts.is_voter = self != nullptr;
   facts.is_catching_up =
       status.syncing || (view.linked && view.position.index < status.master_last);
   facts.confirmed_at = confirmed_at;
   facts.refusal = status.refusal;
+  facts.master_address = status.master_address;
+  for (const replication::Member& voter : view.configuration.voters()) {
+    if (self == nullptr || voter.name != self->name) facts.voters.insert(voter.address);
+  }
   for (const auto& [replica, progress] : status.replicas) {
     if (!progress.linked) continue;
     facts.replicas.insert(replica.address);
@@ -59,20 +66,28 @@ Formation::Formation(uint64_t id, MonoTime now, size_t fleet_probes_max)
       votes_from_(now + kVoteValidity),
       warn_at_(now + kFirstWarningAfter) {}
 
-std::vector<Formation::Action> Formation::Tick(const InnerNodeFacts& node,
-                                               absl::FunctionRef<PeerListing()> list,
+std::vector<Formation::Action> Formation::Tick(const InnerNodeFacts& node, ListPeers list,
                                                MonoTime now) {
   if (state_ != State::kLocal || !node.is_open) Follow(node, now);
-  // A pause does not count, because the address may have accepted connections meanwhile.
-  for (auto& [address, time] : refusals_) time += std::min(now - ticked_at_, kTickGapMax);
-  // Peers withdraw their votes while a node is paused. If it stood again after each pause, they would
-  // never keep a vote for long enough to elect anybody.
-  if (inner_.surveyed_at && now - ticked_at_ > kTickGapMax)
+  if (inner_.surveyed_at && now - ticked_at_ > kTickGapMax) {
+    // Peers withdraw their votes while a node is paused. If it stood again after each pause, they
+    // would never keep a vote for long enough to elect anybody.
     candidate_from_ = std::max(candidate_from_, now + kPassedOverMax);
+    inner_.known_peers.clear();  // A master may not have noticed yet that its replicas are gone.
+  }
   ticked_at_ = now;
-  if (is_closing_) return std::exchange(actions_, {});
+  if (is_closing_) {
+    // The replicas of a closing master still need the lease.
+    if (state_ != State::kLocal) Survey(node, list, now);
+    return std::exchange(actions_, {});
+  }
 
-  if (HasLostQuorum()) {  // Rule 3.
+  if (HasLostLease(now)) {  // Rule 3.
+    StartOver(absl::StrCat(
+        "the other replicas may soon found a new group. Either this process was paused, or most of "
+        "the addresses in the option peers have long been outside its group",
+        inner_.silence.empty() ? "" : ": ", inner_.silence));
+  } else if (HasLostQuorum()) {  // Rule 3.
     if (inner_.is_founder && state_ == State::kJoining) candidate_from_ = now + kOutageMax;
     StartOver(absl::StrCat(
         "it has followed no master with a quorum for ", absl::FormatDuration(kOutageMax),
@@ -83,15 +98,8 @@ std::vector<Formation::Action> Formation::Tick(const InnerNodeFacts& node,
     StartOver(
         "it is the only voter, and several nodes have failed to copy from it. Check whether the "
         "network drops large packets, as it does with a wrong MTU");
-  } else if (inner_.survey) {
-    // A node that is offered a group does not wait for silent addresses. It only gives the other
-    // peers a moment to answer, so that the join does not depend on a single seed.
-    const bool can_join = state_ == State::kLocal && inner_.survey->LowestLineage() &&
-                          now - *inner_.surveyed_at >= kSearchPeriod;
-    if (can_join || inner_.survey->HasEnded(now))
-      Conclude(*std::exchange(inner_.survey, std::nullopt), now);
-  } else if (!inner_.surveyed_at || now - *inner_.surveyed_at >= SurveyPeriod()) {
-    BeginSurvey(node, list(), now);
+  } else {
+    Survey(node, list, now);
   }
   WarnIfLocal(now);
   assert(state_ != State::kMember || inner_.lineage == last_lineage_);
@@ -106,6 +114,7 @@ void Formation::Follow(const InnerNodeFacts& node, MonoTime now) {
   if (is_confirmed_anew) inner_.confirmed_at = std::min(node.confirmed_at, now);
   inner_.is_missing = !node.is_open;
   inner_.refusal = node.refusal;
+  if (node.lineage) unlisted_.SetVoters(node.voters, now);
   // A pause does not count as an outage, because the node has had no chance to hear its group.
   const absl::Duration elapsed = std::min(now - ticked_at_, kTickGapMax);
   inner_.outage += elapsed;
@@ -161,6 +170,7 @@ bool Formation::owes_clear() const {
 
 bool Formation::DelaysClose(const InnerNodeFacts& node) const {
   const bool is_sole_voter = node.confirmed_at == MonoTime::InfiniteFuture();
+  if (HasLostLease(ticked_at_)) return false;
   return owes_clear() || (is_sole_voter && !node.replicas.empty());
 }
 
@@ -179,6 +189,10 @@ bool Formation::HasLostQuorum() const {
          (inner_.outage >= kQuorumValidity && inner_.unconfirmed >= kQuorumValidity + kOutageMax);
 }
 
+bool Formation::HasLostLease(MonoTime now) const {
+  return state_ != State::kLocal && now >= inner_.lease.end();
+}
+
 // The only voter is its own quorum. If nobody can copy from it, as with a wrong MTU, it would keep its
 // group for ever, and so keep a healthy majority from founding one. The voter therefore measures how
 // long all its replicas are starved, if it has several. Starved replicas keep reconnecting, so a gap
@@ -195,40 +209,79 @@ void Formation::NoteStarvedReplicas(const InnerNodeFacts& node, absl::Duration e
 }
 
 void Formation::StartOver(const std::string& reason) {
-  Replace({}, {},
+  Replace({}, {}, {},
           {LogSeverity::kWarning, "this node starts over with empty caches, because " + reason});
   ++counters_.restarts;
 }
 
 // The actions come first, so that a failed allocation leaves the state unchanged.
-void Formation::Replace(ReplaceNode next, Lineage lineage, Log log) {
+void Formation::Replace(ReplaceNode next, Lineage lineage, GroupLease lease, Log log) {
   const bool has_group = next.has_group();
+  next.lease_end = lease.end();
   actions_.push_back(std::move(log));
   actions_.push_back(std::move(next));
   state_ = has_group ? State::kJoining : State::kLocal;
-  inner_ = {.lineage = lineage};
+  inner_ = {.lineage = lineage, .lease = lease};
 }
 
 // --- Surveys
 
-// Only the master knows which nodes follow it at present. If another group takes over a known
-// address, the master finds that group. When the master then merges, the epoch or the quorum ends,
-// and the replicas ask all addresses again.
+void Formation::Survey(const InnerNodeFacts& node, ListPeers list, MonoTime now) {
+  const bool has_group = state_ != State::kLocal;
+  if (inner_.survey) {
+    // A node that is offered a group does not wait for silent addresses. It only gives the other
+    // peers a moment to answer, so that the join does not depend on a single seed.
+    const bool can_join =
+        !has_group && inner_.survey->LowestLineage() && now - *inner_.surveyed_at >= kSearchPeriod;
+    if (can_join || inner_.survey->HasEnded(now))
+      Conclude(*std::exchange(inner_.survey, std::nullopt), now);
+  } else if (!inner_.surveyed_at || now - *inner_.surveyed_at >= SurveyPeriod()) {
+    // A group outlasts its name server, but an old list must not lead to a founding.
+    const PeerQuery query{.keeps_last_answers = has_group, .more = unlisted_.List(has_group, now)};
+    BeginSurvey(node, list(query), now);
+  }
+}
+
 void Formation::BeginSurvey(const InnerNodeFacts& node, PeerListing listing, MonoTime now) {
-  std::erase_if(inner_.known_peers, [&](const auto& peer) {
-    return !listing.others.contains(peer.first) ||
-           (node.is_master && !node.replicas.contains(peer.second));
-  });
+  // Every ping carries the note. So a node in a group passes on only an answer that is clearly
+  // incomplete, for the master's count.
+  passed_on_.clear();
+  if (state_ == State::kLocal || !listing.answer_has_own)
+    passed_on_.assign(listing.answer.begin(), listing.answer.end());
+  unlisted_.OnListed(listing.answer);
+  ForgetDoubtfulPeers(node, listing, now);
   inner_.listed = listing.others.size();
   for (const auto& [listed, advertised] : inner_.known_peers) listing.others.erase(listed);
+  inner_.followers = node.is_master ? std::optional(inner_.known_peers.size()) : std::nullopt;
   inner_.surveyed_at = now;
   inner_.survey_request = ++last_request_;
   inner_.is_resolving = listing.is_resolving;
-  // The master asks all, so that a large group finds another one as soon as a small group does.
+  // The master asks all, because it renews the lease. So a large group also finds another one as
+  // soon as a small group does.
   inner_.is_complete = node.is_master || KeepSample(listing.others);
+  const bool needs_lease = state_ != State::kLocal && !node.is_master &&
+                           inner_.lease.short_end - now <= GroupLease::kShort - kLeaseCopyPeriod;
+  if (needs_lease && !node.master_address.empty()) listing.others.insert(node.master_address);
   for (const std::string& address : listing.others)
     actions_.push_back(SendProbe{inner_.survey_request, address});
-  inner_.survey.emplace(id_, std::move(listing), refusals_, now);
+  inner_.survey.emplace(id_, std::move(listing), now);
+}
+
+// Only the master knows which nodes follow it at present. If another group takes over a known
+// address, the master finds that group. When the master then merges, the epoch or the quorum ends,
+// and the replicas ask all addresses again.
+void Formation::ForgetDoubtfulPeers(const InnerNodeFacts& node, const PeerListing& listing,
+                                    MonoTime now) {
+  // A master whose answer is incomplete needs the answers of its replicas, or it would judge the
+  // whole fleet by a few addresses.
+  const bool needs_hearsay = node.is_master && !listing.answer.empty() &&
+                             !std::ranges::includes(listing.answer, node.replicas);
+  // A replica that cannot ask its master copies the lease from another node.
+  const bool needs_lease = inner_.lease.end() - now < GroupLease::kShort / 2;
+  std::erase_if(inner_.known_peers, [&](const auto& peer) {
+    return needs_hearsay || needs_lease || !listing.others.contains(peer.first) ||
+           (node.is_master && !node.replicas.contains(peer.second));
+  });
 }
 
 // Only a vote needs a complete survey. So a node in a group asks a few addresses at a time, in turn.
@@ -258,63 +311,85 @@ void Formation::OnProbed(uint64_t request, const std::string& address,
 }
 
 void Formation::Conclude(const PeerSurvey& survey, MonoTime now) {
-  const bool was_elected = std::exchange(inner_.was_elected, false);
-  const bool could_be_elected = std::exchange(inner_.could_be_elected, false);
-  refusals_ = survey.ContinuedRefusals(refusals_);
   has_surveyed_ |= inner_.is_complete && !inner_.is_resolving;
+  unlisted_.OnHeard(survey.Hearsay(), *inner_.surveyed_at);
+  if (state_ != State::kLocal) RenewLease(survey, now);
+  if (is_closing_) return;
   // The answers are outdated if this process was paused meanwhile.
-  if (now - *inner_.surveyed_at >= kVoteValidity) return Vote(0, now);
+  if (now - *inner_.surveyed_at >= kVoteValidity) {
+    inner_.was_elected = inner_.could_be_elected = false;
+    return Vote(0, now);
+  }
 
   const Lineage lowest = survey.LowestLineage();
   if (lowest) has_surveyed_ = true;
   if (state_ != State::kLocal) {
     if (lowest && lowest < inner_.lineage) {  // Rule 4.
       ++counters_.merges;
-      return Replace({.seeds = survey.SeedsOf(lowest)}, lowest,
-                     {LogSeverity::kWarning,
-                      absl::StrCat("this node merges: its peers have formed two groups, so it "
-                                   "leaves lineage ",
-                                   ToString(inner_.lineage), " for ", ToString(lowest))});
+      return Join(survey, lowest,
+                  {LogSeverity::kWarning,
+                   absl::StrCat("this node merges: its peers have formed two groups, so it "
+                                "leaves lineage ",
+                                ToString(inner_.lineage), " for ", ToString(lowest))});
     }
     if (HasQuorum()) inner_.known_peers.merge(survey.NodesOf(inner_.lineage));
     return;
   }
   if (lowest) {  // Rule 1.
-    return Replace({.seeds = survey.SeedsOf(lowest)}, lowest,
-                   {LogSeverity::kNotice, "this node joins lineage " + ToString(lowest)});
+    return Join(survey, lowest,
+                {LogSeverity::kNotice, "this node joins lineage " + ToString(lowest)});
   }
+  Elect(survey, now);
+}
+
+// Rule 3. A lease counts from the beginning of the survey, so even outdated answers may renew it.
+void Formation::RenewLease(const PeerSurvey& survey, MonoTime now) {
+  if (HasLostLease(now)) return;
+  const MonoTime end = inner_.lease.end();
+  inner_.lease.Extend(survey.LeaseOf(inner_.lineage));
+  if (inner_.followers) inner_.lease.Extend(survey.Renewal(inner_.lineage, *inner_.followers));
+  inner_.silence = inner_.followers && !survey.AllAnswer() ? survey.DescribeSilent() : "";
+  if (inner_.lease.end() > end) actions_.push_back(ExtendLease{inner_.lease.end()});
+}
+
+void Formation::Join(const PeerSurvey& survey, Lineage lineage, Log log) {
+  Replace({.seeds = survey.SeedsOf(lineage)}, lineage, survey.LeaseOf(lineage), std::move(log));
+}
+
+// Rule 2.
+void Formation::Elect(const PeerSurvey& survey, MonoTime now) {
   if (!inner_.is_complete) {
+    inner_.was_elected = false;
     inner_.could_be_elected = true;
     return Vote(0, now);
   }
+  inner_.is_refused = survey.IsRefused();
+  if (survey.FindsMajorityWithoutGroup()) inner_.wait.OnMajority(survey.IsAnyRefused(), now);
   // A single survey may miss most peers, because they start over at the same time. Ignore that survey,
   // or the founding would have to wait until the votes have changed twice.
-  if (std::exchange(inner_.reached_majority, survey.ReachesMajority()) &&
-      !inner_.reached_majority) {
-    inner_.could_be_elected = could_be_elected;
-    inner_.was_elected = was_elected;
+  if (std::exchange(inner_.reached_majority, survey.ReachesMajority()) && !inner_.reached_majority)
     return;
-  }
-  JudgeOwnChances(survey, now);  // Rule 2.
+  const absl::Duration wait = survey.AllAnswer() ? absl::ZeroDuration() : inner_.wait.TimeLeft(now);
+  JudgeOwnChances(survey, /*must_wait=*/wait > absl::ZeroDuration(), now);
   Vote(survey.Candidate(IsCandidate()), now);
-  inner_.obstacle = survey.ObstacleToFounding();
+  inner_.obstacle = survey.ObstacleToFounding(wait);
+  const bool was_elected = inner_.was_elected;
   inner_.was_elected = inner_.vote == id_ && inner_.obstacle.empty();
   // One survey may miss a peer, whose port is closed while it replaces its inner node.
   if (!inner_.was_elected || !was_elected) return;
   ++counters_.foundings;
   std::string notice = "this node founds a group, because no peer that answers has one";
-  if (const std::string silent = survey.SilentExample(); !silent.empty()) {
-    absl::StrAppend(&notice, ". Not all peers answer (", silent,
-                    "). If a silent peer has a group, invalidations do not reach that group until "
-                    "the two groups merge");
-  }
-  Replace({.founds = true}, {}, {LogSeverity::kNotice, std::move(notice)});
+  if (!survey.AllAnswer())
+    absl::StrAppend(&notice, ". It has waited for the others: ", survey.DescribeSilent());
+  Replace({.founds = true}, {}, GroupLease::From(*inner_.surveyed_at),
+          {LogSeverity::kNotice, std::move(notice)});
   inner_.is_founder = true;
 }
 
-void Formation::JudgeOwnChances(const PeerSurvey& survey, MonoTime now) {
-  std::optional<MonoTime>& since = inner_.passed_over_since;
-  since = survey.IsPassedOver() ? std::optional(since.value_or(now)) : std::nullopt;
+// A node that must wait stands aside, too. Otherwise each new node could make the wait begin anew.
+void Formation::JudgeOwnChances(const PeerSurvey& survey, bool must_wait, MonoTime now) {
+  std::optional<MonoTime>& since = inner_.hindered_since;
+  since = must_wait || survey.IsPassedOver() ? std::optional(since.value_or(now)) : std::nullopt;
   const absl::Duration patience = std::max(kPassedOverMax, 5 * SurveyPeriod());
   inner_.could_be_elected = survey.ReachesMajority() && (!since || now - *since < patience);
 }
@@ -333,13 +408,18 @@ void Formation::Vote(uint64_t candidate, MonoTime now) {
 
 PeerNote Formation::note(MonoTime now) const {
   // Unlike the outage, the age of the confirmation includes a pause of this process.
-  const bool invites =
-      HasQuorum() && !is_closing_ && now - inner_.confirmed_at < kInvitationValidity;
+  const bool invites = HasQuorum() && !is_closing_ && !HasLostLease(now) &&
+                       now - inner_.confirmed_at < kInvitationValidity;
   const bool stands_aside = state_ == State::kLocal && !IsCandidate();
   return {.id = stands_aside ? id_ | PeerNote::kNoCandidate : id_,
           .has_group = state_ != State::kLocal,
           .lineage = invites ? inner_.lineage : Lineage{},
-          .vote = inner_.vote};
+          .vote = inner_.vote,
+          .member_of = inner_.lineage,
+          .short_lease = std::max(inner_.lease.short_end - now, absl::ZeroDuration()),
+          .long_lease = std::max(inner_.lease.long_end - now, absl::ZeroDuration()),
+          .is_refused = inner_.is_refused,
+          .listed = passed_on_};
 }
 
 std::string Formation::WhyLocal() const {

@@ -9,12 +9,14 @@
 //
 //   From       Event                                                         To         Rule
 //   kLocal     A survey finds a group with a quorum.                         kJoining   1
-//   kLocal     The node has a majority of the votes in two surveys in a row. kJoining   2
+//   kLocal     The node has a majority of the votes in two surveys in a row, kJoining   2
+//              and every address answers or the FoundingWait is over.
 //   kJoining   The node is confirmed, in its first or its last lineage.      kMember
 //   kJoining   The node is confirmed in another lineage, and has its clear.  kMember    4
 //   kJoining   The node is confirmed in another lineage, but owes the clear. kClearing  4
 //   kClearing  The group has acknowledged the clear, and this node has it.   kMember    4
 //   not kLocal The node has had no quorum for kOutageMax.                    kLocal     3
+//   not kLocal The group's lease has ended (group_lease.h).                  kLocal     3
 //   kMember    Several nodes keep failing to copy from this only voter.      kLocal     3
 //   kLocal     The node could not be opened, and kOutageMax has passed.      kLocal     3
 //   not kLocal A survey finds a lower lineage with a quorum.                 kJoining   4
@@ -37,7 +39,9 @@
 #include "absl/functional/function_ref.h"
 #include "engine/base/logger.h"
 #include "replication/status_snapshot.h"
+#include "vigil/internal/cache_node/group_lease.h"
 #include "vigil/internal/cache_node/peer_survey.h"
+#include "vigil/internal/cache_node/unlisted_peers.h"
 
 namespace vigil {
 
@@ -60,6 +64,8 @@ struct InnerNodeFacts {
   std::set<std::string> replicas = {};  // The addresses of the nodes that follow this node.
   size_t starved_replicas = 0;          // How many of those nodes report ReplicaAck::starved.
   std::string refusal = {};             // Why the master refuses this node, or empty.
+  std::string master_address = {};      // Empty if unknown.
+  std::set<std::string> voters = {};    // The addresses of the other voters.
 };
 
 class Formation {
@@ -87,6 +93,12 @@ class Formation {
 
     bool founds = false;
     std::vector<std::string> seeds = {};
+    MonoTime lease_end = {};  // As in ExtendLease, for the new node.
+  };
+  // Lets the caches use the inner node until `end`. They must read the clock themselves, because a
+  // process that wakes from a pause may take a request before its next Tick().
+  struct ExtendLease {
+    MonoTime end;
   };
   // Sends ClearAllCommand() through the inner node, and calls OnCleared().
   struct ClearCaches {
@@ -98,14 +110,14 @@ class Formation {
     LogSeverity severity;
     std::string text;
   };
-  using Action = std::variant<SendProbe, ReplaceNode, ClearCaches, AttachCaches, Log>;
+  using Action = std::variant<SendProbe, ReplaceNode, ExtendLease, ClearCaches, AttachCaches, Log>;
+  using ListPeers = absl::FunctionRef<PeerListing(const PeerQuery&)>;
 
   // Begins in kLocal. `id` must be random.
   Formation(uint64_t id, MonoTime now, size_t fleet_probes_max = kFleetProbesMax);
 
   // Call this every kTick, and execute the actions in order. `list` is called when a survey begins.
-  std::vector<Action> Tick(const InnerNodeFacts& node, absl::FunctionRef<PeerListing()> list,
-                           MonoTime now);
+  std::vector<Action> Tick(const InnerNodeFacts& node, ListPeers list, MonoTime now);
   void OnProbed(uint64_t request, const std::string& address, const sentinel::AskResult& result);
   // `acknowledged_in` is the epoch of the clear's receipt, or nullopt if the clear has failed.
   void OnCleared(uint64_t request, std::optional<Epoch> acknowledged_in, MonoTime now);
@@ -137,18 +149,24 @@ class Formation {
 
   void Follow(const InnerNodeFacts& node, MonoTime now);
   void Arrive(const InnerNodeFacts& node);
+  void Survey(const InnerNodeFacts& node, ListPeers list, MonoTime now);
   void BeginSurvey(const InnerNodeFacts& node, PeerListing listing, MonoTime now);
+  void ForgetDoubtfulPeers(const InnerNodeFacts& node, const PeerListing& listing, MonoTime now);
   bool KeepSample(std::set<std::string>& addresses);
   absl::Duration SurveyPeriod() const;
   void Conclude(const PeerSurvey& survey, MonoTime now);
-  void JudgeOwnChances(const PeerSurvey& survey, MonoTime now);
+  void RenewLease(const PeerSurvey& survey, MonoTime now);
+  void Join(const PeerSurvey& survey, Lineage lineage, Log log);
+  void Elect(const PeerSurvey& survey, MonoTime now);
+  void JudgeOwnChances(const PeerSurvey& survey, bool must_wait, MonoTime now);
   void Vote(uint64_t candidate, MonoTime now);
   void NoteStarvedReplicas(const InnerNodeFacts& node, absl::Duration elapsed);
   void StartOver(const std::string& reason);
-  void Replace(ReplaceNode next, Lineage lineage, Log log);
+  void Replace(ReplaceNode next, Lineage lineage, GroupLease lease, Log log);
   void WarnIfLocal(MonoTime now);
   bool HasQuorum() const;
   bool HasLostQuorum() const;
+  bool HasLostLease(MonoTime now) const;
   bool IsCandidate() const;
 
   const uint64_t id_;
@@ -168,6 +186,7 @@ class Formation {
   // The state that ends with the inner node.
   struct Inner {
     Lineage lineage;  // In kJoining, this may be the lineage that the node expects.
+    GroupLease lease;
     Epoch epoch;
     MonoTime confirmed_at;
     absl::Duration outage;
@@ -185,16 +204,22 @@ class Formation {
     size_t sample = 0;          // How many addresses that survey has asked.
     bool is_complete = false;   // False if that survey has left out an address.
     std::optional<MonoTime> surveyed_at;  // The beginning of the last survey.
+    // Set if the node was master when that survey began: the followers that it has not asked.
+    std::optional<size_t> followers;
+    std::string silence;  // PeerSurvey::DescribeSilent() of the master's last survey, or empty.
+    FoundingWait wait;
+    bool is_refused = false;  // PeerNote::is_refused
     bool is_founder = false;
     absl::Duration starvation;      // See NoteStarvedReplicas().
     bool could_be_elected = true;   // True unless the recent surveys have shown otherwise.
     bool reached_majority = false;  // PeerSurvey::ReachesMajority() of the last complete survey.
-    std::optional<MonoTime> passed_over_since;
+    std::optional<MonoTime> hindered_since;  // Since when the node is passed over or must wait.
     uint64_t vote = 0;
     bool was_elected = false;  // True if the last survey allowed a founding.
     std::string obstacle;      // Why the last survey allowed no founding.
   } inner_;
-  PeerSurvey::Refusals refusals_;
+  UnlistedPeers unlisted_;
+  std::vector<std::string> passed_on_;  // PeerNote::listed
   uint64_t last_request_ = 0;
   MonoTime ticked_at_;
   MonoTime votes_from_;  // Only a survey that begins at this time or later can lead to a new vote.

@@ -6,19 +6,16 @@
 #include <algorithm>
 #include <set>
 #include <tuple>
+#include <utility>
 
 #include "absl/cleanup/cleanup.h"
 #include "replication/dns/address.h"
 #include "vigil/internal/cache_node/inner_options.h"
 #include "vigil/internal/config/layer_options.h"
+#include "vigil/internal/config/validation.h"
 
 namespace vigil {
 namespace {
-
-// Some name servers cut a long answer down to 512 bytes, and return another part each time. No node
-// would then keep its votes, so the addresses of such an answer stay listed for a while.
-constexpr size_t kLongAnswerMin = 16;  // About as many IPv6 addresses fit.
-constexpr absl::Duration kLongAnswerValidity = absl::Seconds(10);
 
 // Returns the IPv4 addresses of this machine's interfaces, or none if a sandbox forbids the list.
 std::set<std::string> InterfaceHosts() {
@@ -54,21 +51,35 @@ PeerNames::PeerNames(const CacheNodeOptions& options, replication::Resolver& res
     own_address_ = WithPort("127.0.0.1:0", *PortOf(own_address_));
 }
 
-PeerListing PeerNames::List(MonoTime now) {
-  PeerListing listing;
+std::set<std::string> PeerNames::Resolve(const PeerQuery& query, MonoTime now,
+                                         PeerListing& listing) {
   std::set<std::string> endpoints;
   for (const std::string& peer : peers_) {
     const auto found = resolver_.LatestAnswer(peer, now);
-    if (found.ok()) endpoints.insert(found->begin(), found->end());
-    if (found.ok() && found->size() >= kLongAnswerMin) {
-      for (const std::string& endpoint : *found) listed_at_[endpoint] = now;
+    std::vector<std::string>& last = last_answers_[peer];
+    if (found.ok()) last = *found;
+    if (!found.ok() && (last.empty() || !query.keeps_last_answers)) {
+      listing.failures.emplace_back(found.status().message());
+      listing.is_resolving |= absl::IsDeadlineExceeded(found.status());
+      continue;
     }
-    if (!found.ok()) listing.failures.emplace_back(found.status().message());
-    listing.is_resolving |= absl::IsDeadlineExceeded(found.status());
+    endpoints.insert(last.begin(), last.end());
+    if (found.ok() && replication::LiteralEndpoints(peer).empty())
+      listing.answer.insert(last.begin(), last.end());
   }
-  std::erase_if(listed_at_,
-                [&](const auto& each) { return now - each.second > kLongAnswerValidity; });
-  for (const auto& [endpoint, time] : listed_at_) endpoints.insert(endpoint);
+  // A loopback address means another machine to each peer.
+  std::erase_if(listing.answer, replication::IsLocalOnly);
+  for (const std::string& address : query.more) {
+    if (!ValidateAddress("", address).ok() || replication::IsLocalOnly(address)) continue;
+    for (std::string& endpoint : replication::LiteralEndpoints(address))
+      endpoints.insert(std::move(endpoint));
+  }
+  return endpoints;
+}
+
+PeerListing PeerNames::List(const PeerQuery& query, MonoTime now) {
+  PeerListing listing;
+  const std::set<std::string> endpoints = Resolve(query, now, listing);
   std::vector<std::string> advertised;
   if (!advertise_.empty())
     advertised = resolver_.LatestAnswer(advertise_, now).value_or(advertised);
@@ -82,6 +93,7 @@ PeerListing PeerNames::List(MonoTime now) {
     const bool is_own = address == endpoint || std::ranges::count(listen_, endpoint) > 0 ||
                         std::ranges::count(advertised, endpoint) > 0;
     listing.own += is_own;
+    listing.answer_has_own |= is_own && listing.answer.contains(endpoint);
     if (!is_own) listing.others.insert(endpoint);
     if (!address.empty()) candidates.emplace(replication::IsLocalOnly(address), !is_own, address);
   }

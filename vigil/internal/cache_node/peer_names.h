@@ -22,7 +22,7 @@ class PeerNames {
   PeerNames(const CacheNodeOptions& options, replication::Resolver& resolver);
 
   // Returns the name server's latest answers, and asks again in the background.
-  PeerListing List(MonoTime now);
+  PeerListing List(const PeerQuery& query, MonoTime now);
   // Returns the address to advertise, as of the last List(). If the options do not determine the
   // address, it is a loopback address until a name has resolved.
   const std::string& own_address() const { return own_address_; }
@@ -30,6 +30,8 @@ class PeerNames {
   bool HasLost(const std::string& address) const;
 
  private:
+  // Returns all endpoints, and fills in the failures and the answer of `listing`.
+  std::set<std::string> Resolve(const PeerQuery& query, MonoTime now, PeerListing& listing);
   bool ListensOnAllInterfaces() const;
   // Returns the address of this node's port on the route to `endpoint`, or "" if there is none.
   std::string AddressTowards(const std::string& endpoint,
@@ -40,7 +42,7 @@ class PeerNames {
   const std::vector<std::string> listen_;  // Endpoints. "localhost" has two.
   replication::Resolver& resolver_;
   std::string own_address_;
-  std::map<std::string, MonoTime> listed_at_;  // When each address was last in a long answer.
+  std::map<std::string, std::vector<std::string>> last_answers_;  // Keyed by the entry of `peers`.
 };
 
 }  // namespace vigil

@@ -1,16 +1,19 @@
 #include "vigil/internal/cache_node/peer_survey.h"
 
+#include <algorithm>
 #include <utility>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
+#include "absl/strings/str_join.h"
 #include "replication/dns/address.h"
 
 namespace vigil {
 namespace {
 
-constexpr char kPeerNotePrefix[] = "cache-node";
+constexpr char kAdviceOnSilence[] =
+    ". Start or reconnect the replicas at those addresses. If they are gone for good, take them "
+    "out "
+    "of the option peers or its name; on Kubernetes, delete their pods by force";
 
 // Returns a number that identifies a node, whether or not the node is a candidate.
 uint64_t NodeBehind(uint64_t id) { return id | PeerNote::kNoCandidate; }
@@ -18,32 +21,16 @@ bool IsCandidateId(uint64_t id) { return id < PeerNote::kNoCandidate; }
 
 }  // namespace
 
-std::string PeerNote::Encode() const {
-  return absl::StrCat(kPeerNotePrefix, " ", id, has_group ? " 1 " : " 0 ", lineage.value, " ",
-                      vote);
-}
-
-std::optional<PeerNote> PeerNote::Decode(const std::string& text) {
-  const std::vector<std::string> words = absl::StrSplit(text, ' ');
-  PeerNote note;
-  if (words.size() < 5 || words[0] != kPeerNotePrefix || !absl::SimpleAtoi(words[1], &note.id) ||
-      !absl::SimpleAtob(words[2], &note.has_group) ||
-      !absl::SimpleAtoi(words[3], &note.lineage.value) || !absl::SimpleAtoi(words[4], &note.vote))
-    return std::nullopt;
-  return note;
-}
-
 // The sender is not the name of any node, so the probe does not affect the receiver's sentinel.
 sentinel::Question PeerSurvey::Probe(const std::string& group) {
   return {.group = group, .from = "_survey_", .body = sentinel::Ping{}, .caches_only = true};
 }
 
-PeerSurvey::PeerSurvey(uint64_t id, PeerListing listing, Refusals earlier, MonoTime now)
+PeerSurvey::PeerSurvey(uint64_t id, PeerListing listing, MonoTime now)
     : id_(id),
       own_(listing.own),
-      deadline_(now + kProbeTimeout),
+      began_(now),
       has_unresolved_(!listing.failures.empty()),
-      earlier_(std::move(earlier)),
       awaited_(std::move(listing.others)),
       failures_(std::move(listing.failures)) {}
 
@@ -54,24 +41,23 @@ void PeerSurvey::OnProbed(const std::string& address, const sentinel::AskResult&
     // A load balancer may lead a probe back to this node. That does not make the node listed.
     if (NodeBehind(note->id) != NodeBehind(id_)) answers_[address] = {*note, pong->view.address};
   } else if (result.no_listener) {
-    refusing_.insert(address);
-    const bool is_vacant = earlier_[address] >= kVacantAfter || replication::IsLocalOnly(address);
-    if (!is_vacant) {
-      failures_.push_back(absl::StrCat(address, ": it has refused connections for less than ",
-                                       absl::FormatDuration(kVacantAfter)));
+    if (!replication::IsLocalOnly(address)) {
+      failures_.push_back(address + ": it refuses connections");
+      ++refusing_;
     }
   } else {
+    closing_ += result.failure == sentinel::Failure::kRefused;
     failures_.push_back(absl::StrCat(
         address, ": ", result.answer.ok() ? "not a CacheNode" : result.answer.status().message()));
   }
   awaited_.erase(address);
 }
 
-PeerSurvey::Refusals PeerSurvey::ContinuedRefusals(const Refusals& so_far) const {
-  Refusals continued;
-  for (const std::string& address : refusing_)
-    continued[address] = so_far.contains(address) ? so_far.at(address) : absl::ZeroDuration();
-  return continued;
+std::set<std::string> PeerSurvey::Hearsay() const {
+  std::set<std::string> addresses;
+  for (const auto& [address, answer] : answers_)
+    addresses.insert(answer.note.listed.begin(), answer.note.listed.end());
+  return addresses;
 }
 
 size_t PeerSurvey::CountSilent() const { return awaited_.size() + failures_.size(); }
@@ -98,7 +84,7 @@ bool PeerSurvey::ReachesMajority() const {
 }
 
 bool PeerSurvey::IsPassedOver() const {
-  const Tally best = Count([&](uint64_t vote) { return vote <= id_ || !IsCandidateId(vote); });
+  const Tally best = Count([&](uint64_t vote) { return vote <= id_; });
   return best.in_favor <= best.against + CountSilent();
 }
 
@@ -130,32 +116,86 @@ std::vector<std::string> PeerSurvey::SeedsOf(Lineage lineage) const {
   return seeds;
 }
 
-std::string PeerSurvey::SilentExample() const {
-  if (!failures_.empty()) return failures_.front();
-  return awaited_.empty() ? "" : *awaited_.begin() + ": no answer";
+// --- Rule 2
+
+bool PeerSurvey::FindsMajorityWithoutGroup() const {
+  std::set<uint64_t> without_group = {NodeBehind(id_)};
+  size_t others = CountSilent();
+  for (const auto& [address, answer] : answers_) {
+    others += answer.note.has_group;
+    if (!answer.note.has_group) without_group.insert(NodeBehind(answer.note.id));
+  }
+  return own_ > 0 && without_group.size() > others;
 }
 
-std::string PeerSurvey::ObstacleToFounding() const {
+bool PeerSurvey::IsAnyRefused() const {
+  return IsRefused() || std::ranges::any_of(
+                            answers_, [](const auto& each) { return each.second.note.is_refused; });
+}
+
+std::string PeerSurvey::DescribeSilent() const {
+  constexpr size_t kNamedMax = 8;  // This keeps a line of the log readable.
+  std::vector<std::string> reasons = failures_;
+  for (const std::string& address : awaited_) reasons.push_back(address + ": no answer");
+  std::ranges::sort(reasons);
+  if (reasons.size() > kNamedMax) {
+    reasons.resize(kNamedMax);
+    reasons.push_back(absl::StrCat("and ", CountSilent() - kNamedMax, " more"));
+  }
+  return absl::StrCat(CountSilent(), " of ", own_ + answers_.size() + CountSilent(),
+                      " addresses are silent (", absl::StrJoin(reasons, "; "), ")");
+}
+
+std::string PeerSurvey::ObstacleToFounding(absl::Duration wait) const {
   if (own_ == 0 && has_unresolved_) return failures_.front();
-  const std::string example = CountSilent() > 0 ? " (" + SilentExample() + ")" : "";
+  const std::string silence = AllAnswer() ? "" : ": " + DescribeSilent();
   if (own_ == 0) {
-    return absl::StrCat("no peer offers a group", example,
+    return absl::StrCat("no peer offers a group", silence,
                         ", and the option peers does not list this node. The name must list the "
                         "replicas themselves, as a headless service does, and not a load balancer");
   }
-  const auto [voters, others] = Count([&](uint64_t vote) { return vote == id_; });
-  const size_t silent = CountSilent();
-  if (voters + others <= silent) {
-    return absl::StrCat("too few peers answer to found one: ", silent, " of ",
-                        own_ + answers_.size() + silent, " addresses are silent", example);
-  }
+  if (!ReachesMajority())
+    return absl::StrCat("too few peers answer to found one", silence, kAdviceOnSilence);
   for (const auto& [address, answer] : answers_) {
     if (answer.note.has_group) return address + " is still in a group that has no quorum";
+  }
+  if (wait > absl::ZeroDuration()) {
+    return absl::StrCat("a silent peer may have one, so this node waits another ",
+                        absl::FormatDuration(absl::Ceil(wait, absl::Seconds(1))),
+                        " before it founds one", silence, kAdviceOnSilence);
+  }
+  for (const auto& [address, answer] : answers_) {
     if (answer.note.id < id_) return "it waits for " + address + " to found or join one";
   }
-  if (voters > others + silent) return {};
+  const auto [voters, others] = Count([&](uint64_t vote) { return vote == id_; });
+  if (voters > others + CountSilent()) return {};
   return absl::StrCat("it needs more votes to found one, and has ", voters, " of ",
-                      voters + others + silent, example);
+                      voters + others + CountSilent(), silence);
+}
+
+// --- Rule 3
+
+// The peer has answered after `began_`, so the copy of a lease never outlasts the original.
+GroupLease PeerSurvey::LeaseOf(Lineage lineage) const {
+  GroupLease lease;
+  for (const auto& [address, answer] : answers_) {
+    if (lineage && answer.note.member_of == lineage)
+      lease.Extend({began_ + answer.note.short_lease, began_ + answer.note.long_lease});
+  }
+  return lease;
+}
+
+GroupLease PeerSurvey::Renewal(Lineage lineage, size_t followers) const {
+  const size_t listed = own_ + followers + answers_.size() + CountSilent();
+  size_t strangers = CountSilent();
+  for (const auto& [address, answer] : answers_) {
+    const PeerNote& note = answer.note;
+    strangers += !note.has_group || (note.member_of && note.member_of != lineage);
+  }
+  GroupLease lease = GroupLease::From(began_);
+  if (2 * (strangers - refusing_) > listed) lease.short_end = {};
+  if (2 * strangers > listed) lease.long_end = {};
+  return lease;
 }
 
 }  // namespace vigil

@@ -2,8 +2,8 @@
 // follows from the answers.
 //
 // A probe is a sentinel's ping, so only an authenticated CacheNode of the same group can answer.
-// An address is *vacant* if it has refused connections for kVacantAfter, or if it is a loopback
-// address that refuses. Any other address that gives no answer is *silent*: a node may live there.
+// An address that gives no answer is *silent*: a node may live there. The exception is a loopback
+// address that refuses connections, which does not count at all.
 //
 // Pure. Time: passed by the caller. Thread-safety: thread-compatible.
 #ifndef VIGIL_INTERNAL_CACHE_NODE_PEER_SURVEY_H_
@@ -12,7 +12,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -21,25 +20,15 @@
 #include "engine/concurrency/clock.h"
 #include "replication/protocol/position.h"
 #include "sentinel/protocol/transport.h"
+#include "vigil/internal/cache_node/group_lease.h"
+#include "vigil/internal/cache_node/peer_note.h"
 
 namespace vigil {
 
-// What a CacheNode says about itself in Pong::note.
-struct PeerNote {
-  // The text is "cache-node" and the four fields in decimal. A later version may append words.
-  std::string Encode() const;
-  static std::optional<PeerNote> Decode(const std::string& text);
-  friend bool operator==(const PeerNote&, const PeerNote&) = default;
-
-  // A node without a group sets these bits in its id while it is not a candidate. That puts it
-  // behind all candidates, even for release 0.6, which votes for the lowest id of any node.
-  static constexpr uint64_t kNoCandidate = 0xffff'ffff'0000'0000;
-
-  uint64_t id = 0;  // Random. Apart from kNoCandidate, it lasts as long as the CacheNode.
-  bool has_group = false;
-  Lineage lineage = {};  // Zero unless the group has a quorum and can be joined through this node.
-  // The id of the node that may found a group with this node's support, or zero.
-  uint64_t vote = 0;
+// How to resolve CacheNodeOptions::peers.
+struct PeerQuery {
+  bool keeps_last_answers = false;  // If true, a name that fails stands for its last answer.
+  std::set<std::string> more = {};  // These addresses count as listed, too.
 };
 
 // The result of resolving CacheNodeOptions::peers.
@@ -49,28 +38,25 @@ struct PeerListing {
   // The error of each name that has not resolved. Such a name counts as one silent address.
   std::vector<std::string> failures = {};
   bool is_resolving = false;  // True if one of these names still awaits its first answer.
+  // The addresses that the name server lists at present, apart from loopback addresses.
+  std::set<std::string> answer = {};
+  bool answer_has_own = false;
 };
 
 class PeerSurvey {
  public:
-  // Maps each address that refuses connections to the time for which it has done so.
-  using Refusals = std::map<std::string, absl::Duration>;
-
   static constexpr absl::Duration kProbeTimeout = absl::Seconds(1);
-  // Behind a service mesh, all connections of a living node are refused while its proxy does not
-  // run. This is Kubernetes' default for the time that a pod may take to end.
-  static constexpr absl::Duration kVacantAfter = absl::Seconds(30);
 
   static sentinel::Question Probe(const std::string& group);
 
-  // `id` is this node's id as a candidate. `earlier` is what the previous surveys have found.
-  PeerSurvey(uint64_t id, PeerListing listing, Refusals earlier, MonoTime now);
+  // `id` is this node's id as a candidate.
+  PeerSurvey(uint64_t id, PeerListing listing, MonoTime now);
 
   void OnProbed(const std::string& address, const sentinel::AskResult& result);
-  bool HasEnded(MonoTime now) const { return awaited_.empty() || now >= deadline_; }
+  bool HasEnded(MonoTime now) const { return awaited_.empty() || now >= began_ + kProbeTimeout; }
 
-  // Returns the addresses that have refused this survey's probe, with their times in `so_far`.
-  Refusals ContinuedRefusals(const Refusals& so_far) const;
+  // Returns the addresses that the peers' name servers list.
+  std::set<std::string> Hearsay() const;
   // Returns the lowest lineage that has a quorum, or zero.
   Lineage LowestLineage() const;
   // Returns true if this node is listed, and the nodes that answer are enough to elect it.
@@ -85,11 +71,27 @@ class PeerSurvey {
   std::map<std::string, std::string> NodesOf(Lineage lineage) const;
   // Returns a value for Options::join.
   std::vector<std::string> SeedsOf(Lineage lineage) const;
-  // Returns why this node must not found a group (rule 2), or an empty string if it may. The result
-  // assumes that this node votes for Candidate().
-  std::string ObstacleToFounding() const;
-  // Returns one silent address, with the reason, or an empty string if no address is silent.
-  std::string SilentExample() const;
+
+  // --- Rule 2
+  // Returns true if this node is listed, and the nodes without a group are a majority.
+  bool FindsMajorityWithoutGroup() const;
+  bool AllAnswer() const { return CountSilent() == 0; }
+  // Returns true if an address refuses or closes the connections of this node.
+  bool IsRefused() const { return refusing_ + closing_ > 0; }
+  // The same for this node or any peer. A cut may drop packets on one link, and refuse on another.
+  bool IsAnyRefused() const;
+  // Returns why this node must not found a group, or an empty string if it may. `wait` is the time
+  // for which it still needs every address. The result assumes that this node votes for Candidate().
+  std::string ObstacleToFounding(absl::Duration wait) const;
+  // Names some of the silent addresses, with the reasons. REQUIRES: !AllAnswer().
+  std::string DescribeSilent() const;
+
+  // --- Rule 3
+  // Returns the longest lease that a node of `lineage` reports.
+  GroupLease LeaseOf(Lineage lineage) const;
+  // Returns the lease that the master of `lineage` gains by this survey. `followers` is the number
+  // of listed addresses that the master has not asked, because their nodes follow it.
+  GroupLease Renewal(Lineage lineage, size_t followers) const;
 
  private:
   struct Answer {
@@ -108,11 +110,14 @@ class PeerSurvey {
 
   uint64_t id_;
   size_t own_;
-  MonoTime deadline_;
+  MonoTime began_;
   bool has_unresolved_;
-  Refusals earlier_;
   std::set<std::string> awaited_;
-  std::set<std::string> refusing_;
+  size_t refusing_ = 0;  // How many of the silent addresses refuse connections.
+  // How many accept a connection, and then close it. This is how a refusal looks through a proxy,
+  // but the other end may see no refusal. So to be safe, these addresses have the long wait of
+  // refusing addresses, and the short lease.
+  size_t closing_ = 0;
   std::vector<std::string> failures_;      // One for each silent address that is not awaited.
   std::map<std::string, Answer> answers_;  // Keyed by the listed address.
 };

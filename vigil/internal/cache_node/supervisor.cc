@@ -39,7 +39,8 @@ Supervisor::Supervisor(const CacheNodeOptions& options, CacheNodeBackend& backen
                              const MutexLock lock(mu_);
                              return formation_.note(backend_.clock().Mono()).Encode();
                            },
-                       .amend_status = [this](NodeStatus& status) { Amend(status); }}) {
+                       .amend_status = [this](NodeStatus& status) { Amend(status); },
+                       .has_lease = [this] { return backend_.has_lease(); }}) {
   if (!options.peers.empty()) names_.emplace(options, resolver_);
 }
 
@@ -106,7 +107,7 @@ bool Supervisor::Tick() {
     const MutexLock lock(mu_);
     if (leave_by_ && (now >= *leave_by_ || !formation_.DelaysClose(facts))) return false;
     actions = formation_.Tick(
-        facts, [&] { return names_->List(now); }, now);
+        facts, [&](const PeerQuery& query) { return names_->List(query, now); }, now);
     expects_group = formation_.ExpectsGroup();
   }
   backend_.HoldWrites(expects_group);
@@ -129,6 +130,7 @@ void Supervisor::Execute(const Formation::SendProbe& action) {
 
 void Supervisor::Execute(const Formation::ReplaceNode& action) {
   inner_.Discard();
+  backend_.SetLeaseEnd(action.lease_end);
   if (const absl::Status opened = OpenNode(action); !opened.ok())
     backend_.Warn(absl::StrCat("this node cannot restart, and will try again: ", opened.message()));
   else if (action.has_group())

@@ -38,6 +38,7 @@ class Supervisor {
   bool Tick();
   void Execute(const Formation::SendProbe& action);
   void Execute(const Formation::ReplaceNode& action);
+  void Execute(const Formation::ExtendLease& action) { backend_.SetLeaseEnd(action.end); }
   void Execute(const Formation::ClearCaches& action);
   void Execute(const Formation::AttachCaches& action);
   void Execute(const Formation::Log& action);

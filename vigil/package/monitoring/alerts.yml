@@ -89,6 +89,10 @@ groups:
         expr: vigil_cache_undelivered_invalidations > 0
         for: 1m
         annotations: {summary: "{{ $labels.node }} cannot invalidate {{ $labels.cache }} on other nodes: see vigil-cli status"}
+      - alert: VigilCacheNodeWithoutGroup
+        expr: vigil_confirmed{group_id=""} == 0 and vigil_cache_node_restarts_total
+        for: 1m
+        annotations: {summary: "{{ $labels.instance }} has no group, so its invalidations fail: its log names the peers that it waits for"}
       # A CacheNode gets a new name at each attempt to join, which restarts the timers of the rules above.
       - alert: VigilCacheNodeStartsOver
         expr: >-
