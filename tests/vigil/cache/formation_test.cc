@@ -221,6 +221,7 @@ TEST(Formation, AWaitBeginsAnewIfItsMajorityEndsButNotAfterAFewLostProbes) {
     double seconds, wait_left;
   } cases[] = {
       {"lost probes", {{"a", Silent()}, {"b", Silent()}}, 3, 57},
+      {"closed connections", {{"a", Elector()}, {"b", Closes()}}, 5, 55},
       {"a cut", {{"a", Silent()}, {"b", Silent()}}, 10, 120},
       {"a peer with a group", {{"a", Says({51, true})}, {"b", Silent()}}, 10, 120},
       {"a refusal", {{"a", Elector()}, {"b", Refuses()}}, 1, 119.5},

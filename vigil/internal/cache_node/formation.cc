@@ -363,8 +363,9 @@ void Formation::Elect(const PeerSurvey& survey, MonoTime now) {
     inner_.could_be_elected = true;
     return Vote(0, now);
   }
-  inner_.is_refused = survey.IsRefused();
-  if (survey.FindsMajorityWithoutGroup()) inner_.wait.OnMajority(survey.IsAnyRefused(), now);
+  inner_.is_refused = IsRefused(survey, now);
+  if (survey.FindsMajorityWithoutGroup())
+    inner_.wait.OnMajority(inner_.is_refused || survey.HasRefusedPeer(), now);
   // A single survey may miss most peers, because they start over at the same time. Ignore that survey,
   // or the founding would have to wait until the votes have changed twice.
   if (std::exchange(inner_.reached_majority, survey.ReachesMajority()) && !inner_.reached_majority)
@@ -384,6 +385,19 @@ void Formation::Elect(const PeerSurvey& survey, MonoTime now) {
   Replace({.founds = true}, {}, GroupLease::From(*inner_.surveyed_at),
           {LogSeverity::kNotice, std::move(notice)});
   inner_.is_founder = true;
+}
+
+// Through a proxy, a refusal looks like a connection that is closed at once. The other end may see a
+// plain refusal, and then has the long lease. So such an address needs the long wait. But a dead
+// address also resets a connection now and then, when gRPC gives up connecting.
+bool Formation::IsRefused(const PeerSurvey& survey, MonoTime now) {
+  constexpr absl::Duration kClosingMin = absl::Seconds(10);
+  std::erase_if(inner_.closing_since,
+                [&](const auto& each) { return !survey.closing().contains(each.first); });
+  bool is_refused = survey.HasRefusal();
+  for (const std::string& address : survey.closing())
+    is_refused |= now - inner_.closing_since.try_emplace(address, now).first->second >= kClosingMin;
+  return is_refused;
 }
 
 // A node that must wait stands aside, too. Otherwise each new node could make the wait begin anew.

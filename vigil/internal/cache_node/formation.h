@@ -158,6 +158,7 @@ class Formation {
   void RenewLease(const PeerSurvey& survey, MonoTime now);
   void Join(const PeerSurvey& survey, Lineage lineage, Log log);
   void Elect(const PeerSurvey& survey, MonoTime now);
+  bool IsRefused(const PeerSurvey& survey, MonoTime now);
   void JudgeOwnChances(const PeerSurvey& survey, bool must_wait, MonoTime now);
   void Vote(uint64_t candidate, MonoTime now);
   void NoteStarvedReplicas(const InnerNodeFacts& node, absl::Duration elapsed);
@@ -208,7 +209,8 @@ class Formation {
     std::optional<size_t> followers;
     std::string silence;  // PeerSurvey::DescribeSilent() of the master's last survey, or empty.
     FoundingWait wait;
-    bool is_refused = false;  // PeerNote::is_refused
+    std::map<std::string, MonoTime> closing_since;  // For each of PeerSurvey::closing().
+    bool is_refused = false;                        // PeerNote::is_refused
     bool is_founder = false;
     absl::Duration starvation;      // See NoteStarvedReplicas().
     bool could_be_elected = true;   // True unless the recent surveys have shown otherwise.

@@ -46,7 +46,7 @@ void PeerSurvey::OnProbed(const std::string& address, const sentinel::AskResult&
       ++refusing_;
     }
   } else {
-    closing_ += result.failure == sentinel::Failure::kRefused;
+    if (result.failure == sentinel::Failure::kRefused) closing_.insert(address);
     failures_.push_back(absl::StrCat(
         address, ": ", result.answer.ok() ? "not a CacheNode" : result.answer.status().message()));
   }
@@ -128,9 +128,9 @@ bool PeerSurvey::FindsMajorityWithoutGroup() const {
   return own_ > 0 && without_group.size() > others;
 }
 
-bool PeerSurvey::IsAnyRefused() const {
-  return IsRefused() || std::ranges::any_of(
-                            answers_, [](const auto& each) { return each.second.note.is_refused; });
+bool PeerSurvey::HasRefusedPeer() const {
+  return std::ranges::any_of(answers_,
+                             [](const auto& each) { return each.second.note.is_refused; });
 }
 
 std::string PeerSurvey::DescribeSilent() const {

@@ -76,10 +76,11 @@ class PeerSurvey {
   // Returns true if this node is listed, and the nodes without a group are a majority.
   bool FindsMajorityWithoutGroup() const;
   bool AllAnswer() const { return CountSilent() == 0; }
-  // Returns true if an address refuses or closes the connections of this node.
-  bool IsRefused() const { return refusing_ + closing_ > 0; }
-  // The same for this node or any peer. A cut may drop packets on one link, and refuse on another.
-  bool IsAnyRefused() const;
+  bool HasRefusal() const { return refusing_ > 0; }
+  // Returns true if a peer reports a refusal. A cut may drop on one link, and refuse on another.
+  bool HasRefusedPeer() const;
+  // Returns the silent addresses that have accepted the connection, and then closed it.
+  const std::set<std::string>& closing() const { return closing_; }
   // Returns why this node must not found a group, or an empty string if it may. `wait` is the time
   // for which it still needs every address. The result assumes that this node votes for Candidate().
   std::string ObstacleToFounding(absl::Duration wait) const;
@@ -114,10 +115,7 @@ class PeerSurvey {
   bool has_unresolved_;
   std::set<std::string> awaited_;
   size_t refusing_ = 0;  // How many of the silent addresses refuse connections.
-  // How many accept a connection, and then close it. This is how a refusal looks through a proxy,
-  // but the other end may see no refusal. So to be safe, these addresses have the long wait of
-  // refusing addresses, and the short lease.
-  size_t closing_ = 0;
+  std::set<std::string> closing_;
   std::vector<std::string> failures_;      // One for each silent address that is not awaited.
   std::map<std::string, Answer> answers_;  // Keyed by the listed address.
 };
