@@ -49,7 +49,7 @@ TEST(Simulation, KeepsTheInvariantsAndHeals) {
   uint64_t pipelined = 0;
   uint64_t silent_deaths = 0;
   std::map<std::string, uint64_t> reads = {
-      {"plain_read", 0}, {"stale_read_refused", 0}, {"in_sync_check", 0}};
+      {"plain_read", 0}, {"stale_read_refused", 0}, {"read_in_sync_check", 0}};
   RunSeeds(kSeeds, {}, [&](const Outcome& outcome) {
     for (auto& [kind, times] : reads) times += Count(outcome, kind);
     checks += Count(outcome, "check");

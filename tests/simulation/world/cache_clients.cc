@@ -111,7 +111,7 @@ void CacheClients::Next() {
   const absl::Duration pause = world_.random.Between({}, absl::Milliseconds(20));
   world_.scheduler.After(pause, [this] {
     if (others_.stopped()) return;
-    CheckInSyncNodes();
+    in_sync_.Check();
     Random& random = world_.random;
     const Process* const chosen = processes_[random.Uniform(processes_.size())].get();
     for (const auto& process : processes_) {
@@ -443,9 +443,7 @@ std::function<void(const Receipt&)> CacheClients::OnSent(const Application& appl
   return [=, this, &application](const Receipt& receipt) {
     const Position record = ToPosition(receipt);
     world_.trace.Say(application.process.name(), "has invalidated at " + ToString(record));
-    uint64_t& last = last_invalidation_[record.epoch];
-    last = std::max(last, record.index);
-    CheckInSyncNodes();
+    in_sync_.OnReturned(record);
     if (is_redelivery) world_.faults["cache_redelivery"] += sent.size();
     for (const FreshValues::Invalidation& each : sent)
       fresh_.OnAcked(each, record, IsQuorum(receipt.reached), world_.scheduler.now());
@@ -465,33 +463,6 @@ void CacheClients::OnWarning(const Application& application, const std::string& 
     if (!absl::StrContains(text, "The cache '" + name + "' has the most")) continue;
     ++world_.faults["cache_collapse"];
     fresh_.OnCollapsed(application.id, ref->cache->clear_key);
-  }
-}
-
-void CacheClients::CheckInSyncNodes() {
-  for (const auto& master : processes_) {
-    const Epoch epoch = master->alive() ? master->member().commit_point().epoch : Epoch{};
-    if (!epoch || !world_.checks.IsNewest(epoch)) continue;
-    const Branch log = master->member().branch();
-    for (const auto& [replica, progress] : master->member().status().replicas) {
-      if (!progress.in_sync) continue;
-      for (const auto& node : processes_) {
-        // The master may not have noticed yet that a node has restarted. Such a node has no stream
-        // from the master, and trusts none of its entries.
-        if (!node->alive() || node->member().core().state().id != replica.id ||
-            node->member().followed().epoch != epoch || node->member().core().replica().chained())
-          continue;
-        ++world_.faults["cache_in_sync_check"];
-        const Branch data = node->member().branch();
-        for (const auto& [author, index] : last_invalidation_) {
-          const Position record{author, index};
-          if (!log.Holds(record) || data.Holds(record)) continue;
-          world_.checks.Fail(absl::StrCat("cache: ", node->name(),
-                                          " is in sync, but lacks the invalidation at ",
-                                          ToString(record)));
-        }
-      }
-    }
   }
 }
 

@@ -27,6 +27,7 @@
 #include "tests/simulation/checks/fresh_values.h"
 #include "tests/simulation/node/process.h"
 #include "tests/simulation/world/clients.h"
+#include "tests/simulation/world/in_sync_check.h"
 #include "tests/simulation/world/world.h"
 #include "vigil/internal/cache/loader_run.h"
 
@@ -83,8 +84,6 @@ class CacheClients {
 
   void OnWarning(const Application& application, const std::string& text);
 
-  void CheckInSyncNodes();
-
   bool Await(const char* otherwise, absl::FunctionRef<bool()> done);
   void Fail(const Application& application, const std::string& what);
 
@@ -93,8 +92,8 @@ class CacheClients {
   const Clients& others_;
   FreshValues fresh_{[this](const Position& at) { return world_.checks.Excused(at); }};
   std::map<FreshValues::ProcessId, Application> applications_;
-  std::map<std::string, uint64_t> source_;       // the version of each key
-  std::map<Epoch, uint64_t> last_invalidation_;  // the highest acknowledged index of each epoch
+  std::map<std::string, uint64_t> source_;  // the version of each key
+  InSyncCheck in_sync_{world_, processes_, "cache"};
   bool has_healed_ = false;
   int64_t last_calls_ = 0;  // that began after the healing, and still run
 };

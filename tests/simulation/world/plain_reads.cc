@@ -26,34 +26,7 @@ void PlainReads::Start() {
 void PlainReads::OnReturned(const Position& record, Ack ack) {
   if (IsQuorum(ack)) recent_.push_back({record, world_.scheduler.now()});
   if (!internal::AwaitsInSync(ack)) return;
-  RaiseTo(record, of_in_sync_ack_);
-  CheckNodesInSync();
-}
-
-void PlainReads::CheckNodesInSync() {
-  for (const auto& master : processes_) {
-    const Epoch epoch = master->alive() ? master->member().commit_point().epoch : Epoch{};
-    if (!epoch || !world_.checks.IsNewest(epoch)) continue;
-    const Branch log = master->member().branch();
-    for (const auto& [replica, progress] : master->member().status().replicas) {
-      if (!progress.in_sync) continue;
-      for (const auto& node : processes_) {
-        // The master may not have noticed yet that a node has restarted. Such a node has no stream
-        // from the master, and serves no read.
-        if (!node->alive() || node->member().core().state().id != replica.id ||
-            node->member().followed().epoch != epoch || node->member().core().replica().chained())
-          continue;
-        ++world_.faults["in_sync_check"];
-        const Branch data = node->member().branch();
-        for (const auto& [author, index] : of_in_sync_ack_) {
-          const Position record{author, index};
-          if (!log.Holds(record) || data.Holds(record)) continue;
-          world_.checks.Fail(absl::StrCat(
-              "read: ", node->name(), " is in sync, but lacks the write at ", ToString(record)));
-        }
-      }
-    }
-  }
+  in_sync_.OnReturned(record);
 }
 
 void PlainReads::Next() {

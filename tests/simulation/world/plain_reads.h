@@ -1,7 +1,6 @@
 // PlainReads: applications that read without naming a Freshness. It checks what such reads may miss:
 //
-//   - A node that the newest master counts as in sync has every write that has returned with an
-//     in-sync Ack. So the next read there sees the write.
+//   - A node that is in sync misses no write that has returned with an in-sync Ack (InSyncCheck).
 //   - No node serves a read without a quorum write that returned more than max_staleness ago.
 //
 // Thread-compatible.
@@ -15,6 +14,7 @@
 #include <vector>
 
 #include "tests/simulation/node/process.h"
+#include "tests/simulation/world/in_sync_check.h"
 #include "tests/simulation/world/world.h"
 
 namespace vigil::simulation {
@@ -35,13 +35,12 @@ class PlainReads {
   };
 
   void OnReturned(const Position& record, Ack ack);
-  void CheckNodesInSync();
   void Next();
   void Read(Process& node);
 
   World& world_;
   std::vector<std::unique_ptr<Process>>& processes_;
-  Newest of_in_sync_ack_;
+  InSyncCheck in_sync_{world_, processes_, "read"};
   std::deque<Returned> recent_;  // The quorum writes that are not in `overdue_` yet.
   Newest overdue_;               // The quorum writes that bind every node.
 };
