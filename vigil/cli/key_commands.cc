@@ -184,6 +184,7 @@ Answer DeleteKeys(Client& client, const Arguments& arguments) {
 }
 
 Answer ScanKeys(Client& client, const Arguments& arguments) {
+  const AnyAge exempt(arguments.freshness == Freshness::kLocal ? &client : nullptr);
   return Yes(client.Scan({.pattern = arguments.key, .count = 1000, .database = arguments.database},
                          [](const std::vector<std::string>& keys) {
                            for (const std::string& key : keys) std::cout << Printable(key) << "\n";

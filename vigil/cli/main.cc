@@ -272,6 +272,9 @@ class CommandLine {
     CLI::App& scan = Add(app_, "scan",
                          "Print keys, one a line, with C's escapes; some may come twice", ScanKeys);
     scan.add_option("PATTERN", a_.key, "As in Redis, with * ? [a-z]; default: all keys");
+    scan.add_flag_callback(
+        "--stale", [this] { a_.freshness = Freshness::kLocal; },
+        "Take what a node has, even if no quorum has confirmed it lately");
 
     for (CLI::App* const each : {&get, &set, &del, &scan})
       each->add_option("--db", a_.database, "The database; default: 0");

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/command/acks.h"
 #include "tests/support/group.h"
 #include "tests/vigil/redis/test_client.h"
 #include "vigil/cache.h"
@@ -492,6 +493,18 @@ TEST_F(RedisRecipesInAGroup, AnInvalidationWaitsForEveryReplicaThatIsInSync) {
       EXPECT_TRUE(slow.status().cache_entries == 0 || !all_in_sync()) << names_ack;
     }
   }
+}
+
+TEST_F(RedisRecipesInAGroup, AnExecWithARecipeKeepsTheAckOfItsOtherWrites) {
+  Node &master = test::Master(group_), &slow = test::Replica(group_, 1);
+  NodePort port(master, {.ack = internal::kOfferedAck});
+  const auto all_in_sync = [&] {
+    return std::ranges::all_of(master.status().replicas, &ReplicaStatus::in_sync);
+  };
+  ASSERT_TRUE(test::Eventually(all_in_sync));
+  group_.Delay(group_.master(), group_.replicas()[1], absl::Milliseconds(10));
+  EXPECT_THAT(Exec(port.client, {"set k v", "queue.push q job"}), StartsWith("*2"));
+  EXPECT_TRUE(slow.Get("k").ok() || !all_in_sync());
 }
 
 TEST_F(RedisRecipesInAGroup, AReplicaAcceptsRecipeCommandsOnlyIfItForwards) {

@@ -72,6 +72,10 @@ TEST(SafeDefaults, TheNextReadOnEveryNodeSeesAWriteAlsoRightAfterAHandover) {
   }
 }
 
+TEST(SafeDefaults, AGroupOfOneWithoutADirectoryTakesWritesAtOnce) {
+  EXPECT_EQ(DefaultOf(testing::Group(1)[0]), Ack::kInSync);
+}
+
 TEST(SafeDefaults, AMasterThatIsCutOffSaysNoOk) {
   testing::Group group(3);
   Node& master = group[group.master()];
@@ -156,6 +160,7 @@ TEST(SafeDefaultsInRealTime, AClientReadsOldDataOnlyIfItAsksForThem) {
   };
   for (const absl::Status& status : reads())
     EXPECT_THAT(status.ToString(), HasSubstr("max_staleness is 3s"));
+  EXPECT_EQ(ReasonOf(client.Get("k").status()), Reason::kStale);
   EXPECT_TRUE(client.Get("k", Freshness::Local()).ok());
   const AnyAge exempt(&client);
   for (const absl::Status& status : reads()) EXPECT_TRUE(status.ok()) << status;

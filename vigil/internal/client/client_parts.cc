@@ -221,8 +221,9 @@ absl::StatusOr<admin::Reply> ClientParts::Call(const CallTarget& target,
                        (target.name.empty() && ReasonOf(error) == Reason::kNotMaster) ||
                        (!changes && absl::IsUnavailable(error));
     if (!again || absl::IsUnauthenticated(error) || absl::IsUnimplemented(error)) return error;
-    if (clock_.Mono() + 2 * kRetryPause >= last_try)
-      return absl::UnavailableError(absl::StrCat(*address, ": ", error.message()));
+    if (clock_.Mono() + 2 * kRetryPause < last_try) continue;
+    const absl::Status last = absl::UnavailableError(absl::StrCat(*address, ": ", error.message()));
+    return ReasonOf(error) == Reason::kStale ? engine::WithReason(Reason::kStale, last) : last;
   }
 }
 

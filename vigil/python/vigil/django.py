@@ -340,9 +340,10 @@ class DurableCache(_Backend):
         return None if total is None else int(total)
 
     def _write(self, *words):
-        if self._options.get("default_ack") in (None, "in-sync", "in-sync-durable"):
-            return self.node._port.call(*words)
-        is_durable = self._options["default_ack"] in ("disk", "quorum-durable")
+        # The default alone would not do: in some groups, and on an older host, it waits for no quorum.
+        on_disks = ("disk", "quorum-durable", "in-sync-durable")
+        default = re.search(rb"^default_ack:(\S+)", self.node._port.call("INFO", "replication"), re.M)
+        is_durable = self._options.get("default_ack") in on_disks or (default and default[1].decode() in on_disks)
         return self.node._port.with_ack("quorum-durable" if is_durable else "quorum").call(*words)
 
 

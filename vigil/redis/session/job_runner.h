@@ -17,6 +17,7 @@
 #include <string>
 #include <string_view>
 
+#include "engine/command/acks.h"
 #include "vigil/redis/dispatch/runner.h"
 #include "vigil/redis/session/client_connection.h"
 #include "vigil/redis/session/completion.h"
@@ -56,7 +57,9 @@ class JobRunner {
   void RunOnWorker(std::shared_ptr<OwnedRun> job, Reply& reply);
   void ReadOnWorker(std::shared_ptr<OwnedRun> job, Reply& reply);
   RunMode ModeOf(const OwnedRun& job) const {
-    return client_.run_mode(client_.AckFor(job.queue.flags()));
+    const Ack ack = client_.AckFor(job.queue.flags());
+    // Beside a recipe's command, an EXEC may hold ordinary writes, which need their own Ack.
+    return client_.run_mode(job.is_exec ? internal::AckForBoth(ack, client_.ack()) : ack);
   }
 
   Session& session_;
