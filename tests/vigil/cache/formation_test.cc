@@ -672,10 +672,14 @@ TEST(Formation, InAFleetOfAHundredANodeThatHasAwaitedTheNameServerJoinsAfterTwoP
 }
 
 TEST(Formation, InAFleetOfAHundredAMajorityFoundsAGroupAfterItsWait) {
-  Replica replica{NinetyNine(Silent())};
-  for (int i = 0; i < 50; ++i) replica.peers[std::to_string(i)] = Elector(51 + i);
+  Replica replica;
+  for (int i = 0; i < 99; ++i) {
+    const std::string address = std::to_string(100 + i);
+    if (i % 2 == 0) replica.peers[address] = Elector(51 + i);
+    replica.listing.others.insert(address);
+  }
   EXPECT_EQ(replica.Pass(120), "");
-  EXPECT_THAT(replica.warnings.back(), HasSubstr("another secret; and 41 more)"));
+  EXPECT_THAT(replica.warnings.back(), HasSubstr("no answer; and 41 more)"));
   EXPECT_EQ(replica.Pass(10), "found");
 }
 

@@ -359,6 +359,8 @@ void Formation::Join(const PeerSurvey& survey, Lineage lineage, Log log) {
 // Rule 2.
 void Formation::Elect(const PeerSurvey& survey, MonoTime now) {
   if (!inner_.is_complete) {
+    // Beside a dead address each survey takes a second, so doubling the sample would take too long.
+    if (!survey.AllAnswer()) inner_.sample = inner_.listed;
     inner_.was_elected = false;
     inner_.could_be_elected = true;
     return Vote(0, now);
