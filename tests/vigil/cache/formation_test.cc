@@ -202,7 +202,8 @@ TEST(Formation, AMajorityFoundsAGroupWithoutTheOthersOnlyAfterItsWait) {
     Replica replica{{{"a", elector}, {"b", absent}}};
     EXPECT_EQ(replica.Pass(wait), "") << name;
     EXPECT_EQ(replica.note().is_refused, absent.answer.status() != Silent().answer.status());
-    EXPECT_EQ(replica.Pass(kVoting), "found") << name;
+    EXPECT_EQ(replica.note().vote, kOwnId) << "the votes must settle during the wait";
+    EXPECT_EQ(replica.Pass(1), "found") << name;
     EXPECT_THAT(replica.notices, ::testing::Contains(HasSubstr("addresses are silent (b: ")));
   }
 }

@@ -21,6 +21,9 @@ constexpr absl::Duration kInvitationValidity = absl::Milliseconds(1500);
 // A peer needs up to two surveys to see a new candidate, and the candidate two more to see that. If
 // the candidate gave up sooner, it and the next one could keep yielding to each other.
 constexpr absl::Duration kPassedOverMax = absl::Seconds(5);
+// The waits of the founders end at different times, and each new candidate makes the votes change.
+// So a node stands this long before its wait ends, and the votes have settled by then.
+constexpr absl::Duration kVotingTime = absl::Seconds(15);
 // An ordinary start takes less time than the first warning waits.
 constexpr absl::Duration kFirstWarningAfter = absl::Seconds(5);
 constexpr absl::Duration kWarningPeriod = absl::Minutes(1);
@@ -373,7 +376,7 @@ void Formation::Elect(const PeerSurvey& survey, MonoTime now) {
   if (std::exchange(inner_.reached_majority, survey.ReachesMajority()) && !inner_.reached_majority)
     return;
   const absl::Duration wait = survey.AllAnswer() ? absl::ZeroDuration() : inner_.wait.TimeLeft(now);
-  JudgeOwnChances(survey, /*must_wait=*/wait > absl::ZeroDuration(), now);
+  JudgeOwnChances(survey, /*must_wait=*/wait > kVotingTime, now);
   Vote(survey.Candidate(IsCandidate()), now);
   inner_.obstacle = survey.ObstacleToFounding(wait);
   const bool was_elected = inner_.was_elected;
