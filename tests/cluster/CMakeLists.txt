@@ -4,9 +4,10 @@ vigil_library(vigil_live SOURCES live_*.cc program_run.cc PCH vigil_test_pch
   LINK vigil_process vigil_node GTest::gmock)
 
 # chaos/: three processes with a network and a disk each, and everything that can go wrong.
-vigil_library(vigil_chaos SOURCES chaos/*.cc EXCEPT "/(main|interposed_clock|checker_test).cc$"
+vigil_library(vigil_chaos SOURCES chaos/*.cc EXCEPT "/(main|interposed_.*|checker_test).cc$"
   LINK vigil_recipes vigil_node_process absl::flat_hash_map)
-vigil_program(chaos SOURCES chaos/main.cc chaos/interposed_clock.cc LINK vigil_chaos)
+vigil_program(chaos SOURCES chaos/main.cc chaos/interposed_clock.cc chaos/interposed_disk.cc
+  LINK vigil_chaos)
 
 # The tools of these tests, not the library.
 vigil_test(cluster_parts_test unit SOURCES *_parts_test.cc chaos/checker_test.cc
@@ -42,7 +43,7 @@ set(operator_files "/(bad_input|cli|recipes)_test.cc$")
 vigil_test(process_test cluster SOURCES *_test.cc EXCEPT "_parts_test.cc$|${operator_files}"
   LINK vigil_live vigil_recipes
   SLOW Chaos.NothingIsLost* Chaos.CutsInOneDirection* Chaos.WithoutNamespaces*
-    Chaos.FaultsDuringTheRecoveries*
+    Chaos.FaultsDuringTheRecoveries* Chaos.TheDefaults*
     Demo.Replica* Demo.MasterAndReplica* Demo.AllKilled* Demo.FiveNodes* Demo.Planned*)
 vigil_program(lone_writer SOURCES lone_writer_main.cc LINK vigil_live)
 vigil_program(older_node SOURCES older_node_main.cc LINK vigil_live)

@@ -36,6 +36,7 @@ void ExpectAllKept(ChaosRun& run) {
   EXPECT_GT(run.Number("acknowledged"), 1000);
   EXPECT_GT(run.Number("transactions"), 0);
   EXPECT_GT(run.Number("messages"), 0);
+  EXPECT_GT(run.Number("reads_in_sync"), 0);
   EXPECT_TRUE(std::filesystem::is_empty(run.folder() + "/tmp"));
 }
 
@@ -77,6 +78,13 @@ TEST(Chaos, FaultsDuringTheRecoveriesOfAFullGroupLoseNothing) {
   ExpectAllKeptUnder({"in_unloaded_sync", "in_two_full_syncs", "in_rewind", "in_repair",
                       "in_handover", "in_start"},
                      /*seed=*/6, /*seconds=*/60);
+}
+
+TEST(Chaos, TheDefaultsKeepTheirPromise) {
+  ChaosRun run({"--seconds=20", "--seed=1", "--loopback",
+                "--faults=power_cut,stutter,wake_alone,start_alone"});
+  ExpectAllKept(run);
+  EXPECT_GT(run.Number("refused_reads"), 0);
 }
 
 TEST(Chaos, WithoutNamespacesProcessesAreKilledAllTheSame) {

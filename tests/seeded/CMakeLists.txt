@@ -70,6 +70,7 @@ vigil_program(models_seeded PCH vigil_test_pch
   LINK vigil_seeded vigil_engine_model vigil_memory_storage vigil_live
     GTest::gtest_main)
 vigil_program(chaos_seeded SOURCES chosen_bug.cc ../cluster/chaos/main.cc
+    ../cluster/chaos/interposed_disk.cc
   LINK vigil_seeded vigil_chaos)
 
 # must_find(NET bugs...): with each of the bugs, the command ${NET} prints ${NET}_complaint.
@@ -112,9 +113,19 @@ set(node_model models_seeded --gtest_filter=NodeModel.AgreesWithUpdatesOnAReplic
 set(node_model_complaint "VIGIL_SEED=")
 must_find(node_model own_writes_unseen proposal_forgets_the_expiry ack_of_the_body_is_ignored)
 
-set(chaos chaos_seeded --loopback --seconds=1 --seed=1 --faults=restart)
-set(chaos_complaint "WRONG (a transaction is torn|node . heard the total)")
-must_find(chaos proposal_is_not_checked proposal_publishes_twice)
+function(chaos_must_find fault seconds complaint)
+  set(chaos chaos_seeded --loopback --seconds=${seconds} --seed=1 --faults=${fault})
+  set(chaos_complaint "WRONG ${complaint}")
+  must_find(chaos ${ARGN})
+endfunction()
+chaos_must_find(restart 1 "(a transaction is torn|node . heard the total)"
+  proposal_is_not_checked proposal_publishes_twice)
+# The three sentences of the promise with default options.
+chaos_must_find(power_cut 3 ".* was acknowledged by default and is not there"
+  default_write_skips_the_disks)
+chaos_must_find(stutter 1 "node . was in sync" default_write_skips_the_nodes_in_sync)
+chaos_must_find(wake_alone 1 "node . served data older" one_confirmation_lasts_for_ever)
+chaos_must_find(start_alone 1 "node . served data older" restarted_node_trusts_its_data)
 
 # The deployments of vigil-server, with the bugs of its placement.
 if(TARGET vigil-server)

@@ -32,7 +32,7 @@ std::string PositionText(uint64_t epoch, uint64_t index) {
 }  // namespace
 
 void Checker::OnInvoked(const std::string& key, uint64_t number, Promise promise) {
-  keys_[key][number] = {.promise = promise};
+  keys_[key][number] = {.promise = promise, .boot = synced_at_cut_.size()};
 }
 
 void Checker::OnCompleted(const std::string& key, uint64_t number, Outcome outcome, uint64_t epoch,
@@ -41,6 +41,18 @@ void Checker::OnCompleted(const std::string& key, uint64_t number, Outcome outco
   write.outcome = outcome;
   write.epoch = epoch;
   write.index = index;
+  if (write.promise == Promise::kDefault && outcome == Outcome::kAcknowledged)
+    synced_ = std::max(synced_, LogPosition{epoch, index});
+}
+
+void Checker::OnPowerCut() {
+  synced_at_cut_.push_back(synced_);
+  highest_heard_ = 0;  // A message is delivered once a quorum holds it, synced or not.
+}
+
+bool Checker::WasUnsyncedAtPowerCut(const Write& write) const {
+  return write.promise != Promise::kDefault && write.boot < synced_at_cut_.size() &&
+         LogPosition{write.epoch, write.index} > synced_at_cut_[write.boot];
 }
 
 void Checker::OnHeard(int node, uint64_t previous, uint64_t total) {
@@ -126,7 +138,7 @@ void Checker::Audit::Read(const Dropped& d) {
   }
   if (write->epoch == d.epoch && write->index == d.index) {
     reported_.emplace(d.key, *number);
-    if (write->promise == Promise::kQuorum) Violated(what + "it was acknowledged by a quorum");
+    if (IsByQuorum(write->promise)) Violated(what + "it was acknowledged by a quorum");
   } else if (d.epoch < write->epoch) {
     ++verdict_.reported_unknown;  // a copy
   } else {
@@ -178,9 +190,14 @@ void Checker::Audit::Verify(const std::string& key, const History& history) {
 void Checker::Audit::VerifyMissing(const std::string& key, uint64_t number, const Write& write) {
   const std::string what =
       absl::StrCat(key, ": ", number, " ", PositionText(write.epoch, write.index));
-  if (write.promise == Promise::kQuorum) {
+  if (IsByQuorum(write.promise)) {
+    if (checker_.WasUnsyncedAtPowerCut(write)) {
+      ++verdict_.gone_with_power;
+      return;
+    }
     ++verdict_.lost;
-    return Violated(what + " was acknowledged by a quorum and is not there");
+    const char* const how = write.promise == Promise::kDefault ? "by default" : "by a quorum";
+    return Violated(absl::StrCat(what, " was acknowledged ", how, " and is not there"));
   }
   if (reported_.contains({key, number})) {
     ++verdict_.reported;
@@ -198,7 +215,9 @@ void Checker::Audit::VerifyMissing(const std::string& key, uint64_t number, cons
 void Checker::Audit::VerifyCount(const std::string& key, const History& history) {
   uint64_t acknowledged = 0;
   uint64_t unknown = 0;
+  uint64_t owed = 0;
   for (const auto& [number, write] : history) {
+    owed += write.outcome == Outcome::kAcknowledged && !checker_.WasUnsyncedAtPowerCut(write);
     acknowledged += write.outcome == Outcome::kAcknowledged;
     unknown += write.outcome == Outcome::kUnknown;
   }
@@ -207,8 +226,9 @@ void Checker::Audit::VerifyCount(const std::string& key, const History& history)
   if (present != data_.end() && !absl::SimpleAtoi(present->second.value, &sum))
     return Violated(absl::StrCat(key, " is no number"));
   if (history.begin()->second.promise == Promise::kTransaction) verdict_.transactions += sum;
-  if (sum >= acknowledged && sum <= acknowledged + unknown) return;
-  if (sum < acknowledged) verdict_.lost += acknowledged - sum;
+  if (sum < acknowledged) verdict_.gone_with_power += acknowledged - std::max(sum, owed);
+  if (sum >= owed && sum <= acknowledged + unknown) return;
+  if (sum < owed) verdict_.lost += owed - sum;
   Violated(absl::StrCat(key, " is ", sum, " after ", acknowledged, " acknowledged increments and ",
                         unknown, " of unknown outcome"));
 }

@@ -1,11 +1,15 @@
 // Checker: records each attempted write and what its result promised. Check() then compares them,
 // write by write, with the data and with the files of dropped writes.
 //
-//   acknowledged  kQuorum, kCount  is in the data, or a later write of its key
-//                 kDisk            likewise, or is in a file, or lost with a disk (crashes.h)
-//                 kMemory          likewise, or lost with a process (crashes.h)
+//   acknowledged  kDefault         is in the data, or a later write of its key
+//                 kQuorum, kCount  as kDefault, or lost in a power cut
+//                 kDisk            as kDefault, or is in a file, or lost with a disk (crashes.h)
+//                 kMemory          as kDisk, or lost with a process (crashes.h)
 //   unknown       may be in the data, in a file, or nowhere
 //   refused       is nowhere
+//
+// A default write syncs the whole log before it. So a power cut may lose a quorum write only if no
+// default write at a later position had been acknowledged by then.
 //
 // Two numbers are counted independently and must be equal: *reported*, the acknowledged writes that
 // are in a file, and *measured*, the acknowledged writes that the data lack and that no crash and
@@ -66,6 +70,7 @@ struct Verdict {
   uint64_t reported_unknown = 0;
   uint64_t gone_with_process = 0;
   uint64_t gone_with_disk = 0;
+  uint64_t gone_with_power = 0;         // quorum writes that were not synced
   uint64_t transactions = 0;            // in the data
   uint64_t messages = 0;                // heard, by all nodes together
   std::vector<std::string> violations;  // descriptions
@@ -80,6 +85,9 @@ class Checker {
   void OnCompleted(const std::string& key, uint64_t number, Outcome outcome, uint64_t epoch,
                    uint64_t index);
 
+  // All machines have lost power. REQUIRES: all reports of their processes have been passed on.
+  void OnPowerCut();
+
   // As the report Heard.
   void OnHeard(int node, uint64_t previous, uint64_t total);
 
@@ -93,11 +101,17 @@ class Checker {
     Outcome outcome = Outcome::kUnknown;
     uint64_t epoch = 0;
     uint64_t index = 0;
+    size_t boot = 0;  // the number of power cuts before it
   };
   using History = std::map<uint64_t, Write>;  // writes to a key, by number
   class Audit;
 
+  // Whether a power cut may have lost this acknowledged quorum write.
+  bool WasUnsyncedAtPowerCut(const Write& write) const;
+
   absl::flat_hash_map<std::string, History> keys_;
+  LogPosition synced_;  // of the last acknowledged default write
+  std::vector<LogPosition> synced_at_cut_;
   uint64_t heard_ = 0;
   uint64_t highest_heard_ = 0;
   std::vector<std::string> misheard_;

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "tests/cluster/chaos/crashes.h"
+#include "tests/cluster/chaos/read_checker.h"
 
 namespace vigil::chaos {
 namespace {
@@ -335,6 +336,100 @@ TEST_F(ChaosCrashes, AMasterThatDiedBeforeReportingIsIdentifiedByOtherNodes) {
   crashes_.OnLoaded({kB, 1}, 60);
   Drop(kA, "m", 1, 3, 50);
   ExpectHolds();
+}
+
+// ---- power cuts -------------------------------------------------------------
+
+TEST_F(ChaosChecker, APowerCutExcusesNoDefaultWrite) {
+  Acknowledge("d", 1, Promise::kDefault, 1, 10);
+  checker_.OnPowerCut();
+  ExpectViolation("acknowledged by default");
+  EXPECT_EQ(Check().lost, 1u);
+}
+
+TEST_F(ChaosChecker, APowerCutExcusesOnlyTheQuorumWritesAfterTheLastDefaultWrite) {
+  Acknowledge("early", 1, Promise::kQuorum, 1, 9);
+  Acknowledge("d", 1, Promise::kDefault, 1, 10);
+  Acknowledge("late", 1, Promise::kQuorum, 1, 11);
+  Write("d", 2, Promise::kDefault, Outcome::kUnknown, 1, 12);
+  checker_.OnPowerCut();
+  Have("d", 1, 10);
+  ExpectViolation("early: 1");
+  Have("early", 1, 9);
+  ExpectHolds();
+  EXPECT_EQ(Check().gone_with_power, 1u);
+}
+
+TEST_F(ChaosChecker, APowerCutExcusesNoLaterQuorumWrite) {
+  checker_.OnPowerCut();
+  Acknowledge("q", 1, Promise::kQuorum, 2, 10);
+  ExpectViolation("acknowledged by a quorum");
+}
+
+TEST_F(ChaosChecker, ACounterKeepsItsSyncedIncrementsInAPowerCut) {
+  Acknowledge("c", 1, Promise::kCount, 1, 9);
+  Acknowledge("d", 1, Promise::kDefault, 1, 10);
+  Acknowledge("c", 2, Promise::kCount, 1, 11);
+  checker_.OnPowerCut();
+  Have("d", 1, 10);
+  EXPECT_EQ(Check().lost, 1u);
+  data_.push_back({"c", "1", 9});
+  ExpectHolds();
+  EXPECT_EQ(Check().gone_with_power, 1u);
+}
+
+TEST(ChaosPowerCut, TakesWhatTheMasterHadHandedOverUnlessItsLogWasLoadedSince) {
+  Crashes crashes;
+  crashes.OnMaster({kA, 0}, 1, 20);
+  crashes.OnMaster({kA, 0}, 1, 20);
+  crashes.OnCrash({kA, 0});
+  crashes.OnLoaded({kA, 2}, 10);
+  EXPECT_FALSE(crashes.Explains(1, 11));
+  crashes.OnPowerCut({kA, 1});
+  EXPECT_TRUE(crashes.Explains(1, 11));
+  EXPECT_FALSE(crashes.Explains(1, 10));
+  crashes.OnLoaded({kA, 1}, 10);
+  EXPECT_FALSE(crashes.Explains(1, 11));
+}
+
+// ---- plain reads ------------------------------------------------------------
+
+class ChaosReads : public testing::Test {
+ protected:
+  std::vector<std::string> Violations() const { return checker_.Check().violations; }
+
+  const int64_t staleness_ = absl::ToInt64Nanoseconds(kMaxStaleness);
+  ReadChecker checker_;
+};
+
+TEST_F(ChaosReads, ANodeInSyncMustShowAWriteInWhateverOrderTheReportsArrive) {
+  checker_.OnRead("b", {.count = 6, .at = 40});
+  checker_.OnSeenInSync({.node = "b", .from = 20, .until = 30});
+  checker_.OnRaised({.count = 5, .at = 15});
+  EXPECT_THAT(Violations(), ElementsAre());
+  EXPECT_EQ(checker_.Check().in_sync, 1u);
+  checker_.OnRaised({.count = 7, .at = 10});
+  EXPECT_THAT(Violations(), ElementsAre(HasSubstr("node b was in sync after the count 7")));
+}
+
+TEST_F(ChaosReads, AReportOfInSyncCoversOnlyEarlierWritesAndLaterReadsOfThatNode) {
+  checker_.OnRaised({.count = 1, .at = 10});
+  checker_.OnRaised({.count = 2, .at = 25});
+  checker_.OnSeenInSync({.node = "b", .from = 20, .until = 30});
+  checker_.OnRead("b", {.count = 0, .at = 29});
+  checker_.OnRead("b", {.count = 1, .at = 40});
+  checker_.OnRead("c", {.count = 0, .at = 40});
+  EXPECT_THAT(Violations(), ElementsAre());
+  EXPECT_EQ(checker_.Check().reads, 3u);
+}
+
+TEST_F(ChaosReads, AnyNodeMayMissAWriteOnlyForMaxStaleness) {
+  checker_.OnRaised({.count = 1, .at = 10});
+  checker_.OnRead("c", {.count = 0, .at = 10 + staleness_});
+  checker_.OnRead("b", {.count = 1, .at = 11 + staleness_});
+  EXPECT_THAT(Violations(), ElementsAre());
+  checker_.OnRead("c", {.count = 0, .at = 11 + staleness_});
+  EXPECT_THAT(Violations(), ElementsAre(HasSubstr("node c served data older than max_staleness")));
 }
 
 }  // namespace

@@ -6,7 +6,8 @@
 //
 //   - the process that was master of e was killed, or its disk had failed, and
 //   - the log that its next process found on disk ends before i, and
-//   - the master never reported that it had handed over i.
+//   - the master never reported that it had handed over i, or the power was cut before the
+//     next process had loaded the log.
 //
 // A lost disk also takes the kDisk writes of which it had the only copy. Such a write may be lost
 // without a report only if
@@ -21,6 +22,7 @@
 #define VIGIL_TESTS_CLUSTER_CHAOS_CRASHES_H_
 
 #include <algorithm>
+#include <compare>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -35,6 +37,8 @@ using Incarnation = std::pair<int, int>;
 struct LogPosition {
   uint64_t epoch = 0;
   uint64_t index = 0;
+
+  friend auto operator<=>(const LogPosition&, const LogPosition&) = default;
 };
 
 class Crashes {
@@ -55,6 +59,8 @@ class Crashes {
 
   // The process was killed, or ended after its disk had failed. (A clean end loses nothing.)
   void OnCrash(Incarnation process) { crashed_.insert(process); }
+  // The node's machine lost power while this was its last process.
+  void OnPowerCut(Incarnation process) { power_cuts_.insert(process); }
   // The process found a log up to `log_end` on its disk.
   void OnLoaded(Incarnation process, uint64_t log_end) { loaded_[process] = log_end; }
 
@@ -80,10 +86,10 @@ class Crashes {
     const auto found = epochs_.find(epoch);
     if (found == epochs_.end()) return false;
     const Epoch& known = found->second;
-    if (index <= known.persisted) return false;
     if (!known.masters.empty()) {
-      return std::any_of(known.masters.begin(), known.masters.end(),
-                         [&](const Incarnation& master) { return LostInCrash(master, index); });
+      return std::ranges::any_of(known.masters, [&](const Incarnation& master) {
+        return (index > known.persisted || LostPower(master)) && LostInCrash(master, index);
+      });
     }
     return std::any_of(crashed_.begin(), crashed_.end(), [&](const Incarnation& crashed) {
       return known.named.contains(crashed.first) && LostInCrash(crashed, index);
@@ -104,7 +110,16 @@ class Crashes {
     return next != loaded_.end() && next->first.first == process.first && next->second < index;
   }
 
+  // A process syncs the log that it loads, so a later cut takes nothing of an earlier process.
+  bool LostPower(const Incarnation& process) const {
+    const auto cut = power_cuts_.lower_bound(process);
+    if (cut == power_cuts_.end() || cut->first != process.first) return false;
+    const auto next = loaded_.upper_bound(process);
+    return next == loaded_.end() || next->first > *cut;
+  }
+
   std::map<uint64_t, Epoch> epochs_;
+  std::set<Incarnation> power_cuts_;
   std::set<Incarnation> crashed_;
   std::map<Incarnation, uint64_t> loaded_;
   std::map<Incarnation, LogPosition> lost_disks_;

@@ -14,11 +14,12 @@ bool TimedOut(const absl::Status& status) { return absl::IsDeadlineExceeded(stat
 
 }  // namespace
 
-Faults::Faults(Group& group, process::Network& network, const Disks& disks, Results& results,
-               Dice dice, absl::Duration longest)
+Faults::Faults(Group& group, process::Network& network, const Disks& disks, PowerSupply& power,
+               Results& results, Dice dice, absl::Duration longest)
     : group_(group),
       network_(network),
       disks_(disks),
+      power_(power),
       results_(results),
       dice_(dice),
       longest_(longest) {}
@@ -28,7 +29,11 @@ const std::vector<Faults::Kind>& Faults::Catalog() {
       {"kill", Needs::kProcesses, &Faults::Killed},
       {"kill_two", Needs::kProcesses, &Faults::TwoKilled},
       {"kill_all", Needs::kProcesses, &Faults::AllKilled},
+      {"power_cut", Needs::kProcesses, &Faults::PowerCut},
       {"pause", Needs::kProcesses, &Faults::Paused},
+      {"stutter", Needs::kProcesses, &Faults::Stuttered},
+      {"wake_alone", Needs::kProcesses, &Faults::WokenAlone},
+      {"start_alone", Needs::kProcesses, &Faults::StartedAlone},
       {"restart", Needs::kProcesses, &Faults::Restarted},
       {"isolate", Needs::kNetwork, &Faults::Isolated},
       {"cut_one_way", Needs::kNetwork, &Faults::CutOneWay},
@@ -103,6 +108,22 @@ absl::Status Faults::AllKilled() {
   return group_.Restart(group_.Others(-1), dice_.Within(absl::ZeroDuration(), longest_ / 4));
 }
 
+absl::Status Faults::PowerCut() {
+  Count("power_cut");
+  // The sync of a kDisk write would also save default writes that were wrongly left unsynced. So
+  // most cuts wait for a run of default writes. The others may hit a group that is still recovering.
+  if (dice_.Below(4) != 0) {
+    const absl::Status aimed = group_.Await("default writes", absl::Seconds(2),
+                                            [&] { return group_.default_writes_in_a_row() >= 8; });
+    if (!aimed.ok() && !TimedOut(aimed)) return aimed;
+  }
+  if (absl::Status s = group_.CutPower(power_); !s.ok()) return s;
+  for (int node = 0; node < group_.size(); ++node) {
+    if (absl::Status s = group_.Start(node); !s.ok()) return s;
+  }
+  return absl::OkStatus();
+}
+
 absl::Status Faults::Paused() {
   Count("pause");
   const int node = PickNode();
@@ -110,6 +131,53 @@ absl::Status Faults::Paused() {
   if (absl::Status s = group_.RunFor(dice_.Within(kShort, longest_)); !s.ok()) return s;
   group_.Resume(node);
   return absl::OkStatus();
+}
+
+// Each pause is too short to put the replica out of sync, so default writes must wait for it. When
+// the replica wakes, its reader races with the records that it has missed.
+absl::Status Faults::Stuttered() {
+  Count("stutter");
+  const int node = PickOther(group_.master().value_or(0));
+  for (const absl::Time end = absl::Now() + longest_ / 2; absl::Now() < end;) {
+    group_.Pause(node);
+    if (absl::Status s = group_.RunFor(kShort); !s.ok()) return s;
+    group_.Resume(node);
+    if (absl::Status s = group_.RunFor(kShort / 2); !s.ok()) return s;
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Faults::WokenAlone() {
+  Count("wake_alone");
+  const int node = PickNode();
+  // The node must have served reads before.
+  if (absl::Status s = group_.RunFor(3 * kShort); !s.ok()) return s;
+  group_.Pause(node);
+  return ReturnAlone(node);
+}
+
+absl::Status Faults::StartedAlone() {
+  Count("start_alone");
+  const int node = PickNode();
+  if (absl::Status s = group_.KillAndWait(node); !s.ok()) return s;
+  return ReturnAlone(node);
+}
+
+absl::Status Faults::ReturnAlone(int node) {
+  // Long enough for a failover, or for the master to close its stream to the node.
+  if (absl::Status s = group_.RunFor(absl::Milliseconds(1500)); !s.ok()) return s;
+  for (const int other : group_.Others(node)) group_.Pause(other);
+  if (absl::Status s = group_.RunFor(kMaxStaleness); !s.ok()) return s;
+  if (group_.at(node).child) {
+    group_.Resume(node);
+  } else if (absl::Status s = group_.Start(node); !s.ok()) {
+    return s;
+  }
+  absl::Status status = group_.Await("start of a node", 3 * kOpportunityTimeout,
+                                     [&] { return group_.at(node).opened; });
+  if (status.ok()) status = group_.RunFor(2 * kShort);
+  for (const int other : group_.Others(node)) group_.Resume(other);
+  return status;
 }
 
 absl::Status Faults::Restarted() {

@@ -20,10 +20,10 @@ namespace vigil::chaos {
 
 class Faults {
  public:
-  // All references must outlive this object. No fault lasts longer than `longest`. REQUIRES: no
-  // process of the group has been started.
-  Faults(Group& group, process::Network& network, const Disks& disks, Results& results, Dice dice,
-         absl::Duration longest);
+  // All references must outlive this object. No fault lasts longer than `longest`, except those that
+  // must outlast kMaxStaleness. REQUIRES: no process of the group has been started.
+  Faults(Group& group, process::Network& network, const Disks& disks, PowerSupply& power,
+         Results& results, Dice dice, absl::Duration longest);
 
   // The names of all kinds of faults, and of those that are possible on this machine.
   static std::vector<std::string> AllKinds();
@@ -45,7 +45,11 @@ class Faults {
   absl::Status Killed();
   absl::Status TwoKilled();
   absl::Status AllKilled();
+  absl::Status PowerCut();
   absl::Status Paused();
+  absl::Status Stuttered();
+  absl::Status WokenAlone();
+  absl::Status StartedAlone();
   absl::Status Restarted();
   absl::Status Isolated();
   absl::Status CutOneWay();
@@ -59,6 +63,9 @@ class Faults {
 
   // Lets a fault last for a random time. Sometimes kills another process meanwhile.
   absl::Status Hold(absl::Duration at_most);
+  // Lets the others write without `node`, which is paused or down. Then pauses them until their
+  // writes are older than kMaxStaleness, and lets `node` run alone for a moment.
+  absl::Status ReturnAlone(int node);
   // Waits until the process has ended.
   absl::Status Quit(int node);
   void Count(const char* kind) { ++results_.faults[kind]; }
@@ -70,6 +77,7 @@ class Faults {
   Group& group_;
   process::Network& network_;
   const Disks& disks_;
+  PowerSupply& power_;
   Results& results_;
   Dice dice_;
   const absl::Duration longest_;

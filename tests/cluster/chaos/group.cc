@@ -92,6 +92,20 @@ absl::Status Group::Restart(const std::vector<int>& nodes, absl::Duration down) 
   return absl::OkStatus();
 }
 
+absl::Status Group::CutPower(PowerSupply& power) {
+  for (int node = 0; node < size(); ++node) Kill(node);
+  absl::Status status = AwaitExits();
+  if (!status.ok()) return status;
+  checker_.OnPowerCut();
+  default_writes_in_a_row_ = 0;
+  for (int node = 0; node < size(); ++node) {
+    crashes_.OnPowerCut({node, at(node).incarnation});
+    status.Update(power.LoseUnsynced(std::filesystem::path(DataDir(node)).parent_path()));
+  }
+  status.Update(power.Boot());
+  return status;
+}
+
 absl::Status Group::Isolate(int node) {
   absl::Status status;
   for (const int other : Others(node)) {
@@ -169,12 +183,23 @@ void Group::OnState(int node, const process::NodeState& previous) {
 absl::Status Group::OnReport(int node, std::string_view line) {
   const std::string& name = at(node).name;
   return process::Dispatch(
-      line, [&](const Invoked& r) { checker_.OnInvoked(r.key, r.number, r.promise); },
+      line,
+      [&](const Invoked& r) {
+        checker_.OnInvoked(r.key, r.number, r.promise);
+        if (r.promise == Promise::kDisk) default_writes_in_a_row_ = 0;
+      },
       [&](const Completed& r) {
         checker_.OnCompleted(r.key, r.number, r.outcome, r.epoch, r.index);
         if (r.outcome == Outcome::kAcknowledged && IsByQuorum(r.promise))
           ++peer(node).quorum_writes;
+        if (r.promise == Promise::kDisk) default_writes_in_a_row_ = 0;
+        if (r.promise == Promise::kDefault && r.outcome == Outcome::kAcknowledged)
+          ++default_writes_in_a_row_;
       },
+      [&](const Raised& r) { read_checker_.OnRaised(r); },
+      [&](const SeenInSync& r) { read_checker_.OnSeenInSync(r); },
+      [&](const PlainRead& r) { read_checker_.OnRead(name, r); },
+      [&](const RefusedRead&) { ++results_.refused_reads; },
       [&](const Heard& r) { checker_.OnHeard(node, r.previous, r.total); },
       [&](const Held& r) {
         if (auto wrong = locks_.OnHeld(r)) results_.wrong.push_back(*wrong);

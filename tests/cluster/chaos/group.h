@@ -17,6 +17,8 @@
 #include "tests/cluster/chaos/checker.h"
 #include "tests/cluster/chaos/crashes.h"
 #include "tests/cluster/chaos/lock_checker.h"
+#include "tests/cluster/chaos/power_supply.h"
+#include "tests/cluster/chaos/read_checker.h"
 #include "tests/cluster/chaos/results.h"
 #include "tests/support/process/event_loop.h"
 #include "tests/support/process/network.h"
@@ -62,6 +64,8 @@ class Group : public process::Supervisor {
   absl::Status KillAndWait(int node);
   // Kills the nodes, and starts them again after `down`.
   absl::Status Restart(const std::vector<int>& nodes, absl::Duration down);
+  // Kills all nodes at once, and takes from their disks what they have not synced.
+  absl::Status CutPower(PowerSupply& power);
   // Drops all packets between the node and the others.
   absl::Status Isolate(int node);
   // EraseDisk removes the node's whole directory. DamageDisk removes only the files whose names end
@@ -76,6 +80,9 @@ class Group : public process::Supervisor {
   void ForgetUnreadable() { unreadable_.clear(); }
 
   const Checker& checker() const { return checker_; }
+  const ReadChecker& read_checker() const { return read_checker_; }
+  // The number of default writes that were acknowledged since a kDisk write last began or ended.
+  int default_writes_in_a_row() const { return default_writes_in_a_row_; }
   const Crashes& crashes() const { return crashes_; }
   // The dropped writes that the nodes handed back to their applications.
   const std::set<Dropped>& handed_back() const { return handed_back_; }
@@ -97,6 +104,8 @@ class Group : public process::Supervisor {
   Results& results_;
   std::vector<Peer> peers_;
   Checker checker_;
+  ReadChecker read_checker_;
+  int default_writes_in_a_row_ = 0;
   LockChecker locks_;
   Crashes crashes_;
   std::set<Dropped> handed_back_;

@@ -74,7 +74,8 @@ void JobQueue::Step() {
   } else {
     Push();
   }
-  CheckAnyQueue();
+  // The collections must agree on a node that is cut off, too.
+  node_.Read(Freshness::Local(), [this] { CheckAnyQueue(); }).IgnoreError();
 }
 
 void JobQueue::Push() {

@@ -18,6 +18,7 @@
 #include "absl/time/time.h"
 #include "tests/cluster/chaos/disk.h"
 #include "tests/cluster/chaos/group.h"
+#include "tests/cluster/chaos/power_supply.h"
 #include "tests/cluster/chaos/scenario.h"
 #include "tests/cluster/chaos/writers.h"
 #include "tests/support/process/event_loop.h"
@@ -95,6 +96,7 @@ absl::StatusOr<std::unique_ptr<process::Network>> MakeNetwork(const Flags& flags
 void PrintWrong(const Results& results) {
   constexpr size_t kShown = 30;
   std::vector<std::string> wrong = results.wrong;
+  wrong.insert(wrong.end(), results.plain.violations.begin(), results.plain.violations.end());
   wrong.insert(wrong.end(), results.verdict.violations.begin(), results.verdict.violations.end());
   for (size_t i = 0; i < wrong.size() && i < kShown; ++i)
     std::fprintf(stderr, "WRONG %s\n", wrong[i].c_str());
@@ -133,6 +135,8 @@ int Supervise(Flags flags, const std::vector<std::string>& arguments) {
     if (!disk.ok()) return Complain(disk.status(), EXIT_FAILURE);
     disks.push_back(*std::move(disk));
   }
+  PowerSupply power(folder + "/power");
+  if (absl::Status s = power.Boot(); !s.ok()) return Complain(s, EXIT_FAILURE);
   Results results{.network = (*network)->has_faults() ? "namespaces" : "loopback",
                   .seed = flags.seed,
                   .memory_limit = flags.seed % 2 == 0};
@@ -149,7 +153,7 @@ int Supervise(Flags flags, const std::vector<std::string>& arguments) {
     options.failovers = static_cast<uint64_t>(flags.failovers);
   }
   if (!flags.faults.empty()) options.kinds = absl::StrSplit(flags.faults, ',');
-  Scenario scenario(group, **network, disks, results, flags.seed, options);
+  Scenario scenario(group, **network, disks, power, results, flags.seed, options);
 
   const absl::Status status = scenario.Run();
   if (absl::IsCancelled(status)) return Complain(status, kInterrupted);

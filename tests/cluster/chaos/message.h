@@ -81,7 +81,7 @@ struct Completed {
   auto Fields() { return std::tie(key, number, promise, outcome, epoch, index); }
 };
 
-// A writer made a linearizable read of one of its keys, with the right result.
+// A writer has read one of its keys, with the right result.
 struct CorrectRead {
   static constexpr std::string_view kVerb = "read";
 };

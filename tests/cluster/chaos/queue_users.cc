@@ -37,11 +37,14 @@ void PushJobs(const std::stop_token& stop, Node* node) {
     const std::string jobs = std::to_string(t.Hash(queue.key()).Size().value_or(0));
     return (open ? open->data : "0") == jobs ? absl::OkStatus() : absl::DataLossError("");
   };
-  for (; !stop.stop_requested(); absl::SleepFor(absl::Milliseconds(50))) {
-    node->Update({kOpenJobs, queue.key()}, push, {.timeout = kQueueTimeout}).IgnoreError();
+  const auto check = [&] {
     if (absl::IsDataLoss(
             node->Update({kOpenJobs, queue.key()}, compare, {.read_only = true}).status()))
       process::SendReport(StaleRead{"the queue has lost a job, or has one too many"});
+  };
+  for (; !stop.stop_requested(); absl::SleepFor(absl::Milliseconds(50))) {
+    node->Update({kOpenJobs, queue.key()}, push, {.timeout = kQueueTimeout}).IgnoreError();
+    node->Read(Freshness::Local(), check).IgnoreError();
   }
 }
 

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "tests/cluster/chaos/checker.h"
+#include "tests/cluster/chaos/read_checker.h"
 
 namespace vigil::chaos {
 
@@ -22,10 +23,12 @@ struct Results {
   std::map<std::string, int> faults;  // by kind
   // What has struck in the faults that hit a recovery (aimed_faults.h).
   std::map<std::string, int> second_faults;
-  Verdict verdict;     // of the last check
-  uint64_t reads = 0;  // correct linearizable reads
-  uint64_t stale = 0;  // incorrect ones
-  uint64_t locks = 0;  // how often the lock or the lead was acquired
+  Verdict verdict;             // of the last check
+  ReadVerdict plain;           // likewise
+  uint64_t refused_reads = 0;  // plain ones
+  uint64_t reads = 0;          // correct reads of a writer's own keys
+  uint64_t stale = 0;          // incorrect ones
+  uint64_t locks = 0;          // how often the lock or the lead was acquired
   uint64_t checks = 0;
   uint64_t epochs = 0;          // the highest epoch number
   std::set<uint64_t> mastered;  // epochs that had a master
@@ -38,7 +41,9 @@ struct Results {
   bool equal = false;              // whether the nodes had equal data in every check
   std::vector<std::string> wrong;  // descriptions of violations
 
-  bool passed() const { return checks > 0 && equal && wrong.empty() && verdict.holds(); }
+  bool passed() const {
+    return checks > 0 && equal && wrong.empty() && verdict.holds() && plain.violations.empty();
+  }
 };
 
 inline std::string JsonMembers(const std::map<std::string, int>& counts) {
@@ -55,13 +60,14 @@ inline std::string Json(const Results& t) {
       ",\"refused\":", b.refused, ",\"unknown\":", b.unknown, ",\"lost\":", b.lost,
       ",\"dropped\":{\"reported\":", b.reported, ",\"measured\":", b.measured,
       ",\"others\":", b.reported_unknown, "},\"gone_with_process\":", b.gone_with_process,
-      ",\"gone_with_disk\":", b.gone_with_disk, ",\"transactions\":", b.transactions,
-      ",\"messages\":", b.messages, ",\"locks\":", t.locks, ",\"reads\":", t.reads,
-      ",\"stale\":", t.stale, ",\"faults\":{", JsonMembers(t.faults), "},\"second_faults\":{",
-      JsonMembers(t.second_faults), "},\"checks\":", t.checks,
-      ",\"equal\":", t.equal ? "true" : "false",
-      ",\"wrong\":", t.wrong.size() + b.violations.size(), ",\"epochs\":", t.epochs,
-      ",\"failovers\":", t.failovers(), ",\"full_syncs\":", t.full_syncs,
+      ",\"gone_with_disk\":", b.gone_with_disk, ",\"gone_with_power\":", b.gone_with_power,
+      ",\"transactions\":", b.transactions, ",\"messages\":", b.messages, ",\"locks\":", t.locks,
+      ",\"reads\":", t.reads, ",\"stale\":", t.stale, ",\"plain_reads\":", t.plain.reads,
+      ",\"reads_in_sync\":", t.plain.in_sync, ",\"refused_reads\":", t.refused_reads,
+      ",\"faults\":{", JsonMembers(t.faults), "},\"second_faults\":{", JsonMembers(t.second_faults),
+      "},\"checks\":", t.checks, ",\"equal\":", t.equal ? "true" : "false",
+      ",\"wrong\":", t.wrong.size() + b.violations.size() + t.plain.violations.size(),
+      ",\"epochs\":", t.epochs, ",\"failovers\":", t.failovers(), ",\"full_syncs\":", t.full_syncs,
       ",\"rewinds\":", t.rewinds, ",\"recovery_seconds_max\":", t.recovery_seconds_max,
       ",\"memory_limit\":", t.memory_limit ? "true" : "false", ",\"seconds\":", t.seconds,
       ",\"network\":\"", t.network, "\",\"seed\":", t.seed, "}");

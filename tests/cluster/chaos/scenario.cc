@@ -31,14 +31,14 @@ std::vector<std::string> Joined(std::vector<std::string> first,
 
 }  // namespace
 
-Scenario::Scenario(Group& group, process::Network& network, const Disks& disks, Results& results,
-                   uint64_t seed, const ScenarioOptions& options)
+Scenario::Scenario(Group& group, process::Network& network, const Disks& disks, PowerSupply& power,
+                   Results& results, uint64_t seed, const ScenarioOptions& options)
     : group_(group),
       network_(network),
       results_(results),
       options_(options),
       random_(seed),
-      faults_(group, network, disks, results, Dice(random_), options.longest),
+      faults_(group, network, disks, power, results, Dice(random_), options.longest),
       aimed_(group, network, results, Dice(random_), options.longest) {
   results_.equal = true;
 }
@@ -188,13 +188,16 @@ absl::Status Scenario::Check() {
 
   group_.ForgetUnreadable();
   results_.verdict = group_.checker().Check(*data, *dropped, group_.crashes());
+  results_.plain = group_.read_checker().Check();
   ++results_.checks;
   const Verdict& b = results_.verdict;
   PrintEvent(absl::StrCat("checked: ", b.acknowledged, " acknowledged, ", b.lost, " lost, ",
                           b.reported, " reported as dropped, ", b.measured, " measured, ",
                           b.gone_with_process, " gone with a process, ", b.gone_with_disk,
-                          " with a disk, ", data->size(), " keys"));
-  return b.holds() && results_.equal ? absl::OkStatus() : absl::DataLossError("the check failed");
+                          " with a disk, ", b.gone_with_power, " with the power, ", data->size(),
+                          " keys"));
+  const bool holds = b.holds() && results_.plain.violations.empty() && results_.equal;
+  return holds ? absl::OkStatus() : absl::DataLossError("the check failed");
 }
 
 absl::StatusOr<std::vector<Dropped>> Scenario::AwaitDropped() {

@@ -37,8 +37,8 @@ struct ScenarioOptions {
 class Scenario {
  public:
   // All references must outlive this object.
-  Scenario(Group& group, process::Network& network, const Disks& disks, Results& results,
-           uint64_t seed, const ScenarioOptions& options);
+  Scenario(Group& group, process::Network& network, const Disks& disks, PowerSupply& power,
+           Results& results, uint64_t seed, const ScenarioOptions& options);
 
   // Returns OK if the run was completed; `results` has the findings. Otherwise the group did not
   // recover, a node ended by itself, a check failed, or the machine lacks something.

@@ -15,12 +15,13 @@
 
 namespace vigil::chaos {
 
-// What the success of a write promises. The first three have the names of their Ack.
+// What the success of a write promises. The first four have the names of their Ack.
 enum class Promise {
-  kMemory,  // kept, reported as dropped, or lost with a killed process
-  kDisk,    // kept, or reported as dropped
-  kQuorum,  // kept
-  kCount,   // the same for an Increment by one, which does not use ValueOf
+  kMemory,   // kept, reported as dropped, or lost with a killed process
+  kDisk,     // kept, or reported as dropped
+  kDefault,  // kept
+  kQuorum,   // kept, or lost in a power cut
+  kCount,    // the same for an Increment by one, which does not use ValueOf
   // The same for a transaction that adds one both to its key and to kTotalKey, and publishes the
   // new total.
   kTransaction,
@@ -34,7 +35,7 @@ inline bool IsCounter(Promise promise) {
 }
 
 inline bool IsByQuorum(Promise promise) {
-  return promise == Promise::kQuorum || IsCounter(promise);
+  return promise == Promise::kDefault || promise == Promise::kQuorum || IsCounter(promise);
 }
 
 enum class Outcome {

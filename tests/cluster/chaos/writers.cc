@@ -9,7 +9,9 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "tests/cluster/chaos/lock_users.h"
+#include "tests/cluster/chaos/plain_readers.h"
 #include "tests/cluster/chaos/queue_users.h"
+#include "tests/cluster/chaos/read_checker.h"
 #include "tests/support/process/line_codec.h"
 #include "tests/support/process/parent.h"
 
@@ -32,6 +34,8 @@ Ack AckOf(Promise promise) {
       return Ack::kMemory;
     case Promise::kDisk:
       return Ack::kDisk;
+    case Promise::kDefault:
+      return SetOptions().ack;  // what a write gets that names none
     case Promise::kQuorum:
     case Promise::kCount:
     case Promise::kTransaction:
@@ -150,6 +154,7 @@ std::string WhatIsWrong(const absl::StatusOr<CheckReport>& report) {
 int RunNodeProcess(const process::NodeConfig& config, const WriterOptions& options) {
   Options o = process::ToOptions(config, "chaos");
   o.sentinel.down_after = absl::Milliseconds(500);
+  o.max_staleness = kMaxStaleness;
   o.max_value_bytes = 1 << 20;
   o.log_memory_bytes = kLogBytes;
   o.log_disk_bytes = kLogBytes;
@@ -175,20 +180,26 @@ int RunNodeProcess(const process::NodeConfig& config, const WriterOptions& optio
 Writers::Writers(Node& node, process::NodeConfig config, WriterOptions options)
     : node_(node),
       config_(std::move(config)),
-      // Four threads share the rate.
-      period_(absl::Seconds(4) / options.writes_per_second),
+      // Five threads share the rate.
+      period_(absl::Seconds(5) / options.writes_per_second),
       memory_limit_(options.memory_limit),
       totals_(ReportTotals(node)) {
-  for (ThreadState* state : {&memory_, &quorum_, &flood_}) state->hot.resize(kSlots);
+  for (ThreadState* state : {&memory_, &quorum_, &default_, &flood_}) state->hot.resize(kSlots);
 }
 
 void Writers::Start() {
   constexpr Plan kMemoryPlan{"m", "n", Promise::kMemory};
   constexpr Plan kQuorumPlan{"q", "h", Promise::kQuorum};
+  constexpr Plan kDefaultPlan{"d", "e", Promise::kDefault};
   threads_.emplace_back(
       [this, kMemoryPlan](const std::stop_token& stop) { Write(stop, kMemoryPlan, memory_); });
   threads_.emplace_back(
       [this, kQuorumPlan](const std::stop_token& stop) { Write(stop, kQuorumPlan, quorum_); });
+  threads_.emplace_back(
+      [this, kDefaultPlan](const std::stop_token& stop) { Write(stop, kDefaultPlan, default_); });
+  threads_.emplace_back(RaiseCounter, &node_);
+  threads_.emplace_back(ReadCounter, &node_);
+  threads_.emplace_back(ReportNodesInSync, &node_);
   threads_.emplace_back([this](const std::stop_token& stop) { Count(stop); });
   threads_.emplace_back([this](const std::stop_token& stop) {
     while (Pause(stop, 2 * period_)) jobs_.Step();
@@ -304,13 +315,19 @@ Outcome Writers::Set(const std::string& key, uint64_t number, Promise promise) {
   process::SendReport(write);
   const Outcome outcome = Complete(
       write, node_.Set(key, ValueOf(key, number), {.ack = AckOf(promise), .timeout = kTimeout}));
-  if (outcome == Outcome::kAcknowledged && promise == Promise::kQuorum && number % 8 == 1)
-    ReadBack(key, number);
+  const bool reads =
+      promise == Promise::kDefault || (promise == Promise::kQuorum && number % 8 == 1);
+  if (outcome == Outcome::kAcknowledged && reads) ReadBack(key, number, promise);
   return outcome;
 }
 
-void Writers::ReadBack(const std::string& key, uint64_t number) {
-  const auto value = node_.Get(key, Freshness::Linearizable(), ReadOptions{}, kTimeout);
+void Writers::ReadBack(const std::string& key, uint64_t number, Promise promise) {
+  absl::StatusOr<Value> value;
+  if (promise == Promise::kDefault) {
+    value = node_.Get(key);
+  } else {
+    value = node_.Get(key, Freshness::Linearizable(), ReadOptions{}, kTimeout);
+  }
   if (value.ok() && value->data == ValueOf(key, number)) {
     process::SendReport(CorrectRead{});
   } else if (value.ok() || absl::IsNotFound(value.status())) {
@@ -344,7 +361,9 @@ void Writers::Transact(const std::stop_token& stop) {
   while (Pause(stop, pause)) {
     const Invoked write{key, ++transacted_, Promise::kTransaction};
     process::SendReport(write);
-    const Outcome outcome = Complete(write, node_.Update(keys, body, {.timeout = kTimeout}));
+    // The writes in the body raise the Ack to kQuorum.
+    const Outcome outcome =
+        Complete(write, node_.Update(keys, body, {.ack = Ack::kMemory, .timeout = kTimeout}));
     pause = outcome == Outcome::kAcknowledged ? period_ : kErrorPause;
   }
 }

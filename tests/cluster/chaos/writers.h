@@ -4,6 +4,7 @@
 //   m:<node>:<incarnation>:<n>      kMemory (each eighth kDisk), a new key each time
 //   n:<node>:<incarnation>:<slot>:<generation>   kMemory, overwritten
 //   q:... h:...                     the same two with kQuorum
+//   d:... e:...                     the same two with the default Ack
 //   c:<node>:<incarnation>          Increment by one, kQuorum
 //   t:<node>:<incarnation>, total   both read and raised by one Update, kQuorum
 //   flood:<node>:<incarnation>:<slot>:<generation>   large values, kQuorum
@@ -11,8 +12,8 @@
 //
 // After a write with an unknown outcome its key is never written again, because a late copy of that
 // write might overwrite the next one. Now and then a writer reads back a value that a quorum
-// acknowledged, with a linearizable read. As each key has a single writer, exactly one value is
-// correct.
+// acknowledged, with a linearizable read. It reads back each default write with a plain read. As
+// each key has a single writer, exactly one value is correct.
 //
 // Lifetime: Stop, or the destructor, waits for the writes in flight.
 #ifndef VIGIL_TESTS_CLUSTER_CHAOS_WRITERS_H_
@@ -75,7 +76,7 @@ class Writers : public process::Application {
   // Writes the next value to an overwritten key.
   Outcome WriteHot(const char* prefix, Promise promise, size_t slot, ThreadState& state);
   Outcome Set(const std::string& key, uint64_t number, Promise promise);
-  void ReadBack(const std::string& key, uint64_t number);
+  void ReadBack(const std::string& key, uint64_t number, Promise promise);
   // Returns false if the thread must stop.
   bool Pause(const std::stop_token& stop, absl::Duration time);
   std::string Own(const char* prefix) const;  // "m:a:3"
@@ -86,6 +87,7 @@ class Writers : public process::Application {
   const bool memory_limit_;
   ThreadState memory_;
   ThreadState quorum_;
+  ThreadState default_;
   ThreadState flood_;
   uint64_t counted_ = 0;  // increments so far
   uint64_t transacted_ = 0;

@@ -35,9 +35,7 @@ std::string Shortened(const std::string& line) {
   return line.size() <= kShown ? line : line.substr(0, kShown) + "...";
 }
 
-}  // namespace
-
-absl::Status DumpDataSet(const Node& node, const std::string& path) {
+absl::Status WriteDataSet(const Node& node, const std::string& path) {
   std::vector<std::string> keys;
   const absl::Status listed =
       node.ForEach([&](std::string_view key, const Value&) { keys.emplace_back(key); });
@@ -55,6 +53,15 @@ absl::Status DumpDataSet(const Node& node, const std::string& path) {
   }
   file.close();
   return file ? absl::OkStatus() : absl::ErrnoToStatus(errno, path);
+}
+
+}  // namespace
+
+absl::Status DumpDataSet(const Node& node, const std::string& path) {
+  // A dump shows what the node has, even if no quorum has confirmed it.
+  absl::Status written;
+  const auto read = node.Read(Freshness::Local(), [&] { written = WriteDataSet(node, path); });
+  return read.ok() ? written : read.status();
 }
 
 absl::Status ReadDataSet(const std::string& path,
