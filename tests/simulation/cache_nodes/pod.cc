@@ -128,7 +128,7 @@ void Pod::OpenNode(const Formation::ReplaceNode& plan) {
   node_.monitor().note = [this] { return formation_.note(clock().Mono()).Encode(); };
   if (!plan.has_group()) return;
   observer_.BeforeConnect(*this);
-  Connect(node_.caches(), *service_);
+  Connect(node_.caches(), *service_, plan.lineage);
 }
 
 void Pod::EndNode() {

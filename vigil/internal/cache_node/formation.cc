@@ -220,6 +220,7 @@ void Formation::StartOver(const std::string& reason) {
 // The actions come first, so that a failed allocation leaves the state unchanged.
 void Formation::Replace(ReplaceNode next, Lineage lineage, GroupLease lease, Log log) {
   const bool has_group = next.has_group();
+  next.lineage = lineage;
   next.lease_end = lease.end();
   actions_.push_back(std::move(log));
   actions_.push_back(std::move(next));

@@ -25,7 +25,9 @@ class InnerNode {
   absl::Status Open(const Options& options);
   // Connect() lets the writes of the caches use the node, and Attach() also their reads.
   // REQUIRES: there is a node.
-  void Connect() { backend_.Connect(*parts_->cache_backend, *backend_.caches()); }
+  void Connect(Lineage lineage = {}) {
+    backend_.Connect(*parts_->cache_backend, *backend_.caches(), lineage);
+  }
   void Attach();
   // Both detach the caches and destroy the node, if there is one. Only Leave() first hands over and
   // gives up the node's vote, which takes at most half of its close_timeout.

@@ -134,7 +134,7 @@ void Supervisor::Execute(const Formation::ReplaceNode& action) {
   if (const absl::Status opened = OpenNode(action); !opened.ok())
     backend_.Warn(absl::StrCat("this node cannot restart, and will try again: ", opened.message()));
   else if (action.has_group())
-    inner_.Connect();
+    inner_.Connect(action.lineage);
 }
 
 void Supervisor::Execute(const Formation::ClearCaches& action) {
