@@ -132,7 +132,7 @@ TEST_F(AdminAccess, AReadThatWaitsGivesItsThreadBackSoon) {
   Open(1);
   const admin::GetRequest never{
       .key = "k",
-      .freshness = {.level = Freshness::kAtLeast, .epoch = 999, .index = 1, .leader = 1}};
+      .freshness = Freshness{.level = Freshness::kAtLeast, .epoch = 999, .index = 1, .leader = 1}};
   EXPECT_EQ(Ask(admin::PathOf(never), admin::EncodeRequest(never), kReaders).status.error_code(),
             grpc::StatusCode::UNAVAILABLE);
 }
