@@ -226,6 +226,8 @@ TEST(Formation, AWaitBeginsAnewIfItsMajorityEndsButNotAfterAFewLostProbes) {
       {"a cut", {{"a", Silent()}, {"b", Silent()}}, 10, 120},
       {"a peer with a group", {{"a", Says({51, true})}, {"b", Silent()}}, 10, 120},
       {"a refusal", {{"a", Elector()}, {"b", Refuses()}}, 1, 119.5},
+      {"a founder restarts", {{"a", Refuses()}, {"b", Silent()}}, 3, 118},
+      {"a founder is replaced", {{"b", Silent()}}, 3, 120},
   };
   for (const auto& [name, meanwhile, seconds, wait_left] : cases) {
     Replica replica{{{"a", Elector()}, {"b", Silent()}}};
@@ -804,15 +806,18 @@ TEST(PeerNames, ANameThatStopsResolvingListsNobodyOrItsLastAnswer) {
   EXPECT_EQ(names.List({}, {}).own, 1u);
   EXPECT_THAT(names.List({}, {}).others, ElementsAre("192.0.2.1:7001"));
   answer = absl::UnavailableError("SERVFAIL");
-  const PeerListing later = names.List({}, MonoTime{} + absl::Seconds(2));
-  EXPECT_EQ(later.own, 0u);
-  EXPECT_THAT(later.others, IsEmpty());
-  EXPECT_THAT(later.failures, ElementsAre(HasSubstr("SERVFAIL")));
-  const PeerListing last = names.List({.keeps_last_answers = true}, MonoTime{} + absl::Seconds(4));
+  const PeerListing last = names.List({.keeps_last_answers = true}, MonoTime{} + absl::Seconds(2));
   EXPECT_EQ(last.own, 1u);
   EXPECT_THAT(last.others, ElementsAre("192.0.2.1:7001"));
   EXPECT_THAT(last.failures, IsEmpty());
   EXPECT_THAT(last.answer, IsEmpty()) << "only a present answer is passed on";
+  const PeerListing later = names.List({}, MonoTime{} + absl::Seconds(4));
+  EXPECT_EQ(later.own, 0u);
+  EXPECT_THAT(later.others, IsEmpty());
+  EXPECT_THAT(later.failures, ElementsAre(HasSubstr("SERVFAIL")));
+  EXPECT_THAT(names.List({.keeps_last_answers = true}, MonoTime{} + absl::Seconds(6)).others,
+              IsEmpty())
+      << "the node's next group does not inherit the old answer";
 }
 
 TEST(PeerNames, ANameIsResolvingUntilItsFirstLookUpEndsOrHangs) {

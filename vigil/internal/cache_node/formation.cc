@@ -370,8 +370,12 @@ void Formation::Elect(const PeerSurvey& survey, MonoTime now) {
     return Vote(0, now);
   }
   inner_.is_refused = IsRefused(survey, now);
-  if (survey.FindsMajorityWithoutGroup())
-    inner_.wait.OnMajority(inner_.is_refused || survey.HasRefusedPeer(), now);
+  const bool has_refusal = inner_.is_refused || survey.HasRefusedPeer();
+  if (survey.FindsMajorityWithoutGroup()) {
+    inner_.wait.OnMajority(inner_.listed, has_refusal, now);
+  } else {
+    inner_.wait.OnNoMajority(inner_.listed, has_refusal, now);
+  }
   // A single survey may miss most peers, because they start over at the same time. Ignore that survey,
   // or the founding would have to wait until the votes have changed twice.
   if (std::exchange(inner_.reached_majority, survey.ReachesMajority()) && !inner_.reached_majority)

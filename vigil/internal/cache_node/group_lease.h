@@ -18,6 +18,7 @@
 #define VIGIL_INTERNAL_CACHE_NODE_GROUP_LEASE_H_
 
 #include <algorithm>
+#include <cstddef>
 #include <optional>
 
 #include "absl/time/time.h"
@@ -57,12 +58,19 @@ class FoundingWait {
   // this long, so a shorter gap between two surveys cannot hide that the majority has ended.
   static constexpr absl::Duration kGapMax = absl::Seconds(10);
 
-  // Call this after each survey that has found such a majority.
-  void OnMajority(bool has_refusal, MonoTime now) {
+  // Call this after each survey that has found such a majority among `listed` addresses.
+  void OnMajority(size_t listed, bool has_refusal, MonoTime now) {
+    listed_ = listed;
     if (!seen_at_ || now - *seen_at_ >= kGapMax) long_end_ = now + kLong;
     if (!seen_at_ || now - *seen_at_ >= kGapMax || has_refusal) short_end_ = now + kShort;
     has_refusal_ = has_refusal;
     seen_at_ = now;
+  }
+  // Call this after each other complete survey. If a member of the majority refuses connections or
+  // is no longer listed, a hidden group renews its lease, however short the gap is.
+  void OnNoMajority(size_t listed, bool has_refusal, MonoTime now) {
+    if (has_refusal) short_end_ = now + kShort;
+    if (listed < listed_) seen_at_.reset();
   }
 
   // Returns the time until the majority may found a group, if nothing changes. Without a call of
@@ -75,6 +83,7 @@ class FoundingWait {
 
  private:
   std::optional<MonoTime> seen_at_;
+  size_t listed_ = 0;
   bool has_refusal_ = false;
   MonoTime short_end_;
   MonoTime long_end_;

@@ -59,6 +59,8 @@ std::set<std::string> PeerNames::Resolve(const PeerQuery& query, MonoTime now,
     std::vector<std::string>& last = last_answers_[peer];
     if (found.ok()) last = *found;
     if (!found.ok() && (last.empty() || !query.keeps_last_answers)) {
+      // The next group must not be judged by the list that may have ended this one.
+      last.clear();
       listing.failures.emplace_back(found.status().message());
       listing.is_resolving |= absl::IsDeadlineExceeded(found.status());
       continue;
