@@ -36,7 +36,9 @@ Options OptionsOf(const std::vector<int>& ports, size_t index, const std::string
   o.node_id = o.members[index].name;
   if (!folder.empty()) o.data_dir = folder + "/" + o.node_id;
   o.sentinel.down_after = absl::Milliseconds(500);
+  // These tests are not about the defaults, and many read a node whose group is down.
   o.default_ack = Ack::kMemory;
+  o.max_staleness = absl::InfiniteDuration();
   return o;
 }
 

@@ -107,7 +107,8 @@ uint64_t WriteUntilRefused(Node& node, const std::string& because,
   const std::string value(16 << 10, 'v');
   for (uint64_t keys = 0;;) {
     const absl::Status s =
-        node.Set(absl::StrCat("new", keys), value, {.timeout = timeout}).status();
+        node.Set(absl::StrCat("new", keys), value, {.ack = Ack::kMemory, .timeout = timeout})
+            .status();
     if (s.ok()) {
       ++keys;
       continue;
@@ -238,7 +239,7 @@ TEST(GuestDisk, PersistLogDoesNotWaitForSpace) {
     MountVolume(volume, 32);
     const auto node = Node::Open({.data_dir = volume, .checkpoint_period = absl::Hours(1)}).value();
     const std::string ballast = FillVolume(volume);
-    Require(node->Set("k", std::string(kMiB, 'v')).status());
+    Require(node->Set("k", std::string(kMiB, 'v'), {.ack = Ack::kMemory}).status());
     Require(absl::IsResourceExhausted(Hooks(*node).PersistLog()), "an error");
     Require(absl::IsResourceExhausted(node->admin().Backup(folder + "/backup")),
             "a backup does not wait either");
@@ -395,7 +396,7 @@ TEST(GuestDescriptors, PersistLogDoesNotWaitForADescriptor) {
     absl::Status status;
     while (status.ok()) {
       for (int fd; (fd = dup(0)) >= 0;) hoard.emplace_back(fd);
-      status = node->Set("k", std::string(16 << 10, 'v')).status();
+      status = node->Set("k", std::string(16 << 10, 'v'), {.ack = Ack::kMemory}).status();
       if (status.ok()) status = Hooks(*node).PersistLog();
     }
     Require(absl::IsResourceExhausted(status), status.ToString());

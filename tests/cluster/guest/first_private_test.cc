@@ -40,7 +40,8 @@ void OpenAndCount(const Options& options, int64_t expected) {
   const auto node = Node::Open(options);
   ASSERT_TRUE(node.ok()) << node.status();
   EXPECT_EQ((*node)->role().role, NodeRole::kMaster);
-  const auto count = (*node)->Increment("opened", 1, {.timeout = absl::ZeroDuration()});
+  const auto count =
+      (*node)->Increment("opened", 1, {.ack = Ack::kMemory, .timeout = absl::ZeroDuration()});
   ASSERT_TRUE(count.ok()) << count.status();
   EXPECT_EQ(count->value, expected);
 }
@@ -175,6 +176,7 @@ TEST(PrivateStore, GrowsIntoAGroupThatOutlivesIt) {
   }
   a = Node::Open(Alone("a", data)).value();
   EXPECT_EQ(a->status().server.address, address);
+  ASSERT_EQ(a->WaitUntilReady(absl::Seconds(30)), absl::OkStatus());
   EXPECT_TRUE(Eventually([&] { return a->Get("opened").value().data == "3"; }));
 }
 

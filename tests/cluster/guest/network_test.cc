@@ -84,7 +84,7 @@ TEST(Network, AnOldCopyCountsForNothingUntilItHasANewIdentity) {
   fs::rename(dir + ".copy", dir);
   group.Restart(old);
   ASSERT_TRUE(UnavailableReasonBecomes(group[old], "an old copy"));
-  EXPECT_TRUE(Eventually([&] { return group[old].Exists("quorum").value_or(false); }));
+  EXPECT_TRUE(Eventually([&] { return group[old].Get("quorum", Freshness::Local()).ok(); }));
   EXPECT_FALSE(test::Master(group)
                    .Set("k", "w", {.ack = Ack::kQuorum, .timeout = absl::Milliseconds(300)})
                    .ok());

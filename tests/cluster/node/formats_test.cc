@@ -134,6 +134,7 @@ void ExpectDataOfFormats(Node& node) {
 }
 
 void ExpectCachesOfFormats(Node& node) {
+  // No quorum confirms a member that is opened without its group.
   const CacheOptions options{.max_staleness = absl::InfiniteDuration()};
   const Cache<std::string> pages(node, "pages", options), cleared(node, "cleared", options);
   EXPECT_EQ(pages.GetIfPresent("valid").value_or("missing"), "v");
@@ -150,8 +151,6 @@ void ExpectFormatsReadable(const std::filesystem::path& original) {
   Options options = OptionsOf({1, 2, 3}, index, copy.path());
   UseFixedAddresses(options);
   options.listen = "127.0.0.1:0";
-  // No quorum confirms a member that is opened without its group.
-  options.max_staleness = absl::InfiniteDuration();
   LiveNode member(options);
   ASSERT_EQ(member.status(), absl::OkStatus());
   ExpectDataOfFormats(*member);

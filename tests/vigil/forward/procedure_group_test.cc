@@ -134,7 +134,8 @@ TEST_F(Calls, AreNotDeniedByAMasterThatHasCommittedNothing) {
   });
   ASSERT_TRUE(group_.Eventually([&] { return group_[1].replicator->view().formed; }));
   group_.Separate();
-  AsyncOperation call = nodes_[2]->async.Call("once", {"k"}, "", {.timeout = kLong}).Then(nullptr);
+  Async& async = nodes_[2]->async;
+  const AsyncOperation call = async.Call("once", {"k"}, "", {.timeout = kLong}).Then(nullptr);
   ASSERT_TRUE(group_.Eventually([&] { return group_[0].engine->Get("k").has_value(); }));
   call.Cancel();
   ASSERT_TRUE(group_.Promote(group_[1], kNext, group_.Fence(group_[1], kNext)));
