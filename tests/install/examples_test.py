@@ -142,9 +142,9 @@ class GrpcService(programs.ProgramTest):
     def start_shop_whose_catalog_hangs(self, timeout):
         """Returns the shop, its address, and the socket on which the catalog listens."""
         catalog = self.enterContext(socket.create_server(("127.0.0.1", 0)))
-        [address] = programs.free_addresses(1)
+        address, node = programs.free_addresses(2)
         shop = self.serve("grpc_shop", address, f"127.0.0.1:{catalog.getsockname()[1]}",
-                          environment=[f"CATALOG_TIMEOUT={timeout}"])
+                          environment=[f"CATALOG_TIMEOUT={timeout}", f"PEERS={node}"])
         return shop, address, catalog
 
     def test_a_call_to_the_catalog_has_a_deadline(self):

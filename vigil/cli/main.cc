@@ -274,7 +274,7 @@ class CommandLine {
     scan.add_option("PATTERN", a_.key, "As in Redis, with * ? [a-z]; default: all keys");
     scan.add_flag_callback(
         "--stale", [this] { a_.freshness = Freshness::kLocal; },
-        "Take what a node has, even if no quorum has confirmed it lately");
+        "Take what the master has, even if it has lost its quorum");
 
     for (CLI::App* const each : {&get, &set, &del, &scan})
       each->add_option("--db", a_.database, "The database; default: 0");

@@ -9,8 +9,10 @@
 #include <vigil/vigil.h>
 
 #include <cstdint>
+#include <future>
 #include <iostream>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <sstream>

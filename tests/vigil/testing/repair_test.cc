@@ -52,7 +52,7 @@ TEST(Repair, WithDirectoriesAReplicaThatDiffersKeepsItsFilesAndTakesTheMajoritys
   EXPECT_TRUE(std::filesystem::exists(group.options(victim).data_dir + "/damaged/CURRENT"));
   EXPECT_TRUE(Logs(group, victim, "+repaired"));
   group.Restart(victim);
-  EXPECT_EQ(group[victim].Get("k7").value().data, kValue);
+  EXPECT_EQ(group[victim].Get("k7", Freshness::Local()).value().data, kValue);
 }
 
 TEST(Repair, AMasterThatDiffersIsFoundInTheBackgroundAndHandsOver) {

@@ -94,7 +94,7 @@ class Formation {
     bool founds = false;
     std::vector<std::string> seeds = {};
     MonoTime lease_end = {};  // As in ExtendLease, for the new node.
-    Lineage lineage = {};  // The lineage of the group behind `seeds`.
+    Lineage lineage = {};     // The lineage of the group behind `seeds`.
   };
   // Lets the caches use the inner node until `end`. They must read the clock themselves, because a
   // process that wakes from a pause may take a request before its next Tick().
