@@ -263,6 +263,17 @@ TEST_F(Recipe, ThereIsNoMaster) {
   EXPECT_TRUE(IsMemberWith(node(kC), "k"));
 }
 
+TEST_F(Recipe, ReadsAreRefusedAsStale) {
+  CloseAll();
+  group_.options(kA).max_staleness = Options().max_staleness;
+  group_.Open(kA);
+  Await("status", Says("b and c are down", 1));
+  EXPECT_THAT(node(kA).Get("k").status().ToString(), HasSubstr("no quorum has confirmed"));
+  EXPECT_THAT(Cli("get --stale", {"k"}), Says("v\n"));
+  group_.Open(kB);
+  EXPECT_TRUE(Eventually([&] { return node(kA).Get("k").ok(); }));
+}
+
 TEST_F(Recipe, AMajorityIsGoneForGood) {
   group_.Close(kB);
   group_.Close(kC);
