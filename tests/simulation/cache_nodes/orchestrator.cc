@@ -301,6 +301,8 @@ void Orchestrator::InterruptCopy() {
   StoreEntries();
   if (!ok()) return;
   const std::vector<Pod*> old = fleet_.living();
+  // The hidden pod may get a former pod's address, which must no longer be listed then.
+  RunFor(kNameLagMax);
   const Pod& hidden = *fleet_.Start();
   fleet_.names.hidden.insert(hidden.machine());
   Await(absl::Minutes(1), "a hidden replica founds no group", [&] { return hidden.ready(); });
