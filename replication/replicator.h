@@ -182,6 +182,16 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   // A sequence counter that is odd while a full sync or a rewind switches to the new data. If it is
   // even and unchanged across a read of the data and of log_facts(), the two are consistent.
   uint64_t switches() const { return snapshot().switches(); }
+  // Returns IdOf() the last epoch of this node's history, or kNoEpochId during such a switch.
+  uint64_t epoch_id() const { return snapshot().epoch_id(); }
+  // Returns the Version::epoch_id for data that were read since epoch_id() returned `before`.
+  uint64_t EpochIdSince(uint64_t before) const {
+    return epoch_id() == before ? before : kNoEpochId;
+  }
+  // See History::Shares().
+  bool Shares(uint64_t epoch_id, uint64_t index) const {
+    return snapshot().Shares(epoch_id, index);
+  }
   // Returns the position of the last record that this node has applied. While a full sync or a
   // rewind switches to the new data, the result has no epoch. Its index is then an opaque number
   // that changes with the log and with each switch. Never blocks.

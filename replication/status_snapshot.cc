@@ -133,6 +133,23 @@ void StatusSnapshot::EndEpoch() {
 void StatusSnapshot::SetHistory(const History& history) {
   MutexLock lock(mu_);
   history_ = history;
+  StoreEpochId();
+}
+
+void StatusSnapshot::CountSwitch() {
+  MutexLock lock(mu_);
+  ++switches_;
+  StoreEpochId();
+}
+
+void StatusSnapshot::StoreEpochId() {
+  const uint64_t id = switches_ % 2 == 0 ? IdOf(history_.last_epoch()) : kNoEpochId;
+  if (epoch_id_.value != id) epoch_id_.value = id;
+}
+
+bool StatusSnapshot::Shares(uint64_t epoch_id, uint64_t index) const {
+  MutexLock lock(mu_);
+  return history_.Shares(epoch_id, index);
 }
 
 StatusSnapshot::Changes StatusSnapshot::SetStatus(ReplicatorStatus status,
@@ -147,6 +164,7 @@ StatusSnapshot::Changes StatusSnapshot::SetStatus(ReplicatorStatus status,
   status.reason = changes.role ? reason : std::move(status_.reason);
   status_ = std::move(status);
   history_ = history;
+  StoreEpochId();
   StoreTerms();
   return changes;
 }

@@ -6,6 +6,7 @@
 #ifndef VIGIL_REPLICATION_STATUS_SNAPSHOT_H_
 #define VIGIL_REPLICATION_STATUS_SNAPSHOT_H_
 
+#include <array>
 #include <atomic>
 #include <cstdint>
 #include <string>
@@ -87,6 +88,8 @@ class StatusSnapshot {
   void SetReplicasNeeded(int replicas);
   // See the Replicator methods of the same names.
   uint64_t switches() const { return switches_; }
+  uint64_t epoch_id() const { return epoch_id_.value; }
+  bool Shares(uint64_t epoch_id, uint64_t index) const;
   MonoTime fresh_as_of() const { return {fresh_as_of_ns_}; }
   MonoTime confirmed_at() const {
     return is_sole_member_ ? MonoTime::InfiniteFuture() : fresh_as_of();
@@ -114,7 +117,7 @@ class StatusSnapshot {
   void SetInterim(bool interim) { interim_ = interim; }
   void SetHistory(const History& history);
   // Call this before and after a full sync or a rewind replaces the data.
-  void CountSwitch() { ++switches_; }
+  void CountSwitch();
   struct Changes {
     bool role = false;   // Something changed that matters to a role subscriber or a sentinel.
     bool log = false;    // log_facts() has changed
@@ -126,6 +129,7 @@ class StatusSnapshot {
  private:
   void AwaitTerms(WriteTerms& terms) const;
   void StoreTerms() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void StoreEpochId() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   mutable Mutex mu_;
   SeqLock<WriteTerms> terms_;  // written under mu_, read without it
@@ -145,6 +149,12 @@ class StatusSnapshot {
   std::atomic<bool> has_caught_up_{false};
   std::atomic<uint64_t> switches_{0};
   std::atomic<int64_t> fresh_as_of_ns_{0};
+  // Every Get reads this value, so it shares no cache line with what each write changes.
+  struct {
+    std::array<char, 64> before{};
+    std::atomic<uint64_t> value{0};
+    std::array<char, 64> after{};
+  } epoch_id_;
 };
 
 }  // namespace vigil::replication

@@ -28,6 +28,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/time/time.h"
 #include "vigil/items.h"
@@ -42,7 +43,7 @@ struct BatchSetOptions {
   absl::Time expires_at = absl::InfiniteFuture();
   bool keep_ttl = false;
   When when = When::kAlways;
-  std::optional<uint64_t> if_version = {};
+  std::optional<Version> if_version = {};
   int database = 0;
 };
 
@@ -55,7 +56,7 @@ struct BatchIncrementOptions {
 
 // The options of a Delete or an Expire in a batch. SetOptions describes the fields.
 struct BatchCondition {
-  std::optional<uint64_t> if_version = {};
+  std::optional<Version> if_version = {};
   int database = 0;
 };
 
@@ -85,7 +86,7 @@ class Batch {
   // These change nothing, but the batch fails unless the key has this version (0: does not exist),
   // exists, or does not exist. A key that the batch itself has changed before has the version
   // UINT64_MAX, as in a transaction.
-  Batch& Check(OneString key, uint64_t version, const KeyOptions& options = {});
+  Batch& Check(OneString key, Version version, const KeyOptions& options = {});
   Batch& CheckExists(OneString key, const KeyOptions& options = {});
   Batch& CheckAbsent(OneString key, const KeyOptions& options = {});
 
@@ -99,6 +100,7 @@ class Batch {
   // write waits for this Ack as well as for its own.
   Ack fence_ack_ = Ack::kMemory;
   std::string commands_;
+  std::vector<Version> versions_;  // For each epoch, the highest version that a condition names.
 };
 
 }  // namespace vigil

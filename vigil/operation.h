@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "vigil/ack.h"  // IWYU pragma: export
 #include "vigil/duration.h"
@@ -85,6 +86,23 @@ struct Receipt : LogPosition {
   friend bool operator==(const Receipt&, const Receipt&) = default;
 };
 
+// Identifies one value of a key, for a compare-and-set (SetOptions::if_version).
+//
+// A version converts to and from the log index of the write that set the value, and versions
+// compare by that index. A failover can lose a write, and give its index to another write. So the
+// version from a read also names the epoch of the log that was read, and matches only while the
+// group has that very write. A plain index, such as a receipt's, matches whichever write has it.
+struct Version {
+  constexpr Version(uint64_t of_write = 0, uint64_t read_in = 0)
+      : index(of_write), epoch_id(read_in) {}
+  constexpr operator uint64_t() const { return index; }
+  operator absl::AlphaNum() const { return {index}; }  // For absl::StrCat.
+
+  uint64_t index;
+  // An opaque number, or 0 for a plain index. Keep both members to store or send a version.
+  uint64_t epoch_id;
+};
+
 // Every call selects its database in the same way, with the option `database`:
 //
 //   store.Get("stock", {.database = 3});
@@ -121,7 +139,7 @@ struct KeyName {
 };
 
 struct DeleteOptions {
-  std::optional<uint64_t> if_version = {};  // See SetOptions::if_version.
+  std::optional<Version> if_version = {};  // See SetOptions::if_version.
   Ack ack = Ack::kDefault;
   std::optional<Duration> timeout = {};
   int database = 0;
@@ -168,11 +186,7 @@ struct SetOptions {
   // Compare and set: apply the write only if the present value has this version, as Get returned
   // it; 0: only if the key does not exist. Both this and `when` must hold. A new expiry gives the
   // value a new version, too.
-  //
-  // If a failover loses a write, a later write may get the same version. So if a lost update would
-  // do harm, take the version from a Get with Freshness::Linearizable(), or from the receipt of a
-  // kQuorum write: such a version is not used again. The same holds for Batch::Check.
-  std::optional<uint64_t> if_version = {};
+  std::optional<Version> if_version = {};
   // If true, the result includes the previous value, even if the condition does not hold.
   bool return_previous = false;
   Ack ack = Ack::kDefault;
@@ -189,7 +203,7 @@ struct SetManyOptions {
 
 struct Value {
   std::string data;
-  uint64_t version = 0;  // The log index of the write that set the value.
+  Version version = {};
   absl::Time expires_at = absl::InfiniteFuture();
 };
 
@@ -207,7 +221,7 @@ enum class ValueType : uint8_t {
 // What Node::Inspect returns about a key.
 struct KeyInfo {
   ValueType type = ValueType::kString;
-  uint64_t version = 0;
+  Version version = {};
   absl::Time expires_at = absl::InfiniteFuture();
   size_t size = 0;          // The size of the value in bytes. For a collection, the size as stored.
   size_t memory_bytes = 0;  // The memory allocated for the key and the value on this node.
@@ -296,7 +310,7 @@ enum class ExpireIf {
 struct ExpireOptions {
   ExpireIf when = ExpireIf::kAlways;
   // As in SetOptions. If the expiry changes, the index of the receipt is the new version.
-  std::optional<uint64_t> if_version = {};
+  std::optional<Version> if_version = {};
   Ack ack = Ack::kDefault;
   std::optional<Duration> timeout = {};
   int database = 0;

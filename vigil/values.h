@@ -23,7 +23,7 @@ class Node;
 
 struct ValueView {
   std::string_view data;
-  uint64_t version = 0;  // The log index of the write that set the value.
+  Version version = {};
   absl::Time expires_at = absl::InfiniteFuture();
   ValueType type = ValueType::kString;  // Only Transaction::Find returns other types.
 };
@@ -64,14 +64,14 @@ class PinnedValue {
  public:
   PinnedValue() = default;
   std::string_view data() const { return data_; }
-  uint64_t version() const { return version_; }
+  Version version() const { return version_; }
   absl::Time expires_at() const { return expires_at_; }
 
  private:
   friend class Node;
   std::shared_ptr<const void> keep_;
   std::string_view data_;
-  uint64_t version_ = 0;
+  Version version_;
   absl::Time expires_at_ = absl::InfiniteFuture();
 };
 

@@ -17,6 +17,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "absl/types/span.h"
 #include "engine/base/bytes.h"
 #include "engine/base/tuple.h"
 #include "engine/command/acks.h"
@@ -26,6 +27,7 @@
 namespace vigil {
 
 // The tuple encodings of the public structs that rules read or write.
+auto TupleMembers(MaybeConst<Version> auto& s) { return std::tie(s.index); }
 auto TupleMembers(MaybeConst<Value> auto& s) { return std::tie(s.data, s.version, s.expires_at); }
 auto TupleMembers(MaybeConst<OperationResult> auto& s) {
   return std::tie(s.applied, s.size, s.integer, s.expires_at, s.real);
@@ -112,6 +114,10 @@ struct Command {
   // caller read those versions. The command is then applied only if the master's log contains the
   // record at that position.
   LogPosition receipt = {};
+  // The versions that the command's conditions name. Their indexes are also in `arguments`, or in
+  // the commands of a batch. They are sent apart from the tuple, and a master of Vigil 0.7 ignores
+  // them. See vigil/internal/write/versions.h.
+  absl::Span<const Version> versions = {};
 
   // `timeout` and `wait` are not sent over the wire.
   absl::Duration timeout = {};
@@ -129,15 +135,16 @@ struct Command {
   }
 };
 
-// A Command that owns the bytes of `arguments` and `more_keys`. It does not own `key` and `value`.
+// A Command that owns the bytes of `arguments` and `more_keys`. It does not own `key`, `value`
+// and `versions`.
 class Request {
  public:
   template <typename... Arguments>
   explicit Request(const Command& command, const Arguments&... arguments)
       // Copying member by member makes g++ build the command in place instead of in a temporary.
-      : command_{command.kind,      command.rule,    command.key,  command.more_keys,
-                 command.arguments, command.value,   command.seed, command.ack,
-                 command.receipt,   command.timeout, command.wait} {
+      : command_{command.kind,      command.rule,     command.key,     command.more_keys,
+                 command.arguments, command.value,    command.seed,    command.ack,
+                 command.receipt,   command.versions, command.timeout, command.wait} {
     AddArguments(arguments...);
   }
   // REQUIRES: no key was added yet.
@@ -145,6 +152,10 @@ class Request {
   void AddArguments(const Arguments&... arguments) {
     TupleWriter<>(bytes_).Add(arguments...);
     arguments_bytes_ = bytes_.size();
+  }
+  // Notes the version that a condition among the arguments names.
+  void NoteVersion(const std::optional<Version>& version) {
+    if (version && version->epoch_id != 0) command_.versions = {&*version, 1};
   }
   void AddKey(const KeyName& key) { TupleWriter<>(bytes_).Add(key.name, key.database); }
   // The returned command is valid until this request is changed or moved.
@@ -167,6 +178,7 @@ struct Outcome {
   Receipt receipt;
   // True if the command removed data, such as a list element, that must reach the caller.
   bool popped = false;
+  uint64_t epoch_id = 0;  // For a read, the Version::epoch_id of the values in `tuple`.
 
   // Decodes this outcome into the result type of an API call.
   template <typename Result>

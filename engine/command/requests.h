@@ -46,6 +46,7 @@ inline Request SetRequest(std::string_view key, std::string_view value, const Se
       options.expires_at != absl::InfiniteFuture()) [[unlikely]] {
     request.AddArguments(options.when, options.if_version, options.return_previous,
                          options.keep_ttl, Expiry(options.ttl, options.expires_at));
+    request.NoteVersion(options.if_version);
   }
   return request;
 }
@@ -71,13 +72,17 @@ inline Request SetRangeRequest(std::string_view key, uint64_t offset, std::strin
   return Request(CommandOf("string.set_range", options, default_timeout, key, value), offset);
 }
 
-inline Request CheckRequest(const KeyName& key, When when, std::optional<uint64_t> version) {
-  return Request({.rule = kCheckRule, .key = key}, when, version);
+inline Request CheckRequest(const KeyName& key, When when, const std::optional<Version>& version) {
+  Request request({.rule = kCheckRule, .key = key}, when, version);
+  request.NoteVersion(version);
+  return request;
 }
 inline Request DeleteRequest(std::string_view key, const DeleteOptions& options,
                              const absl::Duration& default_timeout = kFallbackTimeout) {
-  return Request(CommandOf("key.delete", options, default_timeout, key), When::kAlways,
-                 options.if_version);
+  Request request(CommandOf("key.delete", options, default_timeout, key), When::kAlways,
+                  options.if_version);
+  request.NoteVersion(options.if_version);
+  return request;
 }
 inline Request DeleteManyRequest(Items<std::string_view> keys, const WriteOptions& options,
                                  const absl::Duration& default_timeout = kFallbackTimeout) {
@@ -96,8 +101,10 @@ inline Request RenameRequest(std::string_view key, std::string_view new_key,
 inline Request ExpireRequest(std::string_view key, absl::Duration ttl, absl::Time at,
                              const ExpireOptions& options,
                              const absl::Duration& default_timeout = kFallbackTimeout) {
-  return Request(CommandOf("key.expire", options, default_timeout, key), When::kAlways,
-                 options.if_version, options.when, Expiry(ttl, at));
+  Request request(CommandOf("key.expire", options, default_timeout, key), When::kAlways,
+                  options.if_version, options.when, Expiry(ttl, at));
+  request.NoteVersion(options.if_version);
+  return request;
 }
 inline Request PersistRequest(std::string_view key, const WriteOptions& options,
                               const absl::Duration& default_timeout = kFallbackTimeout) {
@@ -141,6 +148,11 @@ inline Request CallRequest(std::string_view name, absl::Span<const KeyName> keys
 // decode an OperationResult, which is the result type of one command in a Batch. That works because
 // a command that a Batch can contain encodes its result as the leading fields of an
 // OperationResult.
+template <>
+inline void Outcome::ReadInto(Value& result) const {
+  TupleReader(tuple.view()).Read(result);
+  result.version.epoch_id = epoch_id;
+}
 template <>
 inline void Outcome::ReadInto(SetResult& result) const {
   TupleReader in(tuple.view());

@@ -54,6 +54,15 @@ Epoch History::last_leap() const {
   return last == entries_.rend() ? Epoch{} : last->epoch;
 }
 
+bool History::Shares(uint64_t epoch_id, uint64_t index) const {
+  uint64_t end = UINT64_MAX;
+  for (auto entry = entries_.rbegin(); entry != entries_.rend(); ++entry) {
+    if (IdOf(entry->epoch) == epoch_id) return index <= end;
+    end = entry->first_index - 1;
+  }
+  return false;
+}
+
 Epoch History::last_epoch() const { return entries_.empty() ? Epoch{} : entries_.back().epoch; }
 
 namespace {

@@ -43,6 +43,13 @@ struct Epoch {
   explicit operator bool() const { return number != 0; }
 };
 
+// Returns a hash of `epoch`, for Version::epoch_id. The hash of {} is 0.
+constexpr uint64_t IdOf(const Epoch& epoch) {
+  return epoch.number * 0x9E3779B97F4A7C15u ^ epoch.leader.value;
+}
+// Stands for the epoch of data that were being replaced while they were read. No history has it.
+inline constexpr uint64_t kNoEpochId = UINT64_MAX;
+
 // The epoch and index of a record. The position of a node is that of its last record. {} is before
 // all others.
 struct Position {
@@ -96,6 +103,9 @@ class History {
   // The epoch that wrote `index`; {} when index is before the first entry.
   Epoch EpochAt(uint64_t index) const;
   Position PositionAt(uint64_t index) const { return {EpochAt(index), index}; }
+  // Returns true if the record `index` is the same here as in any log whose last epoch has the hash
+  // `epoch_id`. That holds up to the end of that epoch in this history.
+  bool Shares(uint64_t epoch_id, uint64_t index) const;
   // The highest epoch, with or without a record; {} when empty.
   Epoch last_epoch() const;
   // Returns the highest epoch that has `leap` set, or {} if there is none.

@@ -2,6 +2,7 @@
 #ifndef VIGIL_INTERNAL_ACCESS_H_
 #define VIGIL_INTERNAL_ACCESS_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -67,12 +68,23 @@ struct Access {
     command.ack = Ack::kMemory;  // Only the Ack of the whole batch applies.
     TupleWriter(batch.commands_).Add(command);
     ++batch.size_;
+    for (const Version& version : command.versions) {
+      const auto known = std::ranges::find(batch.versions_, version.epoch_id, &Version::epoch_id);
+      if (known == batch.versions_.end()) {
+        batch.versions_.push_back(version);
+      } else {
+        known->index = std::max(known->index, version.index);
+      }
+    }
     return batch;
   }
   // Returns the command that writes `batch`. The command points into `batch`.
   static Command CommandOf(const Batch& batch, const WriteOptions& options,
                            absl::Duration default_timeout) {
-    return internal::CommandOf(kBatchRule, options, default_timeout, {}, batch.commands_);
+    Command command =
+        internal::CommandOf(kBatchRule, options, default_timeout, {}, batch.commands_);
+    command.versions = batch.versions_;
+    return command;
   }
   static auto& FenceAck(MaybeConst<Batch> auto& batch) { return batch.fence_ack_; }
 

@@ -24,6 +24,7 @@ namespace vigil {
 
 class CacheNode;
 class Client;
+class ReplicationPort;
 struct ClientOptions;
 
 // The result of HookedNode::Transact.
@@ -73,6 +74,7 @@ class HookedNode : public Node {
   // Returns how many other members are known to hold `write`, like the reply of Redis' WAIT. Read
   // replicas do not count. Returns 0 unless this node is the master and has the write.
   virtual int CountReplicas(const LogPosition& write) const = 0;
+  virtual const ReplicationPort& replication_port() const = 0;
 
   // Like Async::Wait, but bypasses the callback thread. `done` runs on any thread, possibly under
   // locks, so it must only signal and must not call a node. If WaitInline returns an error, `done`

@@ -54,6 +54,16 @@ TEST(History, DropsWhatIsOutOfOrderFromOutside) {
   EXPECT_TRUE(H({{0, 1}}).empty());
 }
 
+TEST(History, SharesTheRecordsUpToTheEndOfAnEpochThatItHas) {
+  const History history = H({{1, 1}, {3, 120}, {4, 121}});
+  EXPECT_TRUE(history.Shares(IdOf(E(1)), 119));
+  EXPECT_FALSE(history.Shares(IdOf(E(1)), 120));
+  EXPECT_TRUE(history.Shares(IdOf(E(3)), 7));
+  EXPECT_TRUE(history.Shares(IdOf(E(4)), 900));
+  EXPECT_FALSE(history.Shares(IdOf(E(2)), 7));
+  EXPECT_FALSE(history.Shares(kNoEpochId, 7));
+}
+
 TEST(CommonIndex, IsTheSmallerLastIndexInTheLastSharedEpoch) {
   struct Case {
     const char* why;

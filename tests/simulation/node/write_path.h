@@ -79,6 +79,10 @@ class WritePath final : private ReplicationPort {
   Epoch EpochAt(uint64_t index) const override {
     return member_.log_facts().history.EpochAt(index);
   }
+  uint64_t epoch_id() const override { return IdOf(member_.log_facts().history.last_epoch()); }
+  bool Shares(uint64_t epoch_id, uint64_t index) const override {
+    return member_.log_facts().history.Shares(epoch_id, index);
+  }
   absl::Status NotMaster() const override {
     return absl::FailedPreconditionError("not the master");
   }

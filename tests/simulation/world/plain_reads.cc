@@ -35,7 +35,9 @@ void PlainReads::Next() {
     for (; !recent_.empty() && now - recent_.front().at > kOverdueAfter; recent_.pop_front())
       RaiseTo(recent_.front().record, overdue_);
     for (const auto& node : processes_) {
-      if (node->alive() && !node->paused()) Read(*node);
+      if (!node->alive() || node->paused()) continue;
+      Read(*node);
+      CheckVersions(*node);
     }
     Next();
   });
@@ -58,6 +60,19 @@ void PlainReads::Read(Process& node) {
     world_.checks.Fail(absl::StrCat("read: ", node.name(), " serves data without the write at ",
                                     ToString(record), ", which is older than max_staleness"));
   }
+}
+
+void PlainReads::CheckVersions(Process& node) {
+  const Branch data = node.member().branch();
+  if (data.history.empty() || node.engine().loading()) return;
+  for (const auto& [epoch_id, write] : versions_) {
+    if (write.index > data.last || !data.history.Shares(epoch_id, write.index) || data.Holds(write))
+      continue;
+    world_.checks.Fail(absl::StrCat("read: the version of the write at ", ToString(write),
+                                    " matches another write on ", node.name()));
+  }
+  Position& newest = versions_[IdOf(data.history.last_epoch())];
+  if (data.last > newest.index) newest = data.history.PositionAt(data.last);
 }
 
 }  // namespace vigil::simulation

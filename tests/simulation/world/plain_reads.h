@@ -2,6 +2,7 @@
 //
 //   - A node that is in sync misses no write that has returned with an in-sync Ack (InSyncCheck).
 //   - No node serves a read without a quorum write that returned more than max_staleness ago.
+//   - The Version that a read has returned matches no other write, on any node.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_PLAIN_READS_H_
@@ -37,12 +38,15 @@ class PlainReads {
   void OnReturned(const Position& record, Ack ack);
   void Next();
   void Read(Process& node);
+  void CheckVersions(Process& node);
 
   World& world_;
   std::vector<std::unique_ptr<Process>>& processes_;
   InSyncCheck in_sync_{world_, processes_, "read"};
   std::deque<Returned> recent_;  // The quorum writes that are not in `overdue_` yet.
   Newest overdue_;               // The quorum writes that bind every node.
+  // For each Version::epoch_id, the newest write that a read may have returned with it.
+  std::map<uint64_t, Position> versions_;
 };
 
 }  // namespace vigil::simulation

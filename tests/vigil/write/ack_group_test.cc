@@ -337,6 +337,8 @@ class SteppingDown final : public ReplicationPort {
   replication::EndedEpoch ended_epoch() const override { return {}; }
   bool isolated() const override { return false; }
   Epoch EpochAt(uint64_t) const override { return {}; }
+  uint64_t epoch_id() const override { return 0; }
+  bool Shares(uint64_t, uint64_t) const override { return false; }
   Lineage lineage() const override { return {}; }
   absl::Status NotMaster() const override {
     return absl::FailedPreconditionError("not the master");

@@ -74,7 +74,7 @@ Batch& Batch::Publish(OneString channel, OneString message) {
   return AddTo(*this, internal::PublishRequest(channel, message, {}));
 }
 
-Batch& Batch::Check(OneString key, uint64_t version, const KeyOptions& options) {
+Batch& Batch::Check(OneString key, Version version, const KeyOptions& options) {
   return AddTo(*this, internal::CheckRequest({key, options}, When::kAlways, version));
 }
 

@@ -139,6 +139,7 @@ absl::StatusOr<Outcome> ClientParts::Read(const Command& command, absl::Duration
   if (!reply.ok()) return reply.status();
   Outcome outcome;
   outcome.tuple.assign(std::get<admin::QueryReply>(*reply).result);
+  outcome.epoch_id = std::get<admin::QueryReply>(*reply).epoch_id;
   return outcome;
 }
 

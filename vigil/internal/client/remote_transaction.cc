@@ -102,7 +102,8 @@ absl::Status RemoteTransaction::ExecuteCommand(const Command& command, Outcome& 
         absl::FailedPreconditionError("the transaction is read_only; nothing was applied"));
   }
   // Fetch the written keys in the same step, so that a later read of those keys cannot fail.
-  admin::DryRunRequest request{.step = CopyCommand(command)};
+  admin::DryRunRequest request{.step = CopyCommand(command),
+                               .versions = {command.versions.begin(), command.versions.end()}};
   ForEachKey(command, [&](const KeyName& key) {
     if (writes && !RunsOnMaster(command))
       request.reads.push_back({std::string(key.name), key.database});

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "engine/base/tuple.h"
@@ -59,6 +60,12 @@ void ToProto(const ForwardRequest& from, v1::ForwardRequest* to) {
   }
   to->set_command(EncodeCommand(command));
   to->set_receipt_leader(command.receipt.leader);
+  to->clear_versions();
+  for (const auto& [index, epoch_id] : command.versions) {
+    v1::ReadVersion& version = *to->add_versions();
+    version.set_index(index);
+    version.set_epoch_id(epoch_id);
+  }
   to->set_awaits_in_sync(internal::AwaitsInSync(command.ack));
   const WriteId predecessor = from.predecessor.value_or(WriteId{});
   to->set_predecessor_slot(predecessor.slot);
@@ -70,8 +77,11 @@ absl::StatusOr<ForwardRequest> FromProto(v1::ForwardRequest&& from) {
     return absl::UnimplementedError("the master refuses this client: " + why);
   const std::optional<Ack> open_ack =
       from.has_open_ack() ? std::optional(ReadOpenAck(from.open_ack())) : std::nullopt;
+  std::vector<Version> versions;
+  for (const v1::ReadVersion& version : from.versions())
+    versions.emplace_back(version.index(), version.epoch_id());
   auto command = DecodeCommand(std::move(*from.mutable_command()), from.receipt_leader(),
-                               from.awaits_in_sync(), open_ack);
+                               from.awaits_in_sync(), open_ack, std::move(versions));
   if (!command.ok()) return command.status();
   if (from.slot() >= kSessionSlots || from.sequence() == 0 ||
       from.predecessor_slot() >= kSessionSlots)

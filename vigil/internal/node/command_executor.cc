@@ -41,7 +41,9 @@ CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
 [[gnu::noinline]] absl::Status CommandExecutor::Read(const Command& command, Outcome& outcome) {
   if (!presence_.HasData()) return presence_.NoData();
   if (!staleness_.Allows()) return staleness_.Refusal();
+  const uint64_t epoch_id = replicator_.epoch_id();
   absl::StatusOr<uint64_t> read = engine_.Execute(command, outcome, kReadOnly);
+  outcome.epoch_id = replicator_.EpochIdSince(epoch_id);
   if (recent_reads_.open())
     ForEachKey(command, [this](const KeyName& key) { recent_reads_.Note(key); });
   // Check again, because a full sync may have freed the data during the read.

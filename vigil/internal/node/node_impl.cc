@@ -33,8 +33,8 @@ void AwaitAtExit(const std::weak_ptr<BlockingTask>& task, absl::Duration timeout
       timeout);
 }
 
-Value ToValue(engine::Entry&& entry) {
-  return {std::move(entry.value), entry.version, ToTime(entry.expires_at)};
+Value ToValue(engine::Entry&& entry, uint64_t epoch_id) {
+  return {std::move(entry.value), {entry.version, epoch_id}, ToTime(entry.expires_at)};
 }
 
 // Do not inline this function. If it were inlined, g++ would warn that NodeImpl's destroying
@@ -221,11 +221,12 @@ void NodeImpl::Halt() {
   const bool had_data = HasData();
   if (!had_data && parts_->presence->loads_from_source()) return NoData();
   if (!HasDatabase(options)) return NotFound(had_data);
+  const uint64_t epoch_id = EpochId();
   std::optional<engine::Entry> entry = parts_->engine->Get(key, options.database);
   if (!entry) return NotFound(had_data);
   if (entry->type != ValueType::kString) return engine::WrongTypeError();
   NoteRead(key, options);
-  return ToValue(*std::move(entry));
+  return ToValue(*std::move(entry), EpochIdSince(epoch_id));
 }
 
 absl::StatusOr<PinnedValue> Node::GetPinned(OneString key, const ReadOptions& options) const {
@@ -234,6 +235,7 @@ absl::StatusOr<PinnedValue> Node::GetPinned(OneString key, const ReadOptions& op
   const bool had_data = self.HasData();
   if (!had_data && self.parts_->presence->loads_from_source()) return self.NoData();
   if (!self.HasDatabase(options)) return self.NotFound(had_data);
+  const uint64_t epoch_id = self.EpochId();
   auto entry = self.parts_->engine->GetPinned(key, options.database);
   if (!entry) return self.NotFound(had_data);
   if (entry->type() != ValueType::kString) return engine::WrongTypeError();
@@ -243,7 +245,7 @@ absl::StatusOr<PinnedValue> Node::GetPinned(OneString key, const ReadOptions& op
   // takes a lock of the engine.
   auto keep = std::make_shared<const ProcessLocal<engine::PinnedEntry>>(*std::move(entry));
   value.data_ = (*keep)->value();
-  value.version_ = (*keep)->version();
+  value.version_ = {(*keep)->version(), self.EpochIdSince(epoch_id)};
   value.expires_at_ = ToTime((*keep)->expires_at());
   value.keep_ = std::move(keep);
   return value;
@@ -256,10 +258,12 @@ absl::StatusOr<Values> NodeImpl::GetMany(Items<std::string_view> keys,
   if (!HasDatabase(options)) return values;
   const bool had_data = HasData();
   if (!had_data && parts_->presence->loads_from_source()) return NoData();
+  const uint64_t epoch_id = EpochId();
   parts_->engine->VisitMany(keys, options.database, [&](size_t i, const engine::EntryView& entry) {
-    internal::Access::Put(
-        values, i,
-        {.data = entry.value, .version = entry.version, .expires_at = ToTime(entry.expires_at)});
+    internal::Access::Put(values, i,
+                          {.data = entry.value,
+                           .version = {entry.version, EpochIdSince(epoch_id)},
+                           .expires_at = ToTime(entry.expires_at)});
   });
   for (const std::string_view key : keys) NoteRead(key, options);
   const auto found = [](const auto& value) { return value.has_value(); };
@@ -289,8 +293,10 @@ absl::StatusOr<KeyInfo> NodeImpl::Inspect(OneString key, const ReadOptions& opti
   const bool had_data = HasData();
   if (!had_data && parts_->presence->loads_from_source()) return NoData();
   if (!HasDatabase(options)) return NotFound(had_data);
-  const auto info = parts_->engine->Inspect(key, options.database);
+  const uint64_t epoch_id = EpochId();
+  auto info = parts_->engine->Inspect(key, options.database);
   if (!info) return NotFound(had_data);
+  info->version.epoch_id = EpochIdSince(epoch_id);
   return *info;
 }
 
@@ -353,9 +359,11 @@ absl::Status Node::ForEach(const std::function<void(std::string_view, const Valu
   if (self.RefusesRead()) return self.ReadRefusal();
   if (!self.HasDatabase(options)) return absl::OkStatus();
   if (!self.HasData()) return self.NoData();
+  const uint64_t epoch_id = self.EpochId();
   self.parts_->engine->ForEach(
       [&](std::string_view key, const engine::Entry& entry) {
-        if (entry.type == ValueType::kString) visit(key, ToValue(engine::Entry(entry)));
+        if (entry.type == ValueType::kString)
+          visit(key, ToValue(engine::Entry(entry), self.EpochIdSince(epoch_id)));
       },
       options.database);
   return self.HasData() ? absl::OkStatus() : self.NoData();

@@ -109,6 +109,9 @@ class NodeImpl final : public HookedNode {
   int CountReplicas(const LogPosition& write) const override {
     return guard_.refuses() ? 0 : parts_->commands->writer().CountReplicas(write);
   }
+  const ReplicationPort& replication_port() const override {
+    return parts_->commands->writer().port();
+  }
   void SuspendWrites(std::string reason) override {
     if (!guard_.refuses()) parts_->commands->Suspend(std::move(reason));
   }
@@ -193,6 +196,8 @@ class NodeImpl final : public HookedNode {
     return guard_.would_refuse() ? guard_.Refusal()
                                  : parts_->presence->TooStale(*parts_->staleness);
   }
+  uint64_t EpochId() const { return parts_->replicator->epoch_id(); }
+  uint64_t EpochIdSince(uint64_t before) const { return parts_->replicator->EpochIdSince(before); }
   bool HasData() const { return parts_->presence->HasData(); }
   absl::Status NotFound(bool had_data) const { return parts_->presence->NotFound(had_data); }
   bool SawAll(bool had_data) const { return parts_->presence->SawAll(had_data); }

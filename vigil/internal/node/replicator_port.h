@@ -27,6 +27,10 @@ class ReplicatorPort final : public ReplicationPort {
   Epoch EpochAt(uint64_t index) const override {
     return replicator_.log_facts().history.EpochAt(index);
   }
+  uint64_t epoch_id() const override { return replicator_.epoch_id(); }
+  bool Shares(uint64_t epoch_id, uint64_t index) const override {
+    return replicator_.Shares(epoch_id, index);
+  }
   Lineage lineage() const override { return replicator_.log_end().lineage; }
   absl::Status NotMaster() const override { return not_master_(); }
 

@@ -51,7 +51,7 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
   bool given_up = false;  // True if the body returned an error although the engine had none.
   const bool writes = mode == TransactionMode::kWrite;
   const auto run = [&](engine::Transaction* transaction) -> absl::Status {
-    TransactionImpl handle(*transaction, call.options);
+    TransactionImpl handle(*transaction, call.options, &ports_.commands.writer().port());
     // A body may run several transactions under one acquisition of the locks, by calling
     // CommitAndContinue() between them. That skips the checks around each transaction, so allow it
     // only where those checks are not needed. For writes, no max_unreplicated_* limit may be set,

@@ -166,6 +166,7 @@ struct KeyCountRequest {
 struct QueryReply {
   std::string result;
   uint64_t age_ms = 0;
+  uint64_t epoch_id = 0;  // See Outcome::epoch_id.
 };
 
 // Runs a read command, such as the read methods of a hash or list handle.
@@ -250,7 +251,8 @@ struct DryRunRequest {
   std::optional<absl::Time> now = {};  // Copied from the previous reply. Nullopt in the first step.
   SharedCommand step = {};
   std::vector<NamedKey> reads = {};
-  bool any_age = false;  // See AnyAge.
+  bool any_age = false;                // See AnyAge.
+  std::vector<Version> versions = {};  // The Command::versions of `step`.
 };
 
 inline absl::Status NotForClients() {

@@ -8,6 +8,7 @@
 #include "engine/types/signature.h"
 #include "vigil/internal/write/proposal.h"
 #include "vigil/internal/write/transaction_impl.h"
+#include "vigil/internal/write/versions.h"
 
 namespace vigil::admin {
 namespace {
@@ -30,7 +31,7 @@ absl::Status DryRunReads(const std::vector<NamedKey>& keys, int databases,
 }
 
 absl::Status DryRunIn(engine::Transaction& transaction, const DryRunRequest& request, int databases,
-                      DryRunReply& reply) {
+                      const ReplicationPort& port, DryRunReply& reply) {
   Outcome outcome;
   if (request.now) {
     internal::Request replay = ReplayRequest(request.proposal, *request.now);
@@ -39,13 +40,19 @@ absl::Status DryRunIn(engine::Transaction& transaction, const DryRunRequest& req
     if (!repeated.ok()) return repeated;
   }
   if (request.step != nullptr) {
-    reply.refusal = transaction.Execute(*request.step, outcome);
+    Command step = *request.step;
+    step.versions = request.versions;
+    const SharedCommand failing = WithLostVersionsFailing(step, port);
+    reply.refusal = transaction.Execute(failing ? *failing : step, outcome);
     if (reply.refusal.ok()) reply.outcome = outcome.tuple.view();
     reply.popped = transaction.popped();
     reply.reason = static_cast<uint64_t>(engine::ReasonIn(reply.refusal));
   }
   const absl::Status read = DryRunReads(request.reads, databases, transaction, reply);
   if (!read.ok()) return read;
+  for (FoundKey& found : reply.found) {
+    if (found.info) found.info->version.epoch_id = port.epoch_id();
+  }
 
   // Return the transaction's time even if nothing was written yet. The client sends that time back
   // with each later step, so that all steps see the same time.
@@ -56,7 +63,8 @@ absl::Status DryRunIn(engine::Transaction& transaction, const DryRunRequest& req
 
 }  // namespace
 
-absl::StatusOr<DryRunReply> DryRun(const DryRunRequest& request, engine::Engine& engine) {
+absl::StatusOr<DryRunReply> DryRun(const DryRunRequest& request, engine::Engine& engine,
+                                   const ReplicationPort& port) {
   const int databases = engine.limits().databases;
   std::vector<KeyName> keys;
   for (const auto& [key, database] : request.keys) {
@@ -70,7 +78,7 @@ absl::StatusOr<DryRunReply> DryRun(const DryRunRequest& request, engine::Engine&
                        .mode = engine::TransactionScope::Mode::kPropose},
                       [&](engine::Transaction* transaction) {
                         reply = {};
-                        return DryRunIn(*transaction, request, databases, reply);
+                        return DryRunIn(*transaction, request, databases, port, reply);
                       });
   if (absl::IsFailedPrecondition(ran.status())) return NotForClients();
   if (!ran.ok()) return ran.status();

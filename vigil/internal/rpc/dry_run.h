@@ -7,6 +7,7 @@
 #include "absl/status/statusor.h"
 #include "engine/engine.h"
 #include "vigil/internal/rpc/admin_message.h"
+#include "vigil/internal/write/replication_port.h"
 
 namespace vigil::admin {
 
@@ -14,7 +15,8 @@ namespace vigil::admin {
 // kAborted if a key that the transaction has read has changed since. A returned error ends the
 // current attempt of the transaction. An error of the step's own command is not returned, but is
 // stored in DryRunReply::refusal.
-absl::StatusOr<DryRunReply> DryRun(const DryRunRequest& request, engine::Engine& engine);
+absl::StatusOr<DryRunReply> DryRun(const DryRunRequest& request, engine::Engine& engine,
+                                   const ReplicationPort& port);
 
 }  // namespace vigil::admin
 

@@ -107,9 +107,11 @@ VIGIL_FIELDS(CacheStatus, F(name), F(hits), F(stale_hits), F(misses), F(loads), 
 VIGIL_FIELDS(Event, F(name), F(text), F(time), F(missed))
 VIGIL_FIELDS(Freshness, F(level), F(max_staleness), F(epoch), F(index), F(leader))
 VIGIL_FIELDS(ReadPoint, F(epoch), F(index), F(age), F(leader))
-VIGIL_FIELDS(Value, F(data), F(version), F(expires_at))
-VIGIL_FIELDS(KeyInfo, F(type), F(version), F(expires_at), F(size), F(memory_bytes), F(idle),
-             F(frequency))
+VIGIL_FIELDS(Version, F(index), F(epoch_id))
+VIGIL_FIELDS(Value, F(data), visit("version", s.version.index), F(expires_at),
+             visit("version_epoch_id", s.version.epoch_id))
+VIGIL_FIELDS(KeyInfo, F(type), visit("version", s.version.index), F(expires_at), F(size),
+             F(memory_bytes), F(idle), F(frequency), visit("version_epoch_id", s.version.epoch_id))
 VIGIL_FIELDS(ScanOptions, F(cursor), F(prefix), F(pattern), F(type), F(count), F(database))
 VIGIL_FIELDS(ScanPage, F(keys), F(cursor))
 
@@ -133,7 +135,7 @@ VIGIL_FIELDS(ScanReply, F(page), F(run))
 VIGIL_FIELDS(KeyCountRequest, F(database), F(any_age))
 VIGIL_FIELDS(KeyCountReply, F(keys))
 VIGIL_FIELDS(QueryRequest, F(command), F(any_age))
-VIGIL_FIELDS(QueryReply, F(result), F(age_ms))
+VIGIL_FIELDS(QueryReply, F(result), F(age_ms), F(epoch_id))
 VIGIL_FIELDS(AwaitRequest<Access::kRead>, F(command), F(wait), F(waited))
 VIGIL_FIELDS(AwaitRequest<Access::kWrite>, F(command), F(wait), F(waited))
 VIGIL_FIELDS(AwaitReply, F(ready))
@@ -154,7 +156,7 @@ VIGIL_FIELDS(ChangesReply, F(batches))
 VIGIL_FIELDS(NamedKey, F(key), F(database))
 VIGIL_FIELDS(FoundKey, F(info), F(data))
 VIGIL_FIELDS(DryRunRequest, F(keys), F(all_keys), F(proposal), F(step), F(reads), F(now),
-             F(any_age))
+             F(any_age), F(versions))
 VIGIL_FIELDS(DryRunReply, F(proposal), F(outcome), F(refusal), F(reason), F(found), F(now),
              F(point), F(swapped_at), F(popped))
 VIGIL_FIELDS(ChangeMembersRequest, F(kind), F(name), F(newcomer), F(address))

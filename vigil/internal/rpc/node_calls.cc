@@ -108,7 +108,7 @@ NodeCalls::Result NodeCalls::operator()(const QueryRequest& request) const {
   if (!executed.ok()) return executed;
   if (outcome.tuple.size() <= kQueryBytesMax) {
     if (absl::Status s = reservation->Acquire(outcome.tuple.size()); !s.ok()) return s;
-    return QueryReply{std::string(outcome.tuple.view()), age_ms};
+    return QueryReply{std::string(outcome.tuple.view()), age_ms, outcome.epoch_id};
   }
   return engine::TooLargeError(absl::StrCat("the result has ", outcome.tuple.size(),
                                             " bytes; allowed for a client: ", kQueryBytesMax,
@@ -120,7 +120,7 @@ NodeCalls::Result NodeCalls::operator()(const DryRunRequest& request) const {
   const uint64_t swapped_at = engine.last_swap_index();
   absl::StatusOr<DryRunReply> reply;
   const absl::StatusOr<ReadPoint> point = node.Read(
-      Freshness::Local(), [&] { reply = DryRun(request, engine); },
+      Freshness::Local(), [&] { reply = DryRun(request, engine, Hooks(node).replication_port()); },
       std::min(timeout, kReadWaitMax));
   if (!point.ok()) return absl::UnavailableError(point.status().message());
   // Have the client retry if databases were swapped (SWAPDB) while this step of its transaction

@@ -15,13 +15,22 @@ constexpr char kPoppedPayload[] = "vigil/popped";
 
 // Decodes `bytes` into a command that takes ownership of them. Returns null if bytes remain after
 // the last member of Command that this version knows.
-std::shared_ptr<Command> Own(std::string bytes, uint64_t receipt_leader) {
-  const auto owner = std::make_shared<std::pair<std::string, Command>>(std::move(bytes), Command{});
-  internal::TupleReader in(owner->first);
-  in.Read(owner->second);
+std::shared_ptr<Command> Own(std::string bytes, uint64_t receipt_leader,
+                             std::vector<Version> versions) {
+  struct Owner {
+    std::string bytes;
+    std::vector<Version> versions;
+    Command command;
+  };
+  const auto owner = std::make_shared<Owner>();
+  owner->bytes = std::move(bytes);
+  owner->versions = std::move(versions);
+  internal::TupleReader in(owner->bytes);
+  in.Read(owner->command);
   if (!in.read_all()) return nullptr;
-  owner->second.receipt.leader = receipt_leader;
-  return {owner, &owner->second};
+  owner->command.receipt.leader = receipt_leader;
+  owner->command.versions = owner->versions;
+  return {owner, &owner->command};
 }
 
 }  // namespace
@@ -34,8 +43,10 @@ std::string EncodeCommand(const Command& command) {
 }
 
 absl::StatusOr<SharedCommand> DecodeCommand(std::string bytes, uint64_t receipt_leader,
-                                            bool awaits_in_sync, std::optional<Ack> ack) {
-  const std::shared_ptr<Command> command = Own(std::move(bytes), receipt_leader);
+                                            bool awaits_in_sync, std::optional<Ack> ack,
+                                            std::vector<Version> versions) {
+  const std::shared_ptr<Command> command =
+      Own(std::move(bytes), receipt_leader, std::move(versions));
   if (command == nullptr) return engine::UnknownArgumentsError();
   command->ack = ack.value_or(internal::WithInSync(command->ack, awaits_in_sync));
   const Ack::Level level = internal::DurabilityOf(command->ack);
@@ -46,7 +57,8 @@ absl::StatusOr<SharedCommand> DecodeCommand(std::string bytes, uint64_t receipt_
 }
 
 std::shared_ptr<const Command> CopyCommand(const Command& command) {
-  const std::shared_ptr<Command> copy = Own(EncodeCommand(command), command.receipt.leader);
+  const std::shared_ptr<Command> copy = Own(EncodeCommand(command), command.receipt.leader,
+                                            {command.versions.begin(), command.versions.end()});
   copy->ack = command.ack;
   copy->timeout = command.timeout;
   copy->wait = command.wait;

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
@@ -22,15 +23,16 @@ using engine::CheckDatabase;
 using internal::Command;
 using internal::Outcome;
 
-// Returns the wire form of a command, which is a tuple of its members. `receipt.leader`, and
-// whatever `ack` waits for beyond DurabilityOf(ack), are not included, and must be sent separately.
+// Returns the wire form of a command, which is a tuple of its members. `receipt.leader`,
+// `versions`, and whatever `ack` waits for beyond DurabilityOf(ack), are not included, and must be sent separately.
 std::string EncodeCommand(const Command& command);
 // Decodes and validates a command from the network. Returns kInvalidArgument if `bytes` is not a
 // command, and kUnimplemented if the command has members or arguments that this version does not
 // know. If `ack` is given, it replaces the encoded Ack.
 absl::StatusOr<SharedCommand> DecodeCommand(std::string bytes, uint64_t receipt_leader = 0,
                                             bool awaits_in_sync = false,
-                                            std::optional<Ack> ack = {});
+                                            std::optional<Ack> ack = {},
+                                            std::vector<Version> versions = {});
 // Returns an upper bound on the size of `command` including the keys, arguments and value that it
 // points to, both in memory and on the wire.
 size_t BytesOf(const Command& command);

@@ -26,6 +26,9 @@ class ReplicationPort {
   virtual bool isolated() const = 0;
   // Returns the epoch in which the record `index` of this node's log was written.
   virtual Epoch EpochAt(uint64_t index) const = 0;
+  // These two methods behave like the Replicator methods of the same names.
+  virtual uint64_t epoch_id() const = 0;
+  virtual bool Shares(uint64_t epoch_id, uint64_t index) const = 0;
   virtual Lineage lineage() const = 0;
   // Returns the kFailedPrecondition error that names the master.
   virtual absl::Status NotMaster() const = 0;

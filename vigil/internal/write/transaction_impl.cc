@@ -8,6 +8,7 @@
 #include "engine/transaction/transaction.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/internal/write/ack.h"
+#include "vigil/internal/write/versions.h"
 
 namespace vigil {
 
@@ -75,7 +76,7 @@ std::optional<ValueView> TransactionImpl::Find(OneString key, const ReadOptions&
   if (!Has(options.database)) return std::nullopt;
   const auto entry = engine_.Get(key, options.database);
   if (!entry) return std::nullopt;
-  return ValueView{entry->value, entry->version, ToTime(entry->expires_at), entry->type};
+  return ValueView{entry->value, VersionOf(entry->version), ToTime(entry->expires_at), entry->type};
 }
 
 std::optional<std::string> TransactionImpl::GetRange(OneString key, uint64_t offset,
@@ -86,7 +87,9 @@ std::optional<std::string> TransactionImpl::GetRange(OneString key, uint64_t off
 
 std::optional<KeyInfo> TransactionImpl::Inspect(OneString key, const ReadOptions& options) {
   if (!Has(options.database)) return std::nullopt;
-  return engine_.Inspect(key, options.database);
+  std::optional<KeyInfo> info = engine_.Inspect(key, options.database);
+  if (info) info->version = VersionOf(info->version);
+  return info;
 }
 
 ScanPage TransactionImpl::Scan(const ScanOptions& options) {
@@ -117,7 +120,9 @@ bool TransactionImpl::Changed(const WatchedKey& watched) {
 
 absl::Status TransactionImpl::ExecuteCommand(const Command& command, Outcome& outcome) {
   if (absl::Status s = Admit(command); !s.ok()) return s;
-  return engine_.Execute(command, outcome);
+  if (command.versions.empty() || port_ == nullptr) return engine_.Execute(command, outcome);
+  const SharedCommand failing = WithLostVersionsFailing(command, *port_);
+  return engine_.Execute(failing ? *failing : command, outcome);
 }
 
 std::optional<CommitResult> TransactionImpl::CommitAndContinue() {

@@ -17,6 +17,7 @@
 #include "engine/engine.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/internal/write/command.h"
+#include "vigil/internal/write/replication_port.h"
 #include "vigil/transaction.h"
 
 namespace vigil {
@@ -86,8 +87,10 @@ class RunningTransaction : public Transaction {
 
 class TransactionImpl final : public RunningTransaction {
  public:
-  explicit TransactionImpl(engine::Transaction& engine, const TransactOptions& options = {})
-      : RunningTransaction(options), engine_(engine) {}
+  // Without a `port`, versions are plain indexes.
+  explicit TransactionImpl(engine::Transaction& engine, const TransactOptions& options = {},
+                           const ReplicationPort* port = nullptr)
+      : RunningTransaction(options), engine_(engine), port_(port) {}
 
   absl::Time now() override;
   std::optional<ValueView> Find(OneString key, const ReadOptions& options) override;
@@ -109,8 +112,11 @@ class TransactionImpl final : public RunningTransaction {
  private:
   absl::Status ExecuteCommand(const Command& command, Outcome& outcome) override;
   bool Has(int database) const;
+  // The data cannot be replaced while the transaction has its locks.
+  Version VersionOf(uint64_t index) const { return {index, port_ ? port_->epoch_id() : 0}; }
 
   engine::Transaction& engine_;
+  const ReplicationPort* const port_;
   std::optional<CommitResult> committed_;
 };
 

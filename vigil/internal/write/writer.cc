@@ -12,6 +12,7 @@
 #include "engine/transaction/transaction.h"
 #include "vigil/internal/write/log_position.h"
 #include "vigil/internal/write/transaction_impl.h"
+#include "vigil/internal/write/versions.h"
 
 namespace vigil {
 namespace {
@@ -43,9 +44,21 @@ absl::StatusOr<Written> Writer::Apply(const Command& command, const WriteMode& m
   if (internal::DependsOnOffer(command.ack)) return SettleAndApply(command, mode, outcome);
   if (!command.names_rule()) return ApplyOther(command, mode, outcome);
   return AdmitAndWrite(command, mode, [&](const Admitted& admitted) {
+    if (!command.versions.empty()) [[unlikely]]
+      return ExecuteWithVersions(command, mode, admitted, outcome);
     return engine_.Execute(command, outcome, ScopeOf(command, admitted.gate), admitted.deadline,
                            mode.dedup);
   });
+}
+
+// The gate keeps the engine from applying the command to another log than the one checked here.
+[[gnu::noinline]] absl::StatusOr<uint64_t> Writer::ExecuteWithVersions(const Command& command,
+                                                                       const WriteMode& mode,
+                                                                       const Admitted& admitted,
+                                                                       Outcome& outcome) {
+  const SharedCommand failing = WithLostVersionsFailing(command, port_);
+  return engine_.Execute(failing ? *failing : command, outcome, ScopeOf(command, admitted.gate),
+                         admitted.deadline, mode.dedup);
 }
 
 [[gnu::flatten]] absl::StatusOr<Written> Writer::Apply(
@@ -320,7 +333,7 @@ absl::StatusOr<FillResult> Writer::FillOne(const EncodedFill& fill, const Admitt
 
 absl::StatusOr<Ack> Writer::RunProcedure(const Command& call, absl::Span<const KeyName> keys,
                                          engine::Transaction& transaction, Outcome& outcome) {
-  TransactionImpl handle(transaction, {.ack = call.ack});
+  TransactionImpl handle(transaction, {.ack = call.ack}, &port_);
   const std::string_view name = internal::TupleReader(call.arguments).String();
   ProcedureAnswer answer{.result = procedures_.Run(name, handle, keys, call.value)};
   answer.ack = admission_.Settle(handle.ack());

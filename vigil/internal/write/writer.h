@@ -117,6 +117,7 @@ class Writer {
   // returns the epoch in which this node is master, or an empty epoch.
   uint64_t gate() const { return engine_.gate(); }
   Epoch master_epoch() const { return port_.write_terms().epoch; }
+  const ReplicationPort& port() const { return port_; }
   Procedures& procedures() { return procedures_; }
   WriteAdmission& admission() { return admission_; }
   const WriteAdmission& admission() const { return admission_; }
@@ -131,6 +132,8 @@ class Writer {
   absl::StatusOr<Written> SettleAndApply(Command command, const WriteMode& mode, Outcome& outcome);
   absl::StatusOr<Written> ApplyOther(const Command& command, const WriteMode& mode,
                                      Outcome& outcome);
+  absl::StatusOr<uint64_t> ExecuteWithVersions(const Command& command, const WriteMode& mode,
+                                               const Admitted& admitted, Outcome& outcome);
   // Returns true if every write must wait for the disk (WriterOptions::sync_all). Returns false
   // once the disk has failed, so that a node that continues in memory can still complete the writes
   // whose own Ack does not need the disk.

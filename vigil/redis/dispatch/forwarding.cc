@@ -62,7 +62,7 @@ size_t ResultBytesMax(const Service& service) {
 
 uint64_t VersionIn(Transaction& data, const KeyName& key) {
   const std::optional<KeyInfo> info = data.Inspect(key.name, {key.database});
-  return info ? info->version : 0;
+  return info ? info->version.index : 0;
 }
 
 // Adds the watched keys and their versions to `request`. Returns a log position at which the keys
