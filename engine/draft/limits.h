@@ -33,7 +33,7 @@ struct WriteLimits {
   FormatGate formats = {};
 
   // The maximum size of a change to one key. It covers two keys, a value and their encoding, so
-  // that every accepted key can also be renamed. An element of a collection has the same limit.
+  // that every accepted key can also be renamed. An entry of a tree has the same limit.
   size_t entry_bytes_max = 2 * max_key_bytes + max_value_bytes + 64;
   size_t record_bytes_max = RecordBytesMax(max_key_bytes, max_value_bytes);
 
@@ -47,8 +47,9 @@ struct WriteLimits {
     if (bytes <= max_value_bytes) return absl::OkStatus();
     return TooLarge("value", bytes, max_value_bytes, "max_value_bytes is");
   }
+  // For an element that a caller passes in. A stored element may be larger, and can still be moved.
   absl::Status CheckElement(size_t bytes) const {
-    if (bytes <= entry_bytes_max) return absl::OkStatus();
+    if (bytes <= max_value_bytes) return absl::OkStatus();
     return TooLarge("element", bytes, max_value_bytes, "max_value_bytes is");
   }
 

@@ -68,7 +68,7 @@ class Pages {
   // False once the rule has failed. Reads are then unreliable, and changes are ignored.
   bool ok() const { return run_.ok(); }
   void Fail(const absl::Status& why) { run_.Fail(why); }
-  // Returns true if an element may have `bytes` bytes. Otherwise fails the rule.
+  // Returns true if an entry of a tree may have `bytes` bytes. Otherwise fails the rule.
   bool Admits(size_t bytes) {
     if (bytes <= run_.limits().entry_bytes_max) return true;
     Fail(run_.limits().CheckElement(bytes));

@@ -52,7 +52,8 @@ bool Fields::Put(std::string_view field, std::string_view value, WallTime expire
   // its expired fields are still stored, so this write creates a new hash.
   if (values_.empty() || (IsPast(hash_.due()) && size() == 0)) hash_.Persist();
   if (HasExpired(field)) Remove(field, ElementChange::Kind::kFieldExpired);
-  const bool is_new = values_.Put(field, value);
+  const bool is_new = values_.Put(field, op_.NewElement(value));
+  if (is_new) op_.NewElement(field);
   hash_.Report({.name = field, .value = value});
   if (expires_at != WallTime{}) SetExpiry(field, expires_at);
   if (expires_at == WallTime{} && !expiries_.empty()) Schedule(field, {});

@@ -56,6 +56,12 @@ class Invocation : public RuleRun {
   // Returns `condition`. If it is false and the command is part of a batch, the batch fails.
   // Outside a batch, a false condition is not an error.
   bool Require(bool condition);
+  // Returns `element`, which a caller wants to add to a collection. Fails the rule if it is too long.
+  std::string_view NewElement(std::string_view element) {
+    if (element.size() > limits().max_value_bytes) [[unlikely]]
+      Fail(limits().CheckElement(element.size()));
+    return element;
+  }
   bool in_batch() const { return nested_; }
 
   WallTime now() { return workspace().now(); }

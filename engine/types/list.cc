@@ -123,7 +123,7 @@ void ListPush(Invocation& op, OpenList& list) {
   const bool back = op.in.Bool();
   const bool only_if_exists = op.in.Bool();
   if (only_if_exists && list.empty()) return op.out.Add(0);
-  while (op.in.More()) list.Push(back, op.in.String());
+  while (op.in.More()) list.Push(back, op.NewElement(op.in.String()));
   op.out.Add(list.size());
 }
 
@@ -167,7 +167,7 @@ void ListInsert(Invocation& op, OpenList& list) {
     return false;
   });
   if (!pivot) return op.out.Add(false);
-  list.Insert(*pivot + after, op.in.String());
+  list.Insert(*pivot + after, op.NewElement(op.in.String()));
   op.out.Item(list.size());
 }
 
@@ -177,7 +177,7 @@ void ListSet(Invocation& op, OpenList& list) {
   const int64_t index = op.in.Integer();
   const ListRanks ranks = list.Between(index, index);
   if (ranks.begin == ranks.end) return op.Fail(absl::OutOfRangeError("index out of range"));
-  list.Assign(ranks.begin, op.in.String());
+  list.Assign(ranks.begin, op.NewElement(op.in.String()));
   op.out.Add(list.size());
 }
 

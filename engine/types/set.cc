@@ -35,12 +35,18 @@ bool RemoveFromSet(Collection& set, std::string_view member) {
   return removed;
 }
 
-// Arguments: list of members. Result: the number of members added or removed.
-template <bool (*change)(Collection&, std::string_view)>
-void SetChangeEach(Invocation& op, Collection& set) {
-  uint64_t changed = 0;
-  while (op.in.More()) changed += change(set, op.in.String());
-  op.out.Add(changed);
+// Arguments: list of members. Result: the number of members added.
+void SetAdd(Invocation& op, Collection& set) {
+  uint64_t added = 0;
+  while (op.in.More()) added += AddToSet(set, op.NewElement(op.in.String()));
+  op.out.Add(added);
+}
+
+// Arguments: list of members. Result: the number of members removed.
+void SetRemove(Invocation& op, Collection& set) {
+  uint64_t removed = 0;
+  while (op.in.More()) removed += RemoveFromSet(set, op.in.String());
+  op.out.Add(removed);
 }
 
 // Moves a member from key 0 to key 1. Arguments: member. Result: whether it was in key 0.
@@ -189,8 +195,8 @@ void SetIntersectionSize(Invocation& op) {
 }
 
 constexpr Rule kSetRules[] = {
-    {"set.add", "[s]", Rule::kWrites, OnSet<SetChangeEach<AddToSet>>},
-    {"set.remove", "[s]", Rule::kWrites, OnSet<SetChangeEach<RemoveFromSet>>},
+    {"set.add", "[s]", Rule::kWrites, OnSet<SetAdd>},
+    {"set.remove", "[s]", Rule::kWrites, OnSet<SetRemove>},
     {"set.move", "s", Rule::kWrites, OnSet<SetMove>},
     {"set.pop", "i", Rule::kPops, OnSet<SetPop>},
     {"set.contains", "s", Rule::kReads, OnSet<SetContains>},

@@ -147,5 +147,28 @@ TEST_F(EngineCollections, AnElementMayBeAsLargeAsAValueAndALargerWriteChangesNot
   EXPECT_EQ(engine_->Inspect("k")->version, version);
 }
 
+// Version 0.7 stored elements somewhat above the limit. Lowering the limit leaves the same data.
+TEST_F(EngineCollections, AStoredElementAboveTheLimitCanBeChangedMovedAndRemoved) {
+  OpenMasterInMemory();
+  const std::string large(2000, 'e');
+  const auto run = [&](internal::RuleId rule, const char* key, const auto&... arguments) {
+    internal::Request request({.rule = rule, .key = {key}}, arguments...);
+    if (rule == internal::RuleId("list.move")) request.AddKey({"to"});
+    internal::Outcome outcome;
+    return engine_->Execute(request.command(), outcome).value_or(0) != 0;
+  };
+  ASSERT_TRUE(run("list.push", "l", true, false, true, large));
+  ASSERT_TRUE(run("zset.increment", "z", 1.0, large));
+  ASSERT_TRUE(run("hash.increment", "h", large, 1));
+  engine_->SetLimits(options_.databases, options_.max_key_bytes, 1000, {});
+  EXPECT_FALSE(run("list.push", "l", true, false, true, large));
+  EXPECT_TRUE(run("list.move", "l", true, true));
+  EXPECT_TRUE(run("list.pop", "to", true, 1));
+  EXPECT_TRUE(run("zset.increment", "z", 1.0, large));
+  EXPECT_TRUE(run("zset.remove", "z", true, large));
+  EXPECT_TRUE(run("hash.increment", "h", large, 1));
+  EXPECT_TRUE(run("hash.remove", "h", true, large));
+}
+
 }  // namespace
 }  // namespace vigil::engine

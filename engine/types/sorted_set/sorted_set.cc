@@ -128,6 +128,7 @@ void SortedSet::Erase(const Ranks& ranks) {
 std::optional<double> ScoreUpdate::Apply(Invocation& op, SortedSet& set, SortedSet::Entry entry) {
   const std::optional<double> former = set.Score(entry.member);
   if (when == (former ? kIfAbsent : kIfPresent)) return std::nullopt;
+  if (!former) op.NewElement(entry.member);
   if (former && increment) entry.score += *former;
   if (std::isnan(entry.score)) {
     op.Fail(absl::InvalidArgumentError("resulting score is not a number (NaN)"));

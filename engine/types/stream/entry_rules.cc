@@ -65,6 +65,13 @@ void StreamAdd(Invocation& op) {
   const Retention retention = trims ? Retention::Read(op.in) : Retention{};
   if (!TupleReader(op.in).More())
     return op.Fail(absl::InvalidArgumentError("an entry needs a field"));
+  // As in a hash, names and values have the limit separately.
+  size_t name_bytes = 0, value_bytes = 0;
+  for (TupleReader fields(op.in); fields.More();) {
+    name_bytes += fields.String().size();
+    value_bytes += fields.String().size();
+  }
+  op.Fail(op.limits().CheckElement(std::max(name_bytes, value_bytes)));
   stream->Append(*id, op.in);
   id->WriteTo(op.out);
   op.out.Add(trims ? TrimTo(retention, *stream) : 0);

@@ -6,6 +6,8 @@
 #include "tests/vigil/collections/private_store.h"
 #include "vigil/types/hash.h"
 #include "vigil/types/key.h"
+#include "vigil/types/list.h"
+#include "vigil/types/set.h"
 #include "vigil/types/sorted_set.h"
 #include "vigil/types/stream.h"
 
@@ -54,6 +56,26 @@ TEST_F(Handles, AStreamThatFillsTheMemoryAndManyRecordsCanBeDrained) {
     const auto read = workers.Read("c");
     ASSERT_TRUE(read.ok() && !read->value.empty()) << read.status();
     unread -= read->value.size();
+  }
+}
+
+TEST_F(Handles, AnElementHasAtMostMaxValueBytes) {
+  const auto node = Node::Open({.max_value_bytes = 1000}).value();
+  ASSERT_TRUE(node->List("l").PushBack("first").ok());
+  for (const size_t bytes : {1000, 1001}) {
+    const std::string element(bytes, 'e');
+    for (const absl::Status& written :
+         {node->List("l").PushBack(element).status(), node->List("l").Set(1, element).status(),
+          node->List("l").InsertAfter("first", element).status(),
+          node->Hash("h").Set("f", element).status(), node->Hash("h").Set(element, "v").status(),
+          node->UnorderedSet("s").Add(element).status(),
+          node->SortedSet("z").Add(element, 1).status(),
+          node->SortedSet("z2").Increment(element, 1).status(),
+          node->Stream("x").Add({{"f", element.substr(1)}, {"g", "v"}}).status(),
+          node->Stream("x").Add({{element, "v"}}).status()}) {
+      EXPECT_EQ(ReasonOf(written), bytes == 1000 ? Reason::kNone : Reason::kTooLarge);
+      EXPECT_EQ(written.ok(), bytes == 1000) << written;
+    }
   }
 }
 

@@ -58,12 +58,14 @@ class StreamReader {
     bool wanted = !(flags & kEntryDeleted) && value_.Admit(0);
     StreamEntry entry{{base.ms + items.NextInteger(), base.sequence + items.NextInteger()}};
     Unpacker& names = shares ? shared_names : items;
-    size_t bytes = 0;
+    size_t name_bytes = 0, value_bytes = 0, overhead = 0;
     for (int64_t n = names.NextInteger(); n > 0 && items.more(); --n) {
       std::string name = wanted || !shares ? names.Next() : "";
       std::string text = items.Next();
-      bytes += name.size() + text.size() + kFieldOverhead;
-      wanted = wanted && value_.AdmitElement(bytes);
+      name_bytes += name.size();
+      value_bytes += text.size();
+      overhead += kFieldOverhead;
+      wanted = wanted && value_.AdmitElement(name_bytes, value_bytes, overhead);
       if (wanted) entry.fields.emplace_back(std::move(name), std::move(text));
     }
     items.Next();

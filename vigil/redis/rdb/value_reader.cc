@@ -165,11 +165,11 @@ void ValueReader::SkipArray() {
   }
 }
 
-// Checks an element's size against max_value_bytes, plus an allowance for its field or member name.
-// The store grants the same allowance, so everything that it has accepted can be loaded again.
-bool ValueReader::AdmitElement(size_t bytes) {
+// The store limits an element's name and its value, and the two together with a smaller allowance.
+bool ValueReader::AdmitElement(size_t name_bytes, size_t value_bytes, size_t overhead) {
   const size_t room = 2 * std::min<size_t>(limits_.max_key_bytes, 64 << 10) + 64;
-  return Admit(bytes - std::min(bytes, room));
+  const size_t bytes = name_bytes + value_bytes + overhead;
+  return Admit(std::max({name_bytes, value_bytes, bytes - std::min(bytes, room)}));
 }
 
 bool ValueReader::Admit(size_t bytes) {
@@ -194,7 +194,7 @@ void ValueReader::Add(PieceElement element) {
   if (element.expires_at != absl::InfiniteFuture() && element.name.size() > limits_.max_key_bytes)
     unsupported_ = "a field that expires is longer than max_key_bytes";
   const size_t bytes = element.name.size() + element.value.size();
-  if (!AdmitElement(bytes)) return;
+  if (!AdmitElement(element.name.size(), element.value.size())) return;
   if (key_.type != ValueType::kList) RequireNew(element.name);
   elements_.push_back(std::move(element));
   element_bytes_ += bytes;

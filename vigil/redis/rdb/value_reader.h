@@ -39,7 +39,7 @@ class ValueReader {
   // an element. An excessive size marks the key as unsupported. From then on both return false, and
   // the rest of the value is skipped.
   bool Admit(size_t bytes);
-  bool AdmitElement(size_t bytes);
+  bool AdmitElement(size_t name_bytes, size_t value_bytes, size_t overhead = 0);
   // Reports corrupt data if the value already has an element called `name`. To bound memory, only
   // the first few hundred thousand names are remembered. KeyBuilder detects later duplicates by
   // checking the collection's size.
