@@ -1,6 +1,7 @@
 // Tests of the freshness of reads, in a group of real replicators and engines in one process.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <atomic>
 #include <future>
 #include <memory>
@@ -203,6 +204,38 @@ TEST_F(FreshReads, AReceiptIsWaitedForOnAnyNode) {
   const LogPosition leaderless{receipt.epoch, 0, receipt.index};
   EXPECT_EQ(b_.Get(Freshness::AtLeast(leaderless)).status().code(),
             absl::StatusCode::kInvalidArgument);
+}
+
+// The replicator notices a deadline only at its next tick, so reads in a row took a tick each. Only
+// the quicker reads are compared, because a busy machine can delay many.
+TEST_F(FreshReads, EndAtTheirDeadlineAndNotAtTheNextTick) {
+  group_.network().Freeze("b:1", true);
+  const Freshness unreachable = Freshness::AtLeast(Set(a_.node, "v"));
+  constexpr absl::Duration kTimeout = absl::Microseconds(100);
+  for (const bool blocks : {true, false}) {
+    std::vector<absl::Duration> times;
+    for (int i = 0; i < 41; ++i) {
+      const MonoTime began = b_.clock.Mono();
+      std::promise<absl::Status> ended;
+      if (blocks) {
+        ended.set_value(b_.Get(unreachable, kTimeout).status());
+      } else {
+        b_.reader.Begin(unreachable, nullptr, kTimeout,
+                        [&](auto point) { ended.set_value(point.status()); });
+      }
+      ASSERT_TRUE(absl::IsDeadlineExceeded(ended.get_future().get()));
+      times.push_back(b_.clock.Mono() - began);
+    }
+    std::ranges::sort(times);
+    EXPECT_GE(times[0], kTimeout);
+    EXPECT_LT(times[5], With({}).replication.tick() / 2);
+  }
+}
+
+TEST_F(FreshReads, WithATimeOutOfZeroSucceedOnANodeThatIsFreshEnough) {
+  const Receipt receipt = Set(a_.node, "v");
+  ASSERT_TRUE(b_.Get(Freshness::AtLeast(receipt)).ok());
+  EXPECT_EQ(b_.Get(Freshness::AtLeast(receipt), absl::ZeroDuration()).value(), "v");
 }
 
 // The log has the record, but a read would find nothing.

@@ -7,18 +7,20 @@
 namespace vigil {
 namespace {
 
-TEST(DeadlineTimer, ChecksAgainWhileWaitsRemainAndGivesEachItsGrace) {
+TEST(DeadlineTimer, ChecksAtTheEarliestDeadlineAndAgainWhileWaitsRemain) {
   const SystemClock clock;
   Executor executor;
+  const MonoTime first = clock.Mono() + absl::Milliseconds(1);
   int checks = 0;
   std::promise<void> no_waits_remain;
-  DeadlineTimer timer(executor, clock, [&](MonoTime due) {
-    EXPECT_GE(clock.Mono() - due, DeadlineTimer::kGrace);
-    if (++checks < 2) return true;
+  DeadlineTimer timer(executor, clock, [&](MonoTime now) {
+    EXPECT_GE(now, first + absl::Milliseconds(checks));
+    if (++checks < 2) return first + absl::Milliseconds(1);
     no_waits_remain.set_value();
-    return false;
+    return MonoTime::InfiniteFuture();
   });
-  timer.Began();
+  timer.Began(first + absl::Hours(1));
+  timer.Began(first);
   no_waits_remain.get_future().wait();
 }
 

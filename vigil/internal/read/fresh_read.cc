@@ -60,15 +60,31 @@ void FreshRead::Begin() {
 
 void FreshRead::Cancel(const absl::Status& why) {
   request_.run([self = shared_from_this(), why] {
-    if (self->ended_) return;
-    if (self->waits_for_ != 0) self->node_.replicator.GiveUpRead(self->waits_for_);
-    self->Finish(why);
+    if (!self->ended_) self->GiveUp(why);
   });
+}
+
+// Gives the error that the replicator would give at its next tick.
+void FreshRead::Expire() {
+  request_.run([self = shared_from_this()] {
+    if (self->ended_) return;
+    const replication::MemberView view = self->node_.replicator.view();
+    const bool lacks_master = self->next_ == &FreshRead::OnCaughtUp &&
+                              view.role != replication::Role::kMaster && !view.linked;
+    self->GiveUp(ToError(lacks_master ? ReadOutcome::kNoMaster : ReadOutcome::kLate,
+                         self->request_.freshness));
+  });
+}
+
+void FreshRead::GiveUp(const absl::Status& why) {
+  if (waits_for_ != 0) node_.replicator.GiveUpRead(waits_for_);
+  Finish(why);
 }
 
 // Returns a callback for a request to the replicator. The callback passes the answer to `then`,
 // unless the read has ended meanwhile.
 replication::Replicator::ReadAnswered FreshRead::Then(Step then) {
+  next_ = then;
   return [self = shared_from_this(), then](const ReadAnswer& answer) {
     self->request_.run([self, then, answer] {
       self->waits_for_ = 0;

@@ -64,11 +64,12 @@ class FreshRead : public std::enable_shared_from_this<FreshRead> {
 
   FreshRead(FreshNode& node, Request request) : node_(node), request_(std::move(request)) {}
 
-  MonoTime deadline() const { return request_.deadline; }
   // Starts the read. Must be called only once.
   void Begin();
   // Ends the read with `why`, unless it has ended already.
   void Cancel(const absl::Status& why);
+  // Ends the read because its time is up, unless it has ended already.
+  void Expire();
 
  private:
   using Step = void (FreshRead::*)(const replication::ReadAnswer&);
@@ -82,13 +83,15 @@ class FreshRead : public std::enable_shared_from_this<FreshRead> {
   void ReadNow();
   void AwaitCommit(const Epoch& epoch);
   void OnCommitted(const replication::ReadAnswer& answer);
+  void GiveUp(const absl::Status& why);
   void Finish(absl::StatusOr<ReadPoint> result);
 
   FreshNode& node_;
   Request request_;
   bool ended_ = false;
   replication::Token waits_for_ = 0;
-  MonoTime as_of_;  // The value of Replicator::fresh_as_of() just before request_.read ran.
+  Step next_ = nullptr;  // The step that gets the answer to `waits_for_`.
+  MonoTime as_of_;       // The value of Replicator::fresh_as_of() just before request_.read ran.
   ReadPoint seen_;
 };
 

@@ -11,7 +11,11 @@ namespace {
 
 absl::Status Closing() { return absl::CancelledError("this node is being destroyed"); }
 
-absl::Status NoAnswer() { return absl::DeadlineExceededError("no answer came in time"); }
+// Returns the time at which a read gives up. A read with a time-out of zero still gets the replicator's
+// immediate answer, which may be that this node is fresh enough.
+MonoTime ExpiryOfRead(MonoTime now, absl::Duration timeout) {
+  return now + (timeout > absl::ZeroDuration() ? timeout : DeadlineTimer::kGrace);
+}
 
 // The queue of steps of a blocking read. The caller's thread runs the steps.
 class CallerStepQueue {
@@ -50,23 +54,24 @@ absl::StatusOr<ReadPoint> FreshReader::Read(const Freshness& freshness,
     if (const auto waiting = weak.lock()) waiting->Add(std::move(step));
   };
   std::optional<absl::StatusOr<ReadPoint>> result;
-  const MonoTime deadline = clock_.Mono() + timeout;
+  const MonoTime now = clock_.Mono(), expiry = ExpiryOfRead(now, timeout);
   const uint64_t number = Add({.freshness = freshness,
-                               .deadline = deadline,
+                               .deadline = now + timeout,
                                .read = read,
                                .run = run,
-                               .done = [&](auto point) { result = std::move(point); }});
+                               .done = [&](auto point) { result = std::move(point); }},
+                              expiry);
   // If `read` throws, the remaining steps never run, so the read must be unregistered here.
   const absl::Cleanup forget = [&] {
-    if (!result.has_value()) Forget(number);
+    if (!result.has_value()) Forget(number, expiry);
   };
-  MonoTime patience = deadline + DeadlineTimer::kGrace;
+  MonoTime patience = expiry;
   while (!result.has_value()) {
     if (const auto step = steps->Next(patience)) {
       step();
       continue;
     }
-    Cancel(number, NoAnswer());
+    EndLate(expiry);
     patience = MonoTime::InfiniteFuture();
   }
   return *std::move(result);
@@ -82,27 +87,30 @@ uint64_t FreshReader::Begin(const Freshness& freshness, std::function<void()> re
     if (*threw) point = absl::UnknownError("`read` threw an exception");
     done(std::move(point));
   };
+  const MonoTime now = clock_.Mono(), expiry = ExpiryOfRead(now, timeout);
   const uint64_t number = Add({.freshness = freshness,
-                               .deadline = clock_.Mono() + timeout,
+                               .deadline = now + timeout,
                                .read = std::move(guarded),
                                .run = [this](auto step) { executor_.Post(std::move(step)); },
-                               .done = std::move(answer)});
-  late_.Began();
+                               .done = std::move(answer)},
+                              expiry);
+  late_.Began(expiry);
   return number;
 }
 
-uint64_t FreshReader::Add(FreshRead::Request request) {
+uint64_t FreshReader::Add(FreshRead::Request request, MonoTime expiry) {
   uint64_t number = 0;
   std::shared_ptr<FreshRead> added;
   bool stopped = false;
   {
     MutexLock lock(mu_);
     number = ++numbers_;
-    request.done = [this, number, done = std::move(request.done)](auto result) {
+    request.done = [this, number, expiry, done = std::move(request.done)](auto result) {
       done(std::move(result));
-      Forget(number);
+      Forget(number, expiry);
     };
     added = std::make_shared<FreshRead>(node_, std::move(request));
+    expiries_.emplace(expiry, number);
     reads_.emplace(number, added);
     stopped = stopped_;
   }
@@ -117,26 +125,26 @@ uint64_t FreshReader::Add(FreshRead::Request request) {
 }
 
 void FreshReader::Cancel(uint64_t number) {
-  Cancel(number, absl::CancelledError("the read was cancelled"));
-}
-
-void FreshReader::Cancel(uint64_t number, const absl::Status& why) {
   // Cancel while holding the lock. Stop() waits for every read in `reads_`, so the executor cannot
   // have been destroyed yet.
   MutexLock lock(mu_);
-  if (const auto it = reads_.find(number); it != reads_.end()) it->second->Cancel(why);
+  if (const auto it = reads_.find(number); it != reads_.end())
+    it->second->Cancel(absl::CancelledError("the read was cancelled"));
 }
 
-bool FreshReader::EndLate(MonoTime due) {
+MonoTime FreshReader::EndLate(MonoTime now) {
   MutexLock lock(mu_);
-  for (const auto& [number, read] : reads_) {
-    if (read->deadline() <= due) read->Cancel(NoAnswer());
+  for (; !expiries_.empty(); expiries_.erase(expiries_.begin())) {
+    const auto [expiry, number] = *expiries_.begin();
+    if (expiry > now) return expiry;
+    if (const auto it = reads_.find(number); it != reads_.end()) it->second->Expire();
   }
-  return !reads_.empty();
+  return MonoTime::InfiniteFuture();
 }
 
-void FreshReader::Forget(uint64_t number) {
+void FreshReader::Forget(uint64_t number, MonoTime expiry) {
   MutexLock lock(mu_);
+  expiries_.erase({expiry, number});
   reads_.erase(number);
   ended_.NotifyAll();
 }

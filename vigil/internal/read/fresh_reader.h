@@ -10,6 +10,8 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -33,7 +35,7 @@ class FreshReader final : public Cancellable {
       : executor_(executor),
         clock_(clock),
         node_{engine, replicator, clock, staleness},
-        late_(executor, clock, [this](MonoTime due) { return EndLate(due); }) {}
+        late_(executor, clock, [this](MonoTime now) { return EndLate(now); }) {}
   ~FreshReader() override { Stop(); }
 
   // Implements Node::Read. `read` runs on the caller's thread.
@@ -49,10 +51,9 @@ class FreshReader final : public Cancellable {
   void Stop();
 
  private:
-  uint64_t Add(FreshRead::Request request);
-  void Cancel(uint64_t number, const absl::Status& why);
-  bool EndLate(MonoTime due);
-  void Forget(uint64_t number);
+  uint64_t Add(FreshRead::Request request, MonoTime expiry);
+  MonoTime EndLate(MonoTime now);
+  void Forget(uint64_t number, MonoTime expiry);
 
   Executor& executor_;
   const Clock& clock_;
@@ -62,6 +63,8 @@ class FreshReader final : public Cancellable {
   CondVar ended_;
   uint64_t numbers_ ABSL_GUARDED_BY(mu_) = 0;
   std::map<uint64_t, std::shared_ptr<FreshRead>> reads_ ABSL_GUARDED_BY(mu_);
+  // The time at which each read expires, with its number.
+  std::set<std::pair<MonoTime, uint64_t>> expiries_ ABSL_GUARDED_BY(mu_);
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
   DeadlineTimer late_;  // Declared last, because its callback uses the other members.
 };
