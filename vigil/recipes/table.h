@@ -34,13 +34,14 @@
 namespace vigil {
 
 struct TableOptions {
-  // A value expires this long after its last Set or Modify. Range: positive.
+  // A value expires this long after its last Set or Modify. Only Set shortens a lifetime: Modify
+  // keeps a later expiry, and keeps any expiry if `ttl` is infinite. Range: positive.
   Duration ttl = absl::InfiniteDuration();
-  // If true, Get also renews the ttl, once a tenth of the ttl has passed. So a value lives for at
-  // least nine tenths of the ttl after a Get, and most reads write nothing. Get sends the renewal
-  // to the master and does not wait for the answer. So a node that is cut off still returns its
-  // value, but renews nothing. While 4,096 renewals of a store are in flight, Get skips the
-  // renewal, and the key's next Get tries again.
+  // If true, every Get renews a finite ttl, once less than nine tenths of it are left. So a value
+  // lives for at least that long after a Get, and most reads write nothing. A renewal never shortens
+  // a lifetime. Get sends the renewal to the master and does not wait for the answer. So a node that
+  // is cut off still returns its value, but renews nothing. While 4,096 renewals of a store are in
+  // flight, Get skips the renewal, and the key's next Get tries again.
   bool sliding = false;
   Ack ack = Ack::kDefault;
   // The time-out of the writes, and of a Get with a Freshness. As in Store, other reads have none of
@@ -49,9 +50,15 @@ struct TableOptions {
   int database = 0;
 };
 
+struct TableSetOptions {
+  // The lifetime of this value, in place of TableOptions::ttl. It is not stored: Modify and a sliding
+  // Get extend a shorter lifetime to the table's ttl. Range: positive.
+  std::optional<Duration> ttl = {};
+};
+
 namespace internal {
 // Implements TableOptions::sliding for the key `name`, which was just read with the expiry
-// `expires_at`. Resets the key's ttl if the time left differs from options.ttl by a tenth or more.
+// `expires_at`. Resets the key's ttl if at most nine tenths of options.ttl are left.
 void RenewTtl(const StoreOrTransaction& target, std::string_view name, absl::Time expires_at,
               const TableOptions& options);
 }  // namespace internal
@@ -82,17 +89,18 @@ class Table {
 
   // Returns the value of `key`, or kNotFound if there is no such key.
   absl::StatusOr<T> Get(OneString key) const { return Read(NameOf(key), options_.sliding); }
-  // Returns a value that is as fresh as `freshness` requires. Does not renew the ttl.
+  // Returns a value that is as fresh as `freshness` requires.
   absl::StatusOr<T> Get(OneString key, const Freshness& freshness) const {
     if (absl::Status s = target_.RequireStore(); !s.ok()) return s;
     const std::string name = NameOf(key);
     const auto value = target_.store->Get(name, freshness, {options_.database}, options_.timeout);
     if (!value.ok()) return value.status();
-    return Decode(name, value->data);
+    return DecodeAndRenew(name, *value, options_.sliding);
   }
 
-  absl::StatusOr<Receipt> Set(OneString key, const T& value) const {
-    return Write(target_.commands(), NameOf(key), value);
+  absl::StatusOr<Receipt> Set(OneString key, const T& value,
+                              const TableSetOptions& set = {}) const {
+    return Write(target_.commands(), NameOf(key), value, {.ttl = set.ttl.value_or(options_.ttl)});
   }
 
   // Atomically calls change(T&) and stores the result. Returns the new value. If the key does not
@@ -114,7 +122,10 @@ class Table {
       } else if (absl::Status changed = change(*value); !changed.ok()) {
         return changed;
       }
-      return Write(t, name, *value).status();
+      const bool keeps_ttl = stored && KeepsExpiry(stored->expires_at - t.now());
+      return Write(t, name, *value,
+                   keeps_ttl ? SetOptions{.keep_ttl = true} : SetOptions{.ttl = options_.ttl})
+          .status();
     };
     if (target_.transaction != nullptr) {
       if (absl::Status s = body(*target_.transaction); !s.ok()) return s;
@@ -173,34 +184,40 @@ class Table {
                                       " would not parse again; is a string not UTF-8?");
   }
 
+  // Returns true if Modify leaves the expiry of a value alone that has `left` to live.
+  bool KeepsExpiry(absl::Duration left) const {
+    return options_.ttl == absl::InfiniteDuration() ||
+           (options_.ttl > absl::ZeroDuration() && left > options_.ttl);
+  }
+
+  absl::StatusOr<T> DecodeAndRenew(const std::string& name, const auto& stored, bool slides) const {
+    absl::StatusOr<T> value = Decode(name, stored.data);
+    if (!slides || !value.ok()) return value;
+    if (options_.ttl <= absl::ZeroDuration())
+      return absl::InvalidArgumentError("ttl is 0 or less; allowed: more");
+    internal::RenewTtl(target_, name, stored.expires_at, options_);
+    return value;
+  }
+
   absl::StatusOr<T> Read(const std::string& name, bool slides = false) const {
-    const auto use = [&](const auto& stored) -> absl::StatusOr<T> {
-      absl::StatusOr<T> value = Decode(name, stored.data);
-      if (!slides || !value.ok()) return value;
-      // Refuse a ttl that is not positive, because renewing with it would delete the key.
-      if (options_.ttl <= absl::ZeroDuration())
-        return absl::InvalidArgumentError("ttl is 0 or less; allowed: more");
-      internal::RenewTtl(target_, name, stored.expires_at, options_);
-      return value;
-    };
     const ReadOptions in{options_.database};
     if (target_.transaction != nullptr) {
       const auto view = target_.transaction->Get(name, in);
-      return view ? use(*view) : NoSuchKey();
+      return view ? DecodeAndRenew(name, *view, slides) : NoSuchKey();
     }
     const auto value = target_.store->Get(name, in);
-    return value.ok() ? use(*value) : value.status();
+    return value.ok() ? DecodeAndRenew(name, *value, slides) : value.status();
   }
 
-  absl::StatusOr<Receipt> Write(WriteCommands& target, const std::string& name,
-                                const T& value) const {
+  // `write` has the expiry. Its other options come from the table.
+  absl::StatusOr<Receipt> Write(WriteCommands& target, const std::string& name, const T& value,
+                                SetOptions write) const {
     const absl::StatusOr<std::string> bytes = Encode(name, value);
     if (!bytes.ok()) return bytes.status();
-    const auto set = target.Set(name, *bytes,
-                                {.ttl = options_.ttl,
-                                 .ack = options_.ack,
-                                 .timeout = options_.timeout,
-                                 .database = options_.database});
+    write.ack = options_.ack;
+    write.timeout = options_.timeout;
+    write.database = options_.database;
+    const auto set = target.Set(name, *bytes, write);
     if (!set.ok()) return set.status();
     return set->receipt;
   }

@@ -77,11 +77,36 @@ TEST_F(Tables, SlidingGetsOfNewKeysWriteNothing) {
   EXPECT_EQ(node_->status().last_index, last);
 }
 
-TEST_F(Tables, SlidingGetGivesTheTtlToAKeyThatHasNone) {
-  ASSERT_TRUE(node_->Set("s:a", "").ok());
+TEST_F(Tables, AGetWithAFreshnessSlides) {
   const Table<Row> sessions(*node_, "s:", {.ttl = absl::Hours(9), .sliding = true});
-  EXPECT_TRUE(sessions.Get("a").ok());
+  ASSERT_TRUE(sessions.Set("a", {}, {.ttl = absl::Hours(1)}).ok());
+  EXPECT_LE(node_->TimeToLive("s:a").value(), absl::Hours(1));
+  EXPECT_TRUE(sessions.Get("a", Freshness::Linearizable()).ok());
+  EXPECT_GT(node_->TimeToLive("s:a").value(), absl::Hours(8));
+}
+
+TEST_F(Tables, OnlySetShortensALifetime) {
+  const Table<Row> sessions(*node_, "s:", {.ttl = absl::Hours(9), .sliding = true});
+  const auto read = [&](Transaction& t) { return sessions.In(t).Get("a").status(); };
+  for (const absl::Duration ttl : {absl::Hours(720), kForever}) {
+    ASSERT_TRUE(sessions.Set("a", {}, {.ttl = ttl}).ok());
+    EXPECT_TRUE(sessions.Get("a").ok() && sessions.Modify("a", AddOne).ok() &&
+                node_->Update({sessions.key("a")}, read).ok());
+    EXPECT_GE(node_->TimeToLive("s:a").value(), ttl - absl::Hours(1));
+  }
+  // A renewal for a read that came before the last Set.
+  ASSERT_TRUE(sessions.Set("a", {}, {.ttl = absl::Hours(720)}).ok());
+  internal::RenewTtl(*node_, "s:a", absl::Now(), {.ttl = absl::Hours(9)});
+  EXPECT_GT(node_->TimeToLive("s:a").value(), absl::Hours(719));
+  ASSERT_TRUE(sessions.Set("a", {}).ok());
   EXPECT_LE(node_->TimeToLive("s:a").value(), absl::Hours(9));
+}
+
+TEST_F(Tables, WithoutATtlTheyKeepThatOfAValue) {
+  const Table<Row> tokens(*node_, "s:", {.sliding = true});
+  ASSERT_TRUE(tokens.Set("a", {}, {.ttl = absl::Hours(1)}).ok());
+  EXPECT_TRUE(tokens.Get("a").ok() && tokens.Modify("a", AddOne).ok());
+  EXPECT_LE(node_->TimeToLive("s:a").value(), absl::Hours(1));
 }
 
 TEST_F(Tables, RefuseWhatTheyCouldNotReadBack) {

@@ -45,11 +45,8 @@ absl::Duration TimeLeft(Store& store, std::string_view name, int database, absl:
   return expires_at - absl::FromUnixMillis(SystemClock().Wall().ms);
 }
 
-// Returns true if `left` differs from `ttl` by a tenth or more. `left` can exceed `ttl` if the key
-// was written with a longer TTL or without a TTL.
 bool IsRenewalDue(absl::Duration left, absl::Duration ttl) {
-  if (ttl == absl::InfiniteDuration()) return left != ttl;
-  return absl::AbsDuration(ttl - left) >= ttl / 10;
+  return ttl != absl::InfiniteDuration() && left <= ttl - ttl / 10;
 }
 
 }  // namespace
@@ -69,10 +66,13 @@ void RenewTtl(const StoreOrTransaction& target, std::string_view name, absl::Tim
   const auto done = [of = &store, key](const absl::StatusOr<Outcome>&) { renewals->End(of, key); };
   // If a renewal is lost, the next read sends another.
   const Ack ack = recipes::HooksOf(store).Resolve(Ack::kDefault, Ack::kMemory);
-  Request expire =
-      ExpireRequest(name, options.ttl, absl::InfiniteFuture(),
-                    {.ack = ack, .timeout = options.timeout, .database = options.database},
-                    recipes::HooksOf(store).default_timeout());
+  // The master compares the expiries, because the key may have got a longer lifetime since the read.
+  Request expire = ExpireRequest(name, options.ttl, absl::InfiniteFuture(),
+                                 {.when = ExpireIf::kGreater,
+                                  .ack = ack,
+                                  .timeout = options.timeout,
+                                  .database = options.database},
+                                 recipes::HooksOf(store).default_timeout());
   const AsyncOperation begun =
       recipes::HooksOf(store).Execute(expire.command(), done, AckDelivery::kInline);
   if (!begun.accepted()) done(begun.status());
