@@ -1,17 +1,21 @@
-// RateLimiter: limits the number of calls per key in a fixed time window, across a whole group.
+// RateLimiter: limits the number of calls per key in a sliding window, across a whole group.
 //
 //   vigil::RateLimiter logins(store, "logins:", {.limit = 5, .window = absl::Minutes(1)});
 //   auto decision = logins.Take(user);
 //   if (decision.ok() && !decision->allowed) return TooMany(decision->retry_after);
 //
-// A key's window begins with its first call, and ends by the master's wall clock. So up to twice
-// the limit can pass around the end of a window. Limiters share their counters if they have the
-// same name and the same window. The limit can therefore change at any time, and limiters with
-// different windows are enforced independently.
+// A key's window begins with its first call, and ends by the master's wall clock. A call is charged
+// against the count of the current window, plus the part of the previous window's count that lies
+// less than one window back. That part is estimated as if those calls had been spread evenly. So no
+// second burst passes when a window ends, and never more than the limit passes within a window.
 //
-// Counters are neither evicted nor flushed (kProtectedDatabase), so each takes memory until its
-// window ends. The counters of all limiters together may take about a quarter of
-// Options::max_memory. target.h describes what all recipes have in common.
+// Limiters share their counters if they have the same name and the same window. The limit can
+// therefore change at any time, and limiters with different windows are enforced independently.
+//
+// Counters are neither evicted nor flushed (kProtectedDatabase), so each takes memory for up to two
+// windows. The counters of all limiters together may take about a quarter of Options::max_memory.
+// Beyond that, a key may be limited by its current window alone. target.h describes what all recipes
+// have in common.
 #ifndef VIGIL_RECIPES_RATE_LIMITER_H_
 #define VIGIL_RECIPES_RATE_LIMITER_H_
 
@@ -30,9 +34,9 @@
 namespace vigil {
 
 struct RateLimiterOptions {
-  int64_t limit = 1;  // The total cost allowed per key and window. Range: positive.
+  int64_t limit = 1;  // The total cost allowed per key and window. Range: not negative.
   Duration window = absl::Seconds(1);  // Range: positive.
-  // What each Take waits for. The default is kQuorum, plus any default_ack that the store names. kMemory is
+  // What each call waits for. The default is kQuorum, plus any default_ack that the store names. kMemory is
   // faster, but a failover may then forget the last calls. During a partition, the old and the new
   // master may also each allow the full limit.
   Ack ack = Ack::kDefault;
@@ -45,8 +49,9 @@ class RateLimiter {
  public:
   struct Decision {
     bool allowed = false;
-    int64_t remaining = 0;  // What is left of the limit in this window.
-    // If `allowed` is false, the time until the window ends, which is never zero. Otherwise zero.
+    int64_t remaining = 0;  // What is left of the limit now.
+    // Zero if `allowed` is true. Otherwise the time after which this cost is allowed, unless other
+    // calls come first. It is infinite if the cost is above the limit.
     absl::Duration retry_after;
   };
 
@@ -54,11 +59,15 @@ class RateLimiter {
       : store_(&store), name_(name), options_(options) {}
 
   // Deducts `cost` from the key's remaining limit, in one write. If less than `cost` remains,
-  // nothing is deducted and `allowed` is false.
-  //   kInvalidArgument    an option is out of range, or `cost` is not from 1 to the limit
+  // nothing is deducted and `allowed` is false. A cost above the limit, such as any cost at a limit
+  // of 0, is always a denial: if the master does not answer, `remaining` is 0.
+  //   kInvalidArgument    an option is out of range, or `cost` is less than 1
   //   kResourceExhausted  the key has no counter, and there is no room for a new counter
   //   others              the errors common to all writes
   absl::StatusOr<Decision> Take(OneString key, int64_t cost = 1) const;
+  // Forgets the key's calls, for example after a successful login. It is not an error if there were
+  // none. Returns the errors common to all writes.
+  absl::Status Reset(OneString key) const;
   AsyncRateLimiter async() const;
 
  private:
@@ -74,6 +83,7 @@ class AsyncRateLimiter {
  public:
   explicit AsyncRateLimiter(RateLimiter limiter) : limiter_(std::move(limiter)) {}
   Deferred<RateLimiter::Decision> Take(OneString key, int64_t cost = 1) const;
+  Deferred<Receipt> Reset(OneString key) const;
 
  private:
   RateLimiter limiter_;

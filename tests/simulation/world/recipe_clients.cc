@@ -19,6 +19,7 @@ void RecipeClients::Start() {
       } else {
         Work(process);
       }
+      if (kind == 0) Limit(process);
     }
     Start();
   });
@@ -114,6 +115,28 @@ void RecipeClients::Finish(Process& process, const Job& job) {
     ++jobs_done_;
     if (!history.done.emplace(version, world_.scheduler.now()).second)
       Note("jobs: one was done twice");
+  });
+}
+
+// Clocks jump, so only a window that never ends has a bound. The short one slides, which gives the
+// checks of the copies two keys that expire.
+void RecipeClients::Limit(Process& process) {
+  constexpr int64_t kLimit = 3;
+  const bool endless = world_.random.Uniform(2) == 0;
+  const recipes::LimiterCommands limiter{
+      "r",
+      {.limit = kLimit,
+       .window = endless ? absl::InfiniteDuration() : absl::Seconds(2),
+       .ack = internal::kRecipeAck,
+       .timeout = absl::Milliseconds(500)}};
+  if (world_.random.Uniform(8) == 0) {
+    resets_ += endless;
+    return Execute(process, **limiter.Reset("k").command, [](auto&) {});
+  }
+  const auto take = limiter.Take("k", 1);
+  Execute(process, **take.command, [this, endless, take](const Answer& answer) {
+    if (!endless || !answer.ok() || !take.convert(*answer).value().allowed) return;
+    if (++allowed_ > kLimit * (1 + resets_)) Note("limiter: it allowed more than its limit");
   });
 }
 

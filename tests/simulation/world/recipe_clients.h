@@ -1,9 +1,10 @@
-// RecipeClients: contenders for one lock, and producers and workers of one queue, on any nodes.
-// They run the recipes' own step machines. Unless the group has lost writes of a quorum:
+// RecipeClients: contenders for one lock, producers and workers of one queue, and callers of rate
+// limiters, on any nodes. They run the recipes' own step machines. Unless the group has lost writes of a quorum:
 //
 //   - no two hold the lock at once, each by its own clock, and tokens rise;
 //   - no job is lost, and none comes back after Done;
-//   - after a push of an id that is running, an attempt gets that data, or newer data.
+//   - after a push of an id that is running, an attempt gets that data, or newer data;
+//   - within one window, a limiter allows its limit once, and once more for each Reset.
 //
 // The data of a job is a version. The next one is pushed once, and only after a worker has got this
 // one. So the log has the versions of an id in their order, whatever becomes of the answers.
@@ -21,6 +22,7 @@
 
 #include "tests/simulation/world/collection_clients.h"
 #include "vigil/internal/recipes/contender.h"
+#include "vigil/internal/recipes/limiter_commands.h"
 #include "vigil/internal/recipes/queue_commands.h"
 
 namespace vigil::simulation {
@@ -58,6 +60,7 @@ class RecipeClients {
   void Work(Process& process);
   void CheckAttempt(const Job& job, MonoTime began);
   void Finish(Process& process, const Job& job);
+  void Limit(Process& process);
   // As HookedAsync::Start.
   void Run(Process& process, const std::shared_ptr<StepMachine>& machine, const CallStep& step,
            const std::function<void()>& ended);
@@ -83,6 +86,8 @@ class RecipeClients {
   uint64_t grants_ = 0;
   std::map<std::string, JobHistory> histories_;  // by id
   uint64_t jobs_done_ = 0;
+  int64_t allowed_ = 0;  // The calls that the limiter with the endless window has allowed.
+  int64_t resets_ = 0;   // The Resets that were sent to it.
   std::string wrong_;
 };
 

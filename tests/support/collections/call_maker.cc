@@ -124,6 +124,7 @@ constexpr CallForm kCallForms[] = {
     {"lock.reap", "LO", "b"},
     {"lock.status", "LO", ""},
     {"rate.take", "R", "ect"},
+    {"rate.take", "RH", "ect"},
 };
 
 }  // namespace

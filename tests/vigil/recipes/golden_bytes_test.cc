@@ -84,6 +84,9 @@ TEST(GoldenBytes, OfARateLimitersCounter) {
   EXPECT_EQ(limiter.Take("ann", 3).value().remaining, 4);
   const Value counter = node->Get("rate:1h30m:3:apiann", {kProtectedDatabase}).value();
   EXPECT_EQ(absl::BytesToHexString(counter.data), "06");
+  const Value history = node->Get("rate:1h30m/3:apiann", {kProtectedDatabase}).value();
+  EXPECT_EQ(absl::BytesToHexString(history.data), "060000");
+  EXPECT_EQ(history.expires_at - counter.expires_at, absl::Minutes(90));
 }
 
 }  // namespace

@@ -1,63 +1,50 @@
 #include "vigil/recipes/rate_limiter.h"
 
-#include <algorithm>
+#include <utility>
 
-#include "absl/strings/str_cat.h"
-#include "vigil/internal/recipes/calls.h"
+#include "vigil/internal/recipes/limiter_commands.h"
 
 namespace vigil {
 namespace {
 
-using recipes::InvalidOption;
 using Decision = RateLimiter::Decision;
 
-// A power cut that loses some counts does no harm, so a limiter waits for no disk.
-constexpr Ack kLimiterAck = Ack::kQuorum;
+// The answer to a cost above the limit if the master gives none. An error would be wrong, because
+// many services admit a request when their limiter fails.
+constexpr Decision kNeverAllowed{.retry_after = absl::InfiniteDuration()};
 
-recipes::OneCall<Decision> TakeCall(const std::string& name, const RateLimiterOptions& options,
-                                    std::string_view key, int64_t cost) {
-  const int64_t limit = options.limit;
-  const std::string window = absl::FormatDuration(options.window);
-  if (limit < 1) return {InvalidOption("limit", std::to_string(limit), "1 or more"), nullptr};
-  if (options.window <= absl::ZeroDuration())
-    return {InvalidOption("window", window, "more than 0"), nullptr};
-  if (cost < 1 || cost > limit)
-    return {InvalidOption("cost", std::to_string(cost), "1 to the limit"), nullptr};
-
-  // The counter's key includes the length of the name, so that different (name, key) pairs cannot
-  // collide.
-  const std::string counter =
-      absl::StrCat(internal::kRatePrefix, window, ":", name.size(), ":", name).append(key);
-  internal::Request request({.rule = "rate.take",
-                             .key = {counter, {kProtectedDatabase}},
-                             .ack = options.ack,
-                             .timeout = options.timeout.value()},
-                            cost, limit, options.window);
-  const auto convert = [limit](const internal::Outcome& outcome) -> absl::StatusOr<Decision> {
-    const auto [has_room, allowed, used, rest] =
-        outcome.As<std::tuple<bool, bool, int64_t, absl::Duration>>();
-    if (!has_room) {
-      return absl::ResourceExhaustedError(
-          "the counters of rate limiters take a quarter of max_memory, so this key gets none until "
-          "other windows end; nothing was applied");
-    }
-    return Decision{allowed, limit - std::min(used, limit), allowed ? absl::ZeroDuration() : rest};
-  };
-  return {CopyCommand(request.command()), convert};
+recipes::LimiterCommands LimiterCommandsOf(const Store& store, const std::string& name,
+                                           const RateLimiterOptions& options) {
+  // A power cut that loses some counts does no harm, so a limiter waits for no disk.
+  return {name, recipes::WithDefaultsOf(store, options, Ack::kQuorum)};
 }
 
 }  // namespace
 
 absl::StatusOr<Decision> RateLimiter::Take(OneString key, int64_t cost) const {
-  return TakeCall(name_, recipes::WithDefaultsOf(*store_, options_, kLimiterAck), key, cost)
-      .Run(*store_);
+  const auto call = LimiterCommandsOf(*store_, name_, options_).Take(key, cost);
+  if (!call.command.ok() || cost <= options_.limit) return call.Run(*store_);
+  return call.Run(*store_).value_or(kNeverAllowed);
+}
+
+absl::Status RateLimiter::Reset(OneString key) const {
+  return LimiterCommandsOf(*store_, name_, options_).Reset(key).Run(*store_).status();
 }
 
 Deferred<Decision> AsyncRateLimiter::Take(OneString key, int64_t cost) const {
-  return TakeCall(limiter_.name_,
-                  recipes::WithDefaultsOf(*limiter_.store_, limiter_.options_, kLimiterAck), key,
-                  cost)
-      .Defer(limiter_.store_);
+  Store* const store = limiter_.store_;
+  const auto call = LimiterCommandsOf(*store, limiter_.name_, limiter_.options_).Take(key, cost);
+  if (!call.command.ok() || cost <= limiter_.options_.limit) return call.Defer(store);
+  return [take = call.Defer(store)](Done<Decision> done) {
+    return take.Then([done = std::move(done)](absl::StatusOr<Decision> decision) mutable {
+      if (done) done(decision.value_or(kNeverAllowed));
+    });
+  };
+}
+
+Deferred<Receipt> AsyncRateLimiter::Reset(OneString key) const {
+  Store* const store = limiter_.store_;
+  return LimiterCommandsOf(*store, limiter_.name_, limiter_.options_).Reset(key).Defer(store);
 }
 
 }  // namespace vigil

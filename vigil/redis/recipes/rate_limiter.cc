@@ -1,5 +1,7 @@
-// The command RATE.TAKE, which exposes vigil::RateLimiter.
+// The RATE.* commands, which expose vigil::RateLimiter.
 #include "vigil/recipes/rate_limiter.h"
+
+#include <optional>
 
 #include "engine/command/acks.h"
 #include "vigil/redis/recipes/groups.h"
@@ -12,7 +14,14 @@ void ReplyDecision(Reply& reply, const RateLimiter::Decision& decision) {
   reply.Map(3);
   reply.Field("allowed", decision.allowed);
   reply.Field("remaining", decision.remaining);
-  reply.Field("retry-after", absl::ToInt64Milliseconds(decision.retry_after));
+  const bool never = decision.retry_after == absl::InfiniteDuration();
+  reply.Field("retry-after", never ? -1 : absl::ToInt64Milliseconds(decision.retry_after));
+}
+
+std::optional<AsyncRateLimiter> LimiterToWrite(Call& call, RateLimiterOptions options) {
+  if (!AdmitWrite(call, options)) return std::nullopt;
+  options.ack = internal::WithoutOffer(options.ack);  // Like RateLimiter, wait for no disk.
+  return RateLimiter(*call.service().node(), call[1], options).async();
 }
 
 // RATE.TAKE name key limit window [COST n]
@@ -20,21 +29,35 @@ void RateTake(Call& call) {
   RateLimiterOptions options;
   int64_t cost = 1;
   if (!ParseArgument(call, 3, &options.limit) || !ParseArgument(call, 4, &options.window) ||
-      !ParseKeywords(call, 5, {{"cost", &cost}}) || !AdmitWrite(call, options))
+      !ParseKeywords(call, 5, {{"cost", &cost}}))
     return;
-  options.ack = internal::WithoutOffer(options.ack);  // Like RateLimiter, wait for no disk.
-  const RateLimiter limiter(*call.service().node(), call[1], options);
-  Await(call, limiter.async().Take(call[2], cost),
-        [](absl::StatusOr<RateLimiter::Decision> decision) {
-          return ReplyTo(std::move(decision), ReplyDecision);
-        });
+  const std::optional<AsyncRateLimiter> limiter = LimiterToWrite(call, options);
+  if (!limiter) return;
+  Await(call, limiter->Take(call[2], cost), [](absl::StatusOr<RateLimiter::Decision> decision) {
+    return ReplyTo(std::move(decision), ReplyDecision);
+  });
+}
+
+// RATE.RESET name key window
+void RateReset(Call& call) {
+  RateLimiterOptions options;
+  if (!ParseArgument(call, 3, &options.window)) return;
+  const std::optional<AsyncRateLimiter> limiter = LimiterToWrite(call, options);
+  if (!limiter) return;
+  Await(call, limiter->Reset(call[2]), [](absl::StatusOr<Receipt> result) {
+    return ReplyTo(std::move(result), [](Reply& reply, auto&) { reply.Ok(); });
+  });
 }
 
 }  // namespace
 
 void AddRateCommands(CommandTable& table) {
-  constexpr uint32_t kFlags = kRecipeWrite | kNoMulti | kDenyOom;
-  table.Add("", {{"rate.take", -5, kFlags, RateTake, {1, 1, 1}}});
+  constexpr KeySpec kName{1, 1, 1};
+  constexpr uint32_t kAlone = kRecipeWrite | kNoMulti;
+  table.Add("", {
+                    {"rate.reset", 4, kAlone, RateReset, kName},
+                    {"rate.take", -5, kAlone | kDenyOom, RateTake, kName},
+                });
 }
 
 }  // namespace vigil::redis
