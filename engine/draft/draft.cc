@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "engine/keyspace/recipe_keys.h"
 #include "engine/memory/large_memory.h"
 #include "engine/record/databases.h"
 #include "engine/record/head.h"
@@ -26,6 +27,15 @@ bool CountsAsData(const RecordView& effect) {
 
 size_t StoredSize(const CellRef& stored) {
   return stored.cell == nullptr ? 0 : stored.cell->value().size();
+}
+
+// Estimates the memory of a changed key before and after the write. A stored key counts as "before"
+// even if it has expired or the draft flushes it, because it still occupies memory.
+void AddNeedOf(const Draft::Change& change, MemoryNeed& need) {
+  if (!CountsAsData(change.effect)) return;
+  if (change.stored.cell != nullptr)
+    need.before += MemoryNeed::Of(change.effect.key, StoredSize(change.stored));
+  if (change.exists()) need.after += MemoryNeed::Of(change.effect.key, change.size);
 }
 
 }  // namespace
@@ -311,15 +321,16 @@ int64_t Draft::growth() const {
   return static_cast<int64_t>(totals_.sizes - totals_.stored + changes_.size() * overhead);
 }
 
-// Estimates the memory of the changed keys before and after the write. A stored key counts as
-// "before" even if it has expired or this draft flushes it, because it still occupies memory.
 MemoryNeed Draft::Need() const {
   MemoryNeed need;
+  for (const Change& change : changes_) AddNeedOf(change, need);
+  return need;
+}
+
+[[gnu::noinline]] MemoryNeed Draft::NeedOfQueues() const {
+  MemoryNeed need;
   for (const Change& change : changes_) {
-    if (!CountsAsData(change.effect)) continue;
-    if (change.stored.cell != nullptr)
-      need.before += MemoryNeed::Of(change.effect.key, StoredSize(change.stored));
-    if (change.exists()) need.after += MemoryNeed::Of(change.effect.key, change.size);
+    if (BelongsToQueue(change.effect.database, change.effect.key)) AddNeedOf(change, need);
   }
   return need;
 }

@@ -177,6 +177,7 @@ class Draft {
   // Returns an upper bound of the growth that Need() reports.
   int64_t growth() const;
   MemoryNeed Need() const;
+  MemoryNeed NeedOfQueues() const;  // Returns the part of Need() that belongs to job queues.
   // Returns false if the draft only removes data. Such a write is allowed on a nearly full disk,
   // because it frees space.
   bool Adds() const;

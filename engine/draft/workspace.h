@@ -139,13 +139,19 @@ class Workspace {
   // that must work even when memory is full, because they help to remove data (Rule::kDrains).
   void AddDrained(size_t bytes) { drained_bytes_ += bytes; }
   MemoryNeed Need() const;
+  // The rules of a queue report that a command has pushed a job, or has ended an attempt.
+  void set_pushed_job() { pushed_job_ = true; }
+  void set_ended_attempt() { ended_attempt_ = true; }
+  QueueNeed NeedOfQueues() const {
+    return pushed_job_ ? QueueNeed{draft_.NeedOfQueues().growth(), ended_attempt_} : QueueNeed{};
+  }
   // Prepares the workspace for a new transaction after a commit.
   void Reset() {
     draft().Clear();
     rare_ = nullptr;
     other_bytes_ = drained_bytes_ = 0;
     now_ = {};
-    popped_ = false;
+    popped_ = pushed_job_ = ended_attempt_ = false;
   }
 
  protected:
@@ -185,6 +191,8 @@ class Workspace {
   WallTime replayed_at_;
   size_t drained_bytes_ = 0;
   bool popped_ = false;
+  bool pushed_job_ = false;
+  bool ended_attempt_ = false;
   bool touches_ = true;
   LockPlan locks_;
   Draft draft_;

@@ -113,7 +113,7 @@ void DataSet::Commit::Restore(const RecordView& entry) {
   if (on_tear_) on_tear_();
   Array& array = *present_;
   for (size_t i = 0; i < shards_; ++i) array.shards[i].live = false;
-  used_ = flushed_ = orphans_ = 0;
+  used_ = flushed_ = orphans_ = queue_bytes_ = 0;
 }
 
 [[gnu::noinline, gnu::cold]] bool DataSet::EmptyIfTorn(
@@ -145,7 +145,10 @@ void DataSet::BeginMetering() {
   const MutexLock no_replace(replace_mu_);
   if (metered_) return;
   ReadMany(AllShards(), [this](auto at) {
-    for (size_t i = 0; i < shards_; ++i) used_ += static_cast<int64_t>(at(i).bytes().used());
+    for (size_t i = 0; i < shards_; ++i) {
+      used_ += static_cast<int64_t>(at(i).bytes().used());
+      queue_bytes_ += static_cast<int64_t>(at(i).recipe_keys().queue_bytes);
+    }
     metered_ = true;
   });
 }

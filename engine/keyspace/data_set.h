@@ -239,6 +239,9 @@ class DataSet {
 
   // Returns the number of deleted collections whose pages are not all freed yet.
   size_t orphans() const { return AtLeastZero(orphans_); }
+  // Returns the memory of all job queues, including deleted ones that are not freed yet. Like
+  // used_bytes(), it is 0 if not metered.
+  size_t queue_bytes() const { return AtLeastZero(queue_bytes_); }
 
   // Replaces the whole data set, and returns the previous one. `unloaded` means that `shard_set` is
   // only a placeholder, and the real keys are kept elsewhere. REQUIRES: `shard_set` has the same
@@ -264,9 +267,11 @@ class DataSet {
     Array& next = &old == &arrays_[0] ? arrays_[1] : arrays_[0];
     next.map.Set(map);
     int64_t used = 0;
+    int64_t queued = 0;
     int64_t flushed = 0;
     for (size_t i = 0; i < shards_; ++i) {
       used += static_cast<int64_t>(shard_set[i].bytes().used());
+      queued += static_cast<int64_t>(shard_set[i].recipe_keys().queue_bytes);
       flushed += static_cast<int64_t>(shard_set[i].flushed_cells());
       orphans_ += std::ssize(shard_set[i].orphans());
       shard_set[i].set_generation(UniqueNumber());
@@ -281,6 +286,7 @@ class DataSet {
       guarded.live = guarded.emptied = false;
       if (!guarded.shard.has_value()) continue;
       used -= static_cast<int64_t>(guarded.shard->bytes().used());
+      queued -= static_cast<int64_t>(guarded.shard->recipe_keys().queue_bytes);
       flushed -= static_cast<int64_t>(guarded.shard->flushed_cells());
       orphans_ -= std::ssize(guarded.shard->orphans());
       previous.push_back(std::move(*guarded.shard));
@@ -288,6 +294,7 @@ class DataSet {
     }
     std::ranges::copy(cleared, clear_bounds_.begin());
     if (metered_) used_ += used;
+    if (metered_) queue_bytes_ += queued;
     flushed_ += flushed;
     external_replica_phase_ = phase;
     if (!unloaded) absent_ &= ~kUnloaded;
@@ -318,7 +325,7 @@ class DataSet {
     DatabaseMap map;
   };
 
-  // Updates used_, flushed_ and orphans_ after changes, while the shards are still locked. It
+  // Updates the sums over all shards after changes, while the shards are still locked. It
   // updates used_ only once, because a value that moves between shards would otherwise count twice.
   class Tally {
    public:
@@ -331,9 +338,13 @@ class DataSet {
     auto Around(const Shard& shard, Change change) {
       const bool metered = data_.metered_;
       const size_t flushed = shard.flushed_cells(), orphans = shard.orphans().size();
+      const size_t queued = shard.recipe_keys().queue_bytes;
       if (metered) bytes_ -= shard.bytes().used();
       const absl::Cleanup after = [&] {
-        if (metered) bytes_ += shard.bytes().used();
+        if (metered) {
+          bytes_ += shard.bytes().used();
+          Publish(shard.recipe_keys().queue_bytes - queued, data_.queue_bytes_);
+        }
         Publish(shard.flushed_cells() - flushed, data_.flushed_);
         Publish(shard.orphans().size() - orphans, data_.orphans_);
       };
@@ -493,6 +504,7 @@ class DataSet {
   std::atomic<int64_t> used_{0};
   std::atomic<int64_t> flushed_{0};
   std::atomic<int64_t> orphans_{0};
+  std::atomic<int64_t> queue_bytes_{0};
   Array arrays_[2];
   std::atomic<Array*> present_;
   std::atomic<int> absent_{0};

@@ -11,15 +11,28 @@
 #include <string_view>
 
 #include "engine/command/command.h"
+#include "engine/keyspace/cell_heap.h"
+#include "engine/record/databases.h"
 
 namespace vigil::engine {
 
+// Returns true for the key of a queue, and for the pages of the protected database. Of the recipes,
+// only queues have pages.
+inline bool BelongsToQueue(uint8_t database, std::string_view key) {
+  return database == PageDatabaseOf(kProtectedDatabase) ||
+         (database == kProtectedDatabase && key.starts_with(internal::kQueuePrefix));
+}
+
 struct RecipeKeys {
-  // Records that `key` was added to the protected database, or removed from it if `added` is false.
-  [[gnu::noinline]] void Count(std::string_view key, bool added) {
+  // Records that `cell` was added to the shard, or removed from it if `added` is false.
+  [[gnu::noinline]] void Count(const Cell& cell, bool added) {
     constexpr size_t kCounterBytes = 48;  // The approximate memory of a counter, without its key.
+    const size_t one = added ? 1 : size_t(-1);
+    const std::string_view key = cell.key();
+    if (BelongsToQueue(cell.database(), key)) queue_bytes += one * QueueBytesOf(cell);
+    if (cell.database() != kProtectedDatabase) return;
     if (key.starts_with(internal::kRatePrefix)) {
-      counter_bytes += (added ? 1 : size_t(-1)) * (key.size() + kCounterBytes);
+      counter_bytes += one * (key.size() + kCounterBytes);
     } else if (key.starts_with(internal::kQueuePrefix) || key.starts_with(internal::kLockPrefix)) {
       if (added) {
         names.emplace(key);
@@ -31,6 +44,16 @@ struct RecipeKeys {
 
   std::set<std::string> names;  // The keys of queues and locks.
   size_t counter_bytes = 0;     // The approximate memory of the rate limiters' counters.
+  size_t queue_bytes = 0;       // An upper estimate of the memory of the queues.
+
+ private:
+  // Count() does not see a change in place, which keeps a cell within its size class. So the size
+  // is rounded up as for a page, whose steps are the coarsest.
+  static size_t QueueBytesOf(const Cell& cell) {
+    constexpr size_t kOverhead = 96;  // The slot in the hash table, and a large cell's header.
+    const size_t room = RoomFor(PageDatabaseOf(kProtectedDatabase), cell.bytes());
+    return kOverhead + (IsLarge(cell) ? room : CellSizes::BytesOf(CellSizes::ClassOf(room)));
+  }
 };
 
 }  // namespace vigil::engine

@@ -90,7 +90,8 @@ void Shard::Count(const Cell& cell, bool added) {
   evictable_bytes_ += one * EvictableBytes(cell);
   if (!IsEvictable(cell.database())) {
     unevictable_ += one;
-    if (cell.database() == kProtectedDatabase) recipe_keys_.Count(cell.key(), added);
+    if (PageDatabaseOf(cell.database()) == PageDatabaseOf(kProtectedDatabase))
+      recipe_keys_.Count(cell, added);
   }
   if (IsPageDatabase(cell.database()) && !cell.expires()) {
     const std::pair orphan(cell.database(), IdOfPageZero(cell.key()));

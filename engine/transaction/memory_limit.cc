@@ -168,6 +168,21 @@ absl::Status MemoryLimit::EvictFor(const MemoryNeed& need, absl::Span<const KeyN
   return absl::OkStatus();
 }
 
+absl::Status MemoryLimit::FreeFor(const QueueNeed& need, MonoTime deadline) {
+  while (!Fits(need)) {
+    if (!log_.gate_open()) return GateClosedError();
+    if (absl::Status s = Admit(deadline, /*adds=*/false); !s.ok()) return s;
+    if (lazy_free_.FreeSome() || Fits(need)) continue;
+    ++refused_;
+    return WithReason(Reason::kOutOfMemory,
+                      absl::ResourceExhaustedError(absl::StrCat(
+                          "the queues are full: their jobs take ", data_.queue_bytes(),
+                          " bytes, and may take up to half of max_memory, which is ", max_memory(),
+                          "; nothing was applied. Run more workers, or remove dead letters")));
+  }
+  return absl::OkStatus();
+}
+
 size_t MemoryLimit::ChooseShard() {
   const size_t first = next_shard_++;
   size_t chosen = first % data_.shards();

@@ -85,6 +85,12 @@ class MemoryLimit {
     return max_memory_ == kNoLimit || need.growth() == 0 ||
            data_.used_bytes() + need.growth() <= limit() || data_.is_external_replica();
   }
+  bool Fits(const QueueNeed& need) const {
+    return need.growth == 0 || max_memory_ == kNoLimit ||
+           data_.queue_bytes() + need.growth <= need.Share(target());
+  }
+  // Frees deleted queues until Fits(need). Returns kResourceExhausted if that is not enough.
+  absl::Status FreeFor(const QueueNeed& need, MonoTime deadline);
   // Returns true if this node accepts writes, uses more memory than its limit, and may not evict.
   // Always false if eviction is enabled, because only EvictFor() can then tell whether a write
   // fits.

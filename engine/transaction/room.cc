@@ -28,6 +28,7 @@ bool GrowsCollection(Draft& draft, const Draft::Change& change) {
 [[gnu::noinline]] Room::Room(Workspace& workspace, LargeValues large)
     : adds_(workspace.draft().Adds()),
       need_(workspace.max_memory() == 0 ? MemoryNeed{} : workspace.Need()),
+      queue_need_(workspace.NeedOfQueues()),
       large_(std::move(large)) {
   const DatabaseNumbers numbers(workspace.locks().at().MapBytes());
   for (const Draft::Change& change : workspace.draft().changes()) {
@@ -41,6 +42,7 @@ bool GrowsCollection(Draft& draft, const Draft::Change& change) {
 absl::Status Room::Make(MemoryLimit& memory, absl::Span<const KeyName> declared,
                         MonoTime deadline) const {
   if (absl::Status s = memory.Admit(deadline, adds_); !s.ok()) return s;
+  if (absl::Status s = memory.FreeFor(queue_need_, deadline); !s.ok()) return s;
   std::vector<KeyName> exempt(declared.begin(), declared.end());
   std::set<std::pair<int, std::string_view>> collections;
   for (const ChangedKey& key : changed_) {

@@ -33,7 +33,7 @@ class Room {
 
   // Waits for capacity in the log, and evicts keys. Spares the `declared` keys and the keys that
   // the write changes, except for a growing collection when nothing else frees enough. Returns the
-  // errors of MemoryLimit::Admit and EvictFor.
+  // errors of MemoryLimit::Admit, FreeFor and EvictFor.
   absl::Status Make(MemoryLimit& memory, absl::Span<const KeyName> declared,
                     MonoTime deadline) const;
 
@@ -50,6 +50,7 @@ class Room {
 
   const bool adds_;  // True if the write adds data. Passed to Log::Admit.
   const MemoryNeed need_;
+  const QueueNeed queue_need_;
   std::vector<ChangedKey> changed_;
   const LargeValues large_;
 };

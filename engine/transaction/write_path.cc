@@ -229,7 +229,9 @@ absl::Status WritePath::Encode(const Write& write, Workspace& workspace) {
 bool WritePath::Fits(const Write& write, Workspace& workspace) const {
   const Draft& draft = workspace.draft();
   if (draft.empty()) return true;
-  if (workspace.max_memory() != 0 && !memory_.Fits(workspace.Need())) return false;
+  if (workspace.max_memory() != 0 &&
+      !(memory_.Fits(workspace.Need()) && memory_.Fits(workspace.NeedOfQueues())))
+    return false;
   const bool volume_is_low = !log_.HasCapacity(/*adds=*/true) && log_.HasCapacity(/*adds=*/false);
   if (volume_is_low && draft.Adds()) return false;
   return !write.MayCopy() || write.ValuesToCopy(draft).values.empty();

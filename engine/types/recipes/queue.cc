@@ -165,6 +165,7 @@ class Jobs {
 
   void Add(JobState& job, std::string_view data, const Rerun& push) {
     data_.Put(job.id, data);
+    op_.workspace().set_pushed_job();
     hash_.Report({.name = job.id, .value = data});
     job.rerun = push;
     if (job.place.stage == kRunning) {
@@ -186,7 +187,9 @@ class Jobs {
   void Fail(JobState& job, std::string_view error, int64_t delay_ms) {
     constexpr size_t kErrorBytesMax = 1024;
     if (job.rerun) return StartOver(job);
-    job.error = error.substr(0, kErrorBytesMax);
+    error = error.substr(0, kErrorBytesMax);
+    // An error can be many times as large as its job, and a failure is never refused.
+    job.error = error.size() <= job.error.size() || HasRoomFor(error.size()) ? error : "(no room)";
     if (job.attempts < job.max_attempts) return Enqueue(job, delay_ms);
     Move(job, {kDead, 0, NextSequence()});
   }
@@ -225,6 +228,12 @@ class Jobs {
   }
 
  private:
+  bool HasRoomFor(size_t bytes) const {
+    const Workspace& workspace = op_.workspace();
+    return workspace.max_memory() == 0 ||
+           workspace.locks().data().queue_bytes() + bytes <=
+               QueueNeed{.by_worker = true}.Share(workspace.max_memory());
+  }
   uint64_t NextSequence() {
     const uint64_t next = TupleReader(hash_.metadata()).Unsigned() + 1;
     hash_.set_metadata(TupleOf(next));
@@ -250,13 +259,16 @@ void OnQueue(Invocation& op) {
   if (op.rule().has(Rule::kWrites)) jobs.SetTimer();
 }
 
-// Reads a job's id and an attempt's token, and returns the job. Fails the rule if that attempt is
-// over.
+// Reads a job's id and the token of the attempt that the rule ends, and returns the job. Fails the
+// rule if that attempt is over.
 std::optional<JobState> ReadAttempt(Invocation& op, const Jobs& jobs) {
   const std::string_view id = op.in.String();
   std::optional<JobState> job = jobs.FindAttempt(id, op.in.Unsigned());
-  if (!job)
+  if (job) {
+    op.workspace().set_ended_attempt();
+  } else {
     op.Fail(absl::NotFoundError("the job is done, or was queued again; nothing was applied"));
+  }
   return job;
 }
 
