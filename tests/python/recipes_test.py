@@ -79,7 +79,10 @@ class Queue(NodeTest):
         self.assertIn("ZeroDivisionError", job.error)
         self.assertGreater(times[2] - times[0], 0.29)
         until(lambda: not self.waiters())
-        self.assertEqual((queue.redrive(), queue.cancel("a"), queue.cancel("a")), (1, True, False))
+        for missing in "", None:
+            self.assertRaises(ValueError, queue.redrive, missing)
+        self.assertEqual(queue.redrive("b"), 0)
+        self.assertEqual((queue.redrive_all(), queue.cancel("a"), queue.cancel("a")), (1, True, False))
 
     def test_a_job_outlasts_its_lease_and_is_given_back_at_the_stop(self):
         queue, begun = vigil.Queue(self.node, "q", lease=1), threading.Event()
@@ -242,6 +245,8 @@ class Others(NodeTest):
         limiter = vigil.RateLimiter(self.node, "logins", limit=2, window=3600)
         self.assertEqual([bool(limiter.take(user)) for user in "aaab"], [True, True, False, True])
         self.assertGreater(limiter.take("a").retry_after, 3000)
+        limiter.reset("a")
+        self.assertEqual(limiter.take("a", cost=3), vigil.Decision(False, 2, float("inf")))
 
     def test_the_recipes_of_the_page_run(self):
         page = (ROOT / "docs/python.md").read_text().partition("## A cache")[2]

@@ -119,9 +119,9 @@ class Lock {
   //   kCancelled  `cancel` was requested, or the store was closed
   //   others      the errors common to all writes. If the outcome is unknown, the next
   //               caller may have to wait as for a dead holder
-  absl::StatusOr<LockGuard> Acquire(Duration wait = {}, const std::stop_token& cancel = {}) const;
+  absl::StatusOr<LockGuard> Acquire(Duration wait, const std::stop_token& cancel = {}) const;
   // Like Acquire, but without waiting. Returns kAborted if another caller holds the lock.
-  absl::StatusOr<LockGuard> TryAcquire() const { return Acquire(); }
+  absl::StatusOr<LockGuard> TryAcquire() const { return Acquire(absl::ZeroDuration()); }
   // Returns the holder and the number of waiters, as the master sees them.
   absl::StatusOr<LockStatus> status() const;
   AsyncLock async() const;
@@ -139,8 +139,8 @@ class AsyncLock {
  public:
   explicit AsyncLock(Lock lock) : lock_(std::move(lock)) {}
 
-  Deferred<LockGuard> Acquire(Duration wait = {}) const;
-  Deferred<LockGuard> TryAcquire() const { return Acquire(); }
+  Deferred<LockGuard> Acquire(Duration wait) const;
+  Deferred<LockGuard> TryAcquire() const { return Acquire(absl::ZeroDuration()); }
   // Releases the lock without blocking, which the destructor of a LockGuard cannot do.
   static Deferred<Receipt> Release(LockGuard guard);
 

@@ -6,8 +6,12 @@
 //
 // A job stays in the store until it is done. If its worker's lease expires, the job goes to the
 // back of the queue. So a job runs at least once, and must be safe to repeat. Jobs are neither
-// evicted nor flushed (kProtectedDatabase). In a full store only Push fails. target.h describes
-// what all recipes have in common.
+// evicted nor flushed (kProtectedDatabase). target.h describes what all recipes have in common.
+//
+// Memory: all queues together take at most half of Options::max_memory. Only Push fails for lack of
+// memory, so workers can always finish their jobs. Push fails at 7/16 of max_memory. The rest of
+// the half is for errors, and for pushes in a transaction that also ends an attempt. So a worker
+// should push the jobs that follow its own in one transaction with Done.
 //
 // Time: leases and delays go by the master's wall clock, and end up to a tenth of a second late.
 // Errors: every call may also return the errors common to all writes.
@@ -92,8 +96,9 @@ struct Job {
   std::string data;
   std::string id = {};
   int attempt = 1;
-  std::string error = {};  // The first KiB of the error of the last failed attempt.
-  uint64_t token = 0;      // Identifies this attempt.
+  // The first KiB of the error of the last failed attempt, or "(no room)" if the queues were full.
+  std::string error = {};
+  uint64_t token = 0;  // Identifies this attempt.
 };
 
 class AsyncQueue;
@@ -113,8 +118,10 @@ class Queue {
   Queue In(Transaction& transaction) const;
   KeyName key() const;  // The result is valid as long as this queue.
 
-  // Adds a job. Returns kAlreadyExists if a job with this id is waiting, and kInvalidArgument if
-  // `data` is larger than kMaxJobBytes.
+  // Adds a job.
+  //   kAlreadyExists      a job with this id is waiting
+  //   kInvalidArgument    `data` is larger than kMaxJobBytes
+  //   kResourceExhausted  the queues or the store are full (Reason::kOutOfMemory)
   absl::StatusOr<PushResult> Push(OneString data, const PushOptions& options = {}) const;
   // Pushes all jobs or none, in this order, as one batch (WriteCommands::Write). Each gets a random
   // id, so `options.id` must be empty.
@@ -170,10 +177,12 @@ class Queue {
   // Returns the jobs that have used up their attempts, oldest first. The result may be stale, like
   // that of Store::Get.
   absl::StatusOr<std::vector<Job>> DeadLetters(size_t count = 100, size_t skip = 0) const;
-  // Requeues the dead letter `id`, or all dead letters if `id` is empty, with a fresh count of
-  // attempts. Returns the number of requeued jobs. Each write handles a few dozen jobs, so some may
-  // be left after an error.
-  absl::StatusOr<uint64_t> Redrive(OneString id = {}) const;
+  // Requeues the dead letter `id` with a fresh count of attempts. Returns 1, or 0 if no dead letter
+  // has this id. Returns kInvalidArgument if `id` is empty.
+  absl::StatusOr<uint64_t> Redrive(OneString id) const;
+  // Requeues all dead letters, and returns their number. Each write handles a few dozen jobs, so
+  // some may be left after an error.
+  absl::StatusOr<uint64_t> RedriveAll() const;
   // Removes all dead letters, and returns their number. Some may be left after an error.
   absl::StatusOr<uint64_t> ClearDeadLetters() const;
 

@@ -86,7 +86,7 @@ void Recipes(const Settings& settings, Report& report) {
   add(
       kLocksRow,
       [&](int user, const std::string&) {
-        Must(Must(Lock(replica, absl::StrCat(user)).Acquire()).Release());
+        Must(Must(Lock(replica, absl::StrCat(user)).TryAcquire()).Release());
       },
       [&](int user, const std::string& name) {
         for (const std::string& script : {lock, unlock})

@@ -131,7 +131,7 @@ TEST_F(CacheNodes, AGroupRefusesKeysAndOrdinaryNodes) {
   const auto node = OpenReady(0);
   const auto client = Client::Connect({.addresses = {addresses_[0]}, .secret = kSecret}).value();
   for (const absl::Status& refused :
-       {client->Set("k", "v").status(), Lock(*client, "l").Acquire().status(),
+       {client->Set("k", "v").status(), Lock(*client, "l").TryAcquire().status(),
         Queue(*client, "q").Push("job").status(),
         client->Update({"k"}, [](Transaction& t) { return t.Set("k", "v").status(); }).status()})
     EXPECT_THAT(refused.ToString(), HasSubstr("holds only caches"));

@@ -271,7 +271,7 @@ Begun AwaitRecipes(Node& node) {
   EXPECT_AWAITS(queue.async().Retry(queue.Pop().value()));
   EXPECT_AWAITS(queue.async().Retry(queue.Pop().value(), {.delay = 1s, .error = kLongText}));
   EXPECT_AWAITS(queue.async().Done(queue.Pop().value()));
-  EXPECT_AWAITS(Lock(node, "a").async().Acquire());
+  EXPECT_AWAITS(Lock(node, "a").async().Acquire(1s));
   EXPECT_AWAITS(Lock(node, "b", {.ttl = 2h}).async().TryAcquire());
   auto guard = co_await Lock(node, "c", {.ttl = 2h, .holder = kLongText}).async().Acquire(1s);
   EXPECT_EQ(Lock(node, "c").status().value().holder, kLongText);

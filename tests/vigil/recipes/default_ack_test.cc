@@ -210,7 +210,7 @@ void WriteByRecipes(Store& store, Ack ack) {
   EXPECT_WAITS(mails.async().Release(mails.Pop().value()));
   EXPECT_WAITS(mails.async().Retry(mails.Pop().value()));
   EXPECT_WAITS(mails.async().Done(mails.Pop().value()));
-  LockGuard guard = Lock(store, "x", {.ttl = 1h}).Acquire().value();
+  LockGuard guard = Lock(store, "x", {.ttl = 1h}).TryAcquire().value();
   EXPECT_WAITS(store.Write(guard.Fenced().Set("k", "v")));
   EXPECT_WAITS(store.async().Write(guard.Fenced().Set("k", "v")));
   EXPECT_WAITS(AsyncLock::Release(std::move(guard)));
@@ -253,7 +253,7 @@ TEST(DefaultAck, EveryWriteWaitsForAllThatTheGroupOffersIfNobodyNamesAnAck) {
     WritePlainly(*store, Ack::kInSyncDurable);
     const Ack ack = Ack::kQuorumDurable;  // Recipes decide on the master.
     EXPECT_WAITS(Queue(*store, "mails").async().Push("x"));
-    EXPECT_WAITS(AsyncLock::Release(Lock(*store, "x").Acquire().value()));
+    EXPECT_WAITS(AsyncLock::Release(Lock(*store, "x").TryAcquire().value()));
   }
 }
 
@@ -296,10 +296,10 @@ TEST(DefaultAck, NoRecipeSucceedsWithoutTheDiskThatItAsksFor) {
     for (const absl::Status& status :
          {queue.Push("x").status(), queue.PushMany(kAB), queue.Pop().status(), queue.Done(job),
           queue.Retry(job), queue.Release(job), queue.Extend(job), queue.Cancel("id"),
-          queue.Clear(), queue.Redrive().status(), queue.ClearDeadLetters().status(),
+          queue.Clear(), queue.RedriveAll().status(), queue.ClearDeadLetters().status(),
           ResultOf(queue.async().Pop()).status(), limiter.Take("k").status(),
-          ResultOf(limiter.async().Take("k")).status(), lock.Acquire().status(),
-          ResultOf(lock.async().Acquire()).status()}) {
+          ResultOf(limiter.async().Take("k")).status(), lock.TryAcquire().status(),
+          ResultOf(lock.async().TryAcquire()).status()}) {
       EXPECT_THAT(status.ToString(),
                   ::testing::HasSubstr("ack is 'kQuorumDurable' on a node without data_dir"));
     }

@@ -46,7 +46,7 @@ Begun ExpectCancelled(Deferred<T> call, std::stop_token stop) {
 TEST(EventLoopsInAGroup, AwaitEveryKindOfCallOnNodesAndClients) {
   testing::Group group(3, {.configure = NoFailover});
   for (Store* const store : EachWay(group)) {
-    LockGuard guard = Lock(*store, "x").Acquire().value();
+    LockGuard guard = Lock(*store, "x").TryAcquire().value();
     Begun data = UseData(store->async()), recipes = UseRecipes(*store);
     ASSERT_TRUE(store->List("l").PushBack("a").ok());
     ASSERT_TRUE(Queue(*store, "q").Push("a").ok());
@@ -60,7 +60,7 @@ TEST(EventLoopsInAGroup, WaitsEndWithTheirTokenOrWithTheirStore) {
   std::vector<Begun> left;
   {
     testing::Group group(3, {.configure = NoFailover});
-    const LockGuard guard = Lock(group[0], "x", {.ttl = absl::Hours(1)}).Acquire().value();
+    const LockGuard guard = Lock(group[0], "x", {.ttl = absl::Hours(1)}).TryAcquire().value();
     for (Store* const store : EachWay(group)) {
       std::stop_source stop;
       const Begun calls[] = {

@@ -20,6 +20,12 @@
 namespace vigil {
 namespace {
 
+template <typename AnyLock>
+concept AcquiresWithoutAWait = requires(const AnyLock& lock) {
+  lock.Acquire();
+};
+static_assert(!AcquiresWithoutAWait<Lock> && !AcquiresWithoutAWait<AsyncLock>);
+
 const LockOptions kLong{.ttl = absl::Hours(10), .timeout = absl::Hours(1)};
 const LockOptions kBrief{.ttl = absl::Milliseconds(300)};
 
@@ -36,7 +42,7 @@ class Locks : public ::testing::Test {
 };
 
 TEST_F(Locks, ExcludeOthersUntilReleasedAndFenceWrites) {
-  LockGuard first = lock_.Acquire().value();
+  LockGuard first = lock_.TryAcquire().value();
   const Batch fenced = first.Fenced().Set("k", "v");
   EXPECT_TRUE(first.held());
   EXPECT_TRUE(node_->Write(fenced).ok());
@@ -46,14 +52,14 @@ TEST_F(Locks, ExcludeOthersUntilReleasedAndFenceWrites) {
   EXPECT_EQ(first.Release(), absl::OkStatus());
   EXPECT_FALSE(first.held());
   EXPECT_TRUE(first.lost().stop_requested());
-  EXPECT_GT(lock_.Acquire().value().token(), first.token());
+  EXPECT_GT(lock_.TryAcquire().value().token(), first.token());
   EXPECT_TRUE(absl::IsAborted(node_->Write(fenced).status()));
   EXPECT_EQ(node_->status().keys, 1u);
 }
 
 TEST_F(Locks, RefuseWhatWouldBeUnsafe) {
   for (const LockOptions& options : {LockOptions{.ack = Ack::kMemory}, {.ttl = kForever}})
-    EXPECT_TRUE(absl::IsInvalidArgument(Lock(*node_, "x", options).Acquire().status()));
+    EXPECT_TRUE(absl::IsInvalidArgument(Lock(*node_, "x", options).TryAcquire().status()));
 }
 
 TEST_F(Locks, AreFreeInTheDataOfVersion02) {
@@ -66,7 +72,7 @@ TEST_F(Locks, AreFreeInTheDataOfVersion02) {
 }
 
 TEST_F(Locks, OfAnUnknownFormatAreAnErrorAndStayAsTheyAre) {
-  const LockGuard held = Lock(*node_, "y", kLong).Acquire().value();
+  const LockGuard held = Lock(*node_, "y", kLong).TryAcquire().value();
   const std::string known = node_->Get("lock:beat:y", {kProtectedDatabase})->data;
   for (const std::string& value : {"\4" + known.substr(1), known + "more", std::string()}) {
     ASSERT_TRUE(node_->Set("lock:beat:x", value, {.database = kProtectedDatabase}).ok());
@@ -80,7 +86,7 @@ TEST_F(Locks, OfAnUnknownFormatAreAnErrorAndStayAsTheyAre) {
 }
 
 TEST_F(Locks, ServeWaitersInOrderAndSkipThoseWhoGiveUp) {
-  LockGuard first = lock_.Acquire().value();
+  LockGuard first = lock_.TryAcquire().value();
   std::vector<int> order;
   std::vector<std::jthread> waiters;
   for (int i = 0; i < 5; ++i) {
@@ -99,7 +105,8 @@ TEST_F(Locks, ServeWaitersInOrderAndSkipThoseWhoGiveUp) {
 TEST_F(Locks, ThousandsAreRenewedByFewWrites) {
   std::vector<LockGuard> guards;
   for (int i = 0; i < 1000; ++i)
-    guards.push_back(Lock(*node_, std::to_string(i), {.ttl = absl::Seconds(10)}).Acquire().value());
+    guards.push_back(
+        Lock(*node_, std::to_string(i), {.ttl = absl::Seconds(10)}).TryAcquire().value());
   const auto version = [&] {
     return node_->Inspect("lock:beat:999", {kProtectedDatabase})->version;
   };
@@ -115,14 +122,14 @@ TEST(LocksDeathTest, EndBeforeExitDestroysAStaticNode) {
     static std::unique_ptr<Node> node;
     std::atexit([] { std::_Exit(guard->held()); });
     node = Node::Open({}).value();
-    guard = Lock(*node, "x", kLong).Acquire().value();
+    guard = Lock(*node, "x", kLong).TryAcquire().value();
     std::exit(0);
   };
   EXPECT_EXIT(program(), ::testing::ExitedWithCode(0), "");
 }
 
 TEST_F(Locks, LocksAndTheirWaitersEndWithTheNode) {
-  const LockGuard guard = lock_.Acquire().value();
+  const LockGuard guard = lock_.TryAcquire().value();
   std::jthread waiter([&] { EXPECT_TRUE(absl::IsCancelled(lock_.Acquire(kForever).status())); });
   EXPECT_EQ(node_->Close(), absl::OkStatus());
   waiter.join();
@@ -183,7 +190,7 @@ TEST(LocksInAGroup, PassBetweenNodesAndClientsAndOutlastAFailover) {
 }
 
 TEST(LocksInAGroup, EndWithTheirClient) {
-  LockGuard guard = Lock(testing::Group(1).Connect(), "x", kLong).Acquire().value();
+  LockGuard guard = Lock(testing::Group(1).Connect(), "x", kLong).TryAcquire().value();
   EXPECT_FALSE(guard.held());
   EXPECT_TRUE(absl::IsAborted(guard.Release()));
 }
@@ -226,7 +233,7 @@ TEST(LocksInAGroup, WithDirectoriesAFencedWriteWaitsForTheDiskThatIsTheDefault) 
   for (const Ack ack : {Ack::kDisk, Ack::kQuorumDurable}) {
     testing::Group group(
         1, {.directories = true, .configure = [&](Options& o) { o.default_ack = ack; }});
-    const LockGuard guard = Lock(group[0], "x", kLong).Acquire().value();
+    const LockGuard guard = Lock(group[0], "x", kLong).TryAcquire().value();
     for (Store* const store :
          std::array<Store*, 2>{&group[0], &group.Connect({.default_ack = ack})}) {
       for (const auto& written : WriteFenced(*store, guard, {.timeout = kLong.timeout}))
@@ -264,15 +271,15 @@ TEST(LocksInAGroup, AFencedWriteWaitsForTheQuorumAndForTheReplicasThatAreTheDefa
 TEST(LocksInAGroup, NoWallClockFreesALockButADeadWaiterIsSkipped) {
   testing::Group group(3, {.configure = NoFailover});
   const Lock lock(group[group.master()], "x", kLong);
-  LockGuard first = lock.Acquire().value();
+  LockGuard first = lock.TryAcquire().value();
   const int dies = group.replicas()[0];
   std::jthread waiter([&] { Lock(group[dies], "x", kLong).Acquire(kForever).IgnoreError(); });
   AwaitWaiters(lock, 1);
   group.Kill(dies);
   group.MoveClock(group.master(), absl::Hours(9));
-  EXPECT_TRUE(absl::IsAborted(lock.Acquire().status()));
+  EXPECT_TRUE(absl::IsAborted(lock.TryAcquire().status()));
   EXPECT_EQ(first.Release(), absl::OkStatus());
-  EXPECT_TRUE(lock.Acquire().ok());
+  EXPECT_TRUE(lock.TryAcquire().ok());
 }
 
 TEST(LocksInAGroup, TheNextLeadsAsSoonAsTheJobOfAClosedNodeHasReturned) {
@@ -333,7 +340,7 @@ TEST(RecipesInAGroup, DoNotDependOnTheCallbackThread) {
     const auto in_callback = [&](auto) {
       store->async().Get("k").Then(nullptr).status().IgnoreError();  // takes the permit
       const Lock lock(*store, "x", kLong);
-      LockGuard first = lock.Acquire().value();
+      LockGuard first = lock.TryAcquire().value();
       std::jthread waiter([&] { EXPECT_TRUE(lock.Acquire(kForever).ok()); });
       AwaitWaiters(lock, 1);
       EXPECT_EQ(first.Release(), absl::OkStatus());

@@ -130,6 +130,7 @@ TEST_F(Queues, JobOfASilentWorkerComesBackAndThenIsADeadLetter) {
   EXPECT_EQ(CountsOf(queue_), (Counts{0, 0, 0, 1}));
   EXPECT_EQ(queue_.DeadLetters().value().at(0).error, "no space");
 
+  EXPECT_TRUE(absl::IsInvalidArgument(queue_.Redrive("").status()));
   EXPECT_EQ(queue_.Redrive("8").value(), 0u);
   EXPECT_EQ(queue_.Redrive("7").value(), 1u);
   EXPECT_EQ(queue_.Release(queue_.Pop().value()), absl::OkStatus());

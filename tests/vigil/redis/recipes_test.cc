@@ -323,11 +323,11 @@ TEST_F(RedisCache, AServerOnStandbyAnswersReadsButStoresNothing) {
 using RedisLock = RedisTest;
 
 TEST_F(RedisLock, IsHeldByItsTicketOnAnyConnection) {
-  auto grant = FieldsOf(client_("lock.acquire l ttl 60000 holder me"));
+  auto grant = FieldsOf(client_("lock.acquire l ttl 60000 holder me wait 0"));
   EXPECT_EQ(grant["lease"], "48000");
   EXPECT_TRUE(absl::IsAborted(Lock(*node_, "l").TryAcquire().status()));
   TestClient other(service_);
-  EXPECT_EQ(other("lock.acquire l"), kNothing);
+  EXPECT_EQ(other("lock.acquire l wait 0"), kNothing);
   auto status = FieldsOf(other("lock.status l"));
   EXPECT_EQ(status["holder"], "me");
   EXPECT_EQ(status["token"], grant["token"]);
@@ -358,6 +358,9 @@ TEST_F(RedisRecipes, ALimiterSharesItsCountersWithTheApplication) {
   auto refused = FieldsOf(client_(take));
   EXPECT_EQ(refused["allowed"], "0");
   EXPECT_NE(refused["retry-after"], "0");
+  EXPECT_EQ(FieldsOf(client_("rate.take r ann 0 3600000"))["retry-after"], "-1");
+  EXPECT_EQ(client_("rate.reset r ann 3600000"), kDone);
+  EXPECT_EQ(limiter.Take("ann").value().remaining, 3);
 }
 
 TEST_F(RedisRecipes, UnsupportedRequestsAreRefused) {
@@ -370,11 +373,13 @@ TEST_F(RedisRecipes, UnsupportedRequestsAreRefused) {
                            "queue.pop q ttl 1",
                            "queue.done q a b",
                            "queue.redrive q id ''",
-                           "lock.acquire l ttl 1",
+                           "lock.acquire l ttl 1 wait 0",
                            "lock.renew l nonsense",
-                           "rate.take r k 0 1000",
+                           "lock.acquire l",
+                           "rate.take r k -1 1000",
+                           "rate.reset r k 0",
                            "rate.take r k 1 0",
-                           "rate.take r k 1 1000 cost 2",
+                           "rate.take r k 1 1000 cost 0",
                            "client freshness soon",
                            "client freshness -1s",
                            "cache.get '' k",
@@ -386,7 +391,7 @@ TEST_F(RedisRecipes, UnsupportedRequestsAreRefused) {
                            "cache.set c k v tag"})
     EXPECT_THAT(client_(line), StartsWith("-ERR")) << line;
   client_("client ack memory");
-  EXPECT_THAT(client_("lock.acquire l"), HasSubstr("quorum"));
+  EXPECT_THAT(client_("lock.acquire l wait 0"), HasSubstr("quorum"));
   client_("client freshness linearizable");
   EXPECT_THAT(client_("xread block 0 streams s 0"), HasSubstr("cannot block"));
   EXPECT_THAT(Exec(client_, {"get k", "set k 1"}), HasSubstr("read-only"));
@@ -509,8 +514,8 @@ TEST_F(RedisRecipesInAGroup, AnExecWithARecipeKeepsTheAckOfItsOtherWrites) {
 
 TEST_F(RedisRecipesInAGroup, AReplicaAcceptsRecipeCommandsOnlyIfItForwards) {
   NodePort plain(test::Replica(group_), {});
-  for (const char* line :
-       {"queue.push q d", "queue.pop q", "queue.cancel q a", "lock.acquire l", "rate.take r k 1 1"})
+  for (const char* line : {"queue.push q d", "queue.pop q", "queue.cancel q a",
+                           "lock.acquire l wait 0", "rate.take r k 1 1"})
     EXPECT_THAT(plain.client(line), StartsWith("-READONLY")) << line;
 
   // Without a port on the master, the replica proposes the transaction.
@@ -529,7 +534,7 @@ TEST_F(RedisRecipesInAGroup, AReplicaAcceptsRecipeCommandsOnlyIfItForwards) {
 TEST_F(RedisRecipesInAGroup, WaitsAndLocksOutlastAFailover) {
   NodePort port(test::Replica(group_), Forwarding());
   TestClient worker(port.service), contender(port.service);
-  const std::string ticket = FieldsOf(port.client("lock.acquire l ttl 60000"))["ticket"];
+  const std::string ticket = FieldsOf(port.client("lock.acquire l ttl 60000 wait 0"))["ticket"];
   worker.Send("queue.pop q wait 60000\r\n");
   contender.Send("lock.acquire l wait 60000\r\n");
   group_.Kill(group_.master());
@@ -545,7 +550,7 @@ TEST_F(RedisRecipesInAGroup, WaitsAndLocksOutlastAFailover) {
 TEST_F(RedisRecipesInAGroup, AMasterThatIsCutOffConfirmsNothing) {
   NodePort port(test::Master(group_), Forwarding());
   TestClient& client = port.client;
-  const std::string ticket = FieldsOf(client("lock.acquire l"))["ticket"];
+  const std::string ticket = FieldsOf(client("lock.acquire l wait 0"))["ticket"];
   ASSERT_TRUE(port.service
                   .ChangeOptions([](RedisServerOptions& options) {
                     options.write_timeout = absl::Milliseconds(20);
@@ -560,7 +565,7 @@ TEST_F(RedisRecipesInAGroup, AMasterThatIsCutOffConfirmsNothing) {
   EXPECT_THAT(client.Next(), unconfirmed);
   EXPECT_THAT(client("lock.renew l " + ticket), unconfirmed);
   for (const char* line :
-       {"queue.push q d", "queue.pop q", "lock.acquire m", "rate.take r k 1 1000"})
+       {"queue.push q d", "queue.pop q", "lock.acquire m wait 0", "rate.take r k 1 1000"})
     EXPECT_THAT(client(line), unconfirmed) << line;
   client("client freshness linearizable");
   EXPECT_THAT(client("get k"), StartsWith("-STALE"));

@@ -43,7 +43,7 @@ void ExpectEveryStoreToRefuse(Store& store) {
       store.Get("k", Freshness::Linearizable(), {}, kNaN).status(),
       store.Watch({.timeout = kNaN}, ignore).status(),
       Lock(store, "lock").Acquire(kNaN).status(),
-      Lock(store, "lock", {.ttl = kNaN}).Acquire().status(),
+      Lock(store, "lock", {.ttl = kNaN}).TryAcquire().status(),
       Queue(store, "queue").Push("job", {.delay = kNaN}).status(),
       Queue(store, "queue").Pop(kNaN).status(),
       RateLimiter(store, "rate", {.limit = 1, .window = kNaN}).Take("k").status(),

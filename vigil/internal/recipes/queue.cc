@@ -248,8 +248,12 @@ absl::StatusOr<std::vector<Job>> Queue::DeadLetters(size_t count, size_t skip) c
       commands_->Make({.kind = Command::Kind::kRead, .rule = "queue.dead_letters"}, count, skip));
 }
 absl::StatusOr<uint64_t> Queue::Redrive(OneString id) const {
-  return MoveDeadLetters(target_, *commands_, /*removes=*/false,
-                         id.empty() ? std::nullopt : std::optional<std::string_view>(id));
+  if (id.empty())
+    return recipes::InvalidOption("id", "empty", "the id of a job; RedriveAll requeues all jobs");
+  return MoveDeadLetters(target_, *commands_, /*removes=*/false, std::string_view(id));
+}
+absl::StatusOr<uint64_t> Queue::RedriveAll() const {
+  return MoveDeadLetters(target_, *commands_, /*removes=*/false, std::nullopt);
 }
 absl::StatusOr<uint64_t> Queue::ClearDeadLetters() const {
   return MoveDeadLetters(target_, *commands_, /*removes=*/true, std::nullopt);

@@ -87,10 +87,16 @@ class Queue:
     def dead_letters(self, count: int = 100, skip: int = 0) -> list[Job]:
         return [_job(each) for each in self._send("DEAD", "COUNT", count, "SKIP", skip)]
 
-    def redrive(self, id: str | None = None) -> int:
-        """Requeues the dead letter `id`, or all dead letters. Returns the number of requeued jobs."""
+    def redrive(self, id: str) -> int:
+        """Requeues the dead letter `id`. Returns 1, or 0 if there is none."""
+        if not id:
+            raise ValueError("id is empty; redrive_all() requeues all dead letters")
+        return self._send("REDRIVE", "ID", id)
+
+    def redrive_all(self) -> int:
+        """Requeues all dead letters, and returns their number."""
         # The command may need many writes, so allow a long time.
-        return self._send("REDRIVE", *(() if id is None else ("ID", id)), wait=3600)
+        return self._send("REDRIVE", wait=3600)
 
     def work(self, handler: typing.Callable[[Job], object], stop: threading.Event | None = None) -> None:
         """Calls `handler` for one job after the other until `stop` is set, and renews the lease meanwhile. If the

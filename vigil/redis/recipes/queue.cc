@@ -164,7 +164,8 @@ void QueueCancel(Call& call) {
 void QueueRedrive(Call& call) {
   std::string id;
   if (!ParseKeywords(call, 2, {{"id", &id}})) return;
-  if (call.size() > 2 && id.empty()) return call.reply.Error("ERR the id is empty");
+  if (call.size() == 2) return WriteOnWorker(call, &Queue::RedriveAll);
+  if (id.empty()) return call.reply.Error("ERR the id is empty");
   WriteOnWorker(call, [id](const Queue& queue) { return queue.Redrive(id); });
 }
 
