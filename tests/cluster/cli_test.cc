@@ -81,6 +81,26 @@ TEST_F(Cli, ListsAndInvalidatesCaches) {
   EXPECT_THAT(Run({"cache", "list"}), AllOf(Ends(0), testing::ContainsRegex("pages +3 +0 +6 ")));
 }
 
+TEST_F(Cli, ListsAndRedrivesDeadLetters) {
+  LiveGroup group(1);
+  Use(group.options(0).members[0].address);
+  const Queue queue(group.master(), "mail", {.max_attempts = 1});
+  for (int i = 0; i < 20; ++i) {
+    const std::string data(Queue::kMaxJobBytes, 'j');
+    ASSERT_TRUE(queue.Push(data, {.id = absl::StrCat("#", i)}).ok());
+    ASSERT_EQ(queue.Retry(queue.Pop().value(), {.error = "no\nroute"}), absl::OkStatus());
+  }
+  EXPECT_THAT(Run({"queues"}), testing::ContainsRegex("mail +0 +0 +0 +20 "));
+  EXPECT_THAT(Run({"queues", "dead", "mail"}), testing::ContainsRegex("#19 +1 +no.nroute"));
+  EXPECT_EQ(std::ranges::count(Run({"queues", "dead", "mail", "-n", "9"}), '#'), 9);
+  EXPECT_THAT(Run({"queues", "redrive", "mail", ""}), Ends(2, "--all"));
+  EXPECT_THAT(Run({"queues", "redrive", "mail", "#1", "--all"}), Ends(2));
+  EXPECT_EQ(Run({"queues", "redrive", "mail", "#20"}), "1: 0\n");
+  EXPECT_EQ(Run({"queues", "redrive", "mail", "#7"}), "0: 1\n");
+  EXPECT_EQ(queue.Pop().value().id, "#7");
+  EXPECT_EQ(Run({"queues", "redrive", "mail", "--all"}), "0: 19\n");
+}
+
 TEST_F(Cli, ShowsAGroupAndItsKeysThroughAnyNode) {
   // A master that hears no replica for half of this refuses quorum writes.
   LiveGroup group(3, [](Options& o) { o.sentinel.down_after = absl::Seconds(5); });

@@ -55,6 +55,9 @@ struct Arguments {
   bool details = false;
   bool if_absent = false;
 
+  std::string queue;
+  size_t dead_letters_max = 100;
+
   std::string cache;
   std::optional<std::string> cache_key;
   std::optional<std::string> tag;
@@ -77,6 +80,10 @@ Answer Top(Client& client, const Arguments& arguments);
 Answer ShowEvents(Client& client, const Arguments& arguments);
 // Serves as ClientOptions::on_event for Top and ShowEvents.
 void CollectEvent(const Arguments& arguments, const std::string& node, const Event& event);
+
+// queue_commands.cc
+Answer ListDeadLetters(Client& client, const Arguments& arguments);
+Answer RedriveDeadLetters(Client& client, const Arguments& arguments);
 
 // key_commands.cc
 Answer GetKey(Client& client, const Arguments& arguments);

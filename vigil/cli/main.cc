@@ -173,7 +173,10 @@ class CommandLine {
     return client.ok() ? command(**client, a_) : client.status();
   }
   CLI::App& Add(CLI::App& to, const char* name, const char* help, std::function<Answer()> run) {
-    return *to.add_subcommand(name, help)->footer("")->callback([this, run] { run_ = run; });
+    // The callback of a subcommand runs before that of its parent, and takes precedence.
+    return *to.add_subcommand(name, help)->footer("")->callback([this, run] {
+      if (!run_) run_ = run;
+    });
   }
   CLI::App& Add(CLI::App& to, const char* name, const char* help, Remote command) {
     return Add(to, name, help, [this, command] { return RunRemote(command); });
@@ -237,7 +240,7 @@ class CommandLine {
     CLI::App& info = Add(app_, "info", "Show one node in detail, as Redis' INFO does", ShowInfo);
     info.add_option("SECTION", a_.other, "memory, replication, slowlog, ...; default: all");
     info.add_option("--node", a_.node, "Default: the master");
-    Add(app_, "queues", "Show the job queues that have jobs", ShowQueues);
+    AddQueues();
     Add(app_, "locks", "Show who holds the locks, and who leads", ShowLocks);
     Add(app_, "explain", "Say what to do, why the last failover happened, and who could be next",
         Explain);
@@ -250,6 +253,22 @@ class CommandLine {
     metrics.add_option("--bind", a_.bind, "Whoever reaches this address can read them")
         ->capture_default_str()
         ->needs(serve);
+  }
+
+  void AddQueues() {
+    CLI::App& queues = Add(
+        app_, "queues", "Show the job queues that have jobs, or handle dead letters", ShowQueues);
+    CLI::App& dead = Add(queues, "dead", "List a queue's oldest dead letters, with their errors",
+                         ListDeadLetters);
+    CLI::App& redrive =
+        Add(queues, "redrive", "Requeue dead letters, and print how many", RedriveDeadLetters);
+    for (CLI::App* const each : {&dead, &redrive})
+      each->add_option("NAME", a_.queue, "Of the queue")->required();
+    dead.add_option("-n,--count", a_.dead_letters_max, "At most so many")
+        ->check(CLI::PositiveNumber)
+        ->capture_default_str();
+    redrive.add_option("ID", a_.key, "Of a dead letter");
+    redrive.add_flag("--all", a_.all, "In place of an ID")->excludes("ID");
   }
 
   void AddKeys() {
