@@ -35,6 +35,8 @@ struct Session {
   bool ParseFromString(const std::string& bytes);
   int visits() const;
   void set_visits(int visits);
+  const std::string& user() const;
+  int64_t generation() const;
 };
 
 struct Product {
