@@ -21,7 +21,7 @@
 // once. docs/caching.md lists the exceptions.
 //
 // T is a Protocol Buffers message, a number or a std::string; other types need a codec (codec.h).
-// A stored value that the codec cannot parse is a miss.
+// A stored value that the codec cannot parse is a miss. So is one of another CacheOptions::version.
 //
 // Each hit copies and decodes its value. For messages and large strings, share the objects instead:
 //
@@ -35,9 +35,10 @@
 // destructor may call the cache, whose loads and writes fail once the store is closing.
 //
 // A Cache is a handle, which is cheap to copy. Handles with the same name on one store share their
-// entries, loads and statistics. A name has 1 to 128 bytes, and no control characters. A store has
-// at most 1,024 names in use. If the name or an option is out of range, each call is
-// kInvalidArgument. Entries are not keys: no Get, Scan or Watch of the store finds them.
+// statistics. If their versions are equal, they also share their entries and loads. A name has 1 to
+// 128 bytes, and no control characters. A store has at most 1,024 names in use. If the name or an
+// option is out of range, each call is kInvalidArgument. Entries are not keys: no Get, Scan or
+// Watch of the store finds them.
 //
 // Thread-safety: thread-safe. Lifetime: the store outlives every call.
 #ifndef VIGIL_CACHE_H_

@@ -10,6 +10,7 @@
 #define VIGIL_CACHE_OPTIONS_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -74,6 +75,12 @@ struct CacheOptions {
   // node reloads each key this often. Only stale_if_error can cover an older value. Range: 3 s or
   // more, or infinite for no bound.
   Duration max_staleness = absl::Seconds(10);
+
+  // The version of the cached type. Change it in each release that changes what a value contains.
+  // A Cache gets only values that a Cache of the same version has loaded or set. The invalidations,
+  // and the removal of the old value by a Set, reach all versions. While two versions run, each
+  // process may load a key once for itself. Range: any. The numbers have no order.
+  uint32_t version = 0;
 };
 
 // The options of one entry, which a loader or a Set can provide. If they are out of range, a Set is

@@ -6,6 +6,12 @@
 // The stored key expires with the entry. Integers are little-endian. A later format must use a new
 // Kind.
 //
+// All versions of a cached type (CacheOptions::version) use the same key, so that one invalidation
+// reaches them all. An entry whose version is not 0 is wrapped in a tombstone that is never fresh.
+// Vigil 0.7, which knows no versions, stores and invalidates such an entry, but does not serve it.
+//
+//   the tombstone's value   | kind u8 | version u32 | fresh_until i64 | value |
+//
 // Pure.
 #ifndef VIGIL_ENGINE_RECORD_CACHE_ENTRY_H_
 #define VIGIL_ENGINE_RECORD_CACHE_ENTRY_H_
@@ -67,11 +73,13 @@ struct CacheEntry {
   std::vector<uint64_t> tags;  // The MarkId::hash of each tag. There are at most 255 tags.
   std::string value;
   ValueId id = {};
+  uint32_t version = 0;  // CacheOptions::version. It is unrelated to the version of a key.
 };
 
 // The fields of a stored CacheEntry, read in place. Decoding allocates nothing.
 struct CacheEntryView {
   static constexpr size_t kHeaderBytes = 18;
+  static constexpr size_t kWrappedHeaderBytes = 13;
 
   // Returns false if the key does not exist or has an unknown format.
   bool Decode(const KeyState& cell) {
@@ -80,19 +88,27 @@ struct CacheEntryView {
     kind = static_cast<CacheEntry::Kind>(bytes[0]);
     tag_count = static_cast<uint8_t>(bytes[1]);
     const size_t end = kHeaderBytes + 8 * tag_count;
-    if (kind < CacheEntry::Kind::kValue || kind > CacheEntry::Kind::kTombstone ||
-        bytes.size() < end)
-      return false;
+    if (bytes.size() < end) return false;
     load_index = LoadLittleEndian<8>(bytes.data() + 2);
     if (load_index == kOwnIndex) load_index = cell.version;
     fresh_until = {static_cast<int64_t>(LoadLittleEndian<8>(bytes.data() + 10))};
     tags = bytes.data() + kHeaderBytes;
-    value = bytes.substr(end);
-    return true;
+    value = {bytes.data() + end, bytes.size() - end};
+    version = 0;
+    if (kind == CacheEntry::Kind::kValue) return true;
+    if (kind == CacheEntry::Kind::kTombstone && value.size() >= kWrappedHeaderBytes) {
+      kind = static_cast<CacheEntry::Kind>(value[0]);
+      version = static_cast<uint32_t>(LoadLittleEndian<4>(value.data() + 1));
+      fresh_until = {static_cast<int64_t>(LoadLittleEndian<8>(value.data() + 5))};
+      value.remove_prefix(kWrappedHeaderBytes);
+      if (version == 0) return false;
+    }
+    return kind >= CacheEntry::Kind::kValue && kind <= CacheEntry::Kind::kTombstone;
   }
   uint64_t tag(size_t i) const { return LoadLittleEndian<8>(tags + 8 * i); }
 
   CacheEntry::Kind kind = CacheEntry::Kind::kValue;
+  uint32_t version = 0;
   uint64_t load_index = 0;
   WallTime fresh_until;
   size_t tag_count = 0;

@@ -61,16 +61,18 @@ std::optional<CacheEntry> CacheReader::Find(std::string_view key, uint64_t cache
 
 // Everything except the lookups of invalidations (Mark) is inlined here, because function calls
 // would take a fifth of the time of a cache hit.
-[[gnu::flatten]] ValueId CacheReader::FindFresh(std::string_view key, uint64_t cache, WallTime now,
-                                                ValueId known, std::string& value) const {
+[[gnu::flatten]] ValueId CacheReader::FindFresh(std::string_view key, const CacheId& cache,
+                                                WallTime now, ValueId known,
+                                                std::string& value) const {
   ValueId found;
   const auto choose = [&](const Cell&, const CacheEntryView& entry, ValueId id) {
-    if (entry.kind != CacheEntry::Kind::kValue || entry.fresh_until <= now)
+    if (entry.kind != CacheEntry::Kind::kValue || entry.version != cache.version ||
+        entry.fresh_until <= now)
       return WantedPart::kNothing;
     found = id;
     return id == known ? WantedPart::kHeader : WantedPart::kHeaderAndValue;
   };
-  return Read(key, cache, now, value, choose) ? found : ValueId{};
+  return Read(key, cache.hash, now, value, choose) ? found : ValueId{};
 }
 
 ValueId CacheReader::FindValue(std::string_view key, uint64_t cache, WallTime now, ValueId known,
@@ -88,6 +90,7 @@ CacheReader::Header CacheReader::FindHeader(std::string_view key, WallTime now) 
   const auto choose = [&](const Cell&, const CacheEntryView& entry, ValueId id) {
     found.id = id;
     found.kind = entry.kind;
+    found.version = entry.version;
     found.load_index = entry.load_index;
     found.fresh_until = entry.fresh_until;
     for (size_t i = 0; i < entry.tag_count; ++i) found.tags.emplace_back(entry.tag(i));

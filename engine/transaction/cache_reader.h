@@ -23,6 +23,12 @@ namespace vigil::engine {
 
 class DataSet;
 
+// Names one version of one cache.
+struct CacheId {
+  uint64_t hash = 0;     // The MarkId::hash of the cache.
+  uint32_t version = 0;  // See CacheEntry.
+};
+
 class CacheReader {
  public:
   // What Mark() returns while the data set is not in memory. It makes every entry count as
@@ -34,6 +40,7 @@ class CacheReader {
   struct Header {
     ValueId id;  // Unknown if there is no entry.
     CacheEntry::Kind kind = CacheEntry::Kind::kTombstone;
+    uint32_t version = 0;
     uint64_t load_index = 0;
     WallTime fresh_until;
     Tags tags;
@@ -44,12 +51,12 @@ class CacheReader {
   // Returns the entry of `key`, unless it has expired, or one of its tags or its cache was
   // invalidated after its load began. `cache` is the MarkId::hash of that cache.
   std::optional<CacheEntry> Find(std::string_view key, uint64_t cache, WallTime now) const;
-  // Like Find(), for a hit: returns the id of the entry's value if the entry has a value that is
-  // fresh at `now`, and otherwise an unknown id. Copies the value to `value` unless its id is
-  // `known`. Nothing else is allocated.
-  ValueId FindFresh(std::string_view key, uint64_t cache, WallTime now, ValueId known,
+  // Like Find(), for a hit: returns the id of the entry's value if the entry has a value of the
+  // cache's version that is fresh at `now`, and otherwise an unknown id. Copies the value to `value`
+  // unless its id is `known`. Nothing else is allocated.
+  ValueId FindFresh(std::string_view key, const CacheId& cache, WallTime now, ValueId known,
                     std::string& value) const;
-  // Like FindFresh(), but for an entry of any kind and age.
+  // Like FindFresh(), but for an entry of any kind, version and age.
   ValueId FindValue(std::string_view key, uint64_t cache, WallTime now, ValueId known,
                     std::string& value) const;
   // Returns the header of the entry of `key`, even if the entry was invalidated. Allocates nothing.

@@ -17,7 +17,9 @@ void TryEntry(std::string_view bytes) {
   const auto value = entry.DecodeHeader({.value = bytes, .version = engine::kOwnIndex});
   if (!value) return;
   entry.value = *value;
-  Require(entry.Encode() == bytes && entry.encoded_bytes() == bytes.size(),
+  std::string expected(bytes);
+  if (entry.version != 0) expected.replace(10, 8, 8, '\0');  // The wrapper's time is not read.
+  Require(entry.Encode() == expected && entry.encoded_bytes() == bytes.size(),
           "an entry has one encoding");
 }
 

@@ -171,6 +171,15 @@ TEST(Simulation, FlushAllAndInvalidationsEndTheValuesThatStayInTheirProcess) {
   for (const auto& [kind, times] : seen) EXPECT_GT(times, 0u) << kind;
 }
 
+TEST(Simulation, TwoReleasesShareTheirInvalidationsButNoValues) {
+  std::map<std::string, uint64_t> seen = {
+      {"cache_roll_out", 0}, {"cache_roll_back", 0}, {"cache_other_version_miss", 0}};
+  RunSeeds(2, {"caches", "partitions", "releases"}, [&](const Outcome& outcome) {
+    for (auto& [kind, times] : seen) times += Count(outcome, kind);
+  });
+  for (const auto& [kind, times] : seen) EXPECT_GT(times, 0u) << kind;
+}
+
 TEST(Simulation, AFaultOfOneReplicaMakesNoOtherNodeReload) {
   RunSeeds(2, {"caches_beside_a_fault"}, [](const Outcome&) {});
 }

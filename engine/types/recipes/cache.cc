@@ -177,8 +177,8 @@ void CacheClaim(Invocation& op) {
 }
 
 // Adds, increments, touches or deletes an entry, depending on whether it is present. An entry
-// counts as present while it has a fresh value. For kAdd, the command's value is the value to
-// store.
+// counts as present while it has a fresh value of version 0. For kAdd, the command's value is the
+// value to store.
 // Keys: the entry, then its cache. Arguments: CacheUpdateKind, the increment or the time to live.
 // Result: whether the entry was present, the new number.
 void CacheUpdateEntry(Invocation& op) {
@@ -193,7 +193,7 @@ void CacheUpdateEntry(Invocation& op) {
     op.Fail(absl::InvalidArgumentError("the kind of the update is unknown"));
   CacheEntry entry;
   const auto value = entry.DecodeHeader(op.Peek(key));
-  const bool is_present = value && entry.kind == CacheEntry::Kind::kValue &&
+  const bool is_present = value && entry.kind == CacheEntry::Kind::kValue && entry.version == 0 &&
                           op.now() < entry.fresh_until && MarkOfKey(op, cache) <= entry.load_index;
   // Refuse an entry with tags. Whether a tag was invalidated cannot be checked here, because the
   // buckets with the tags' marks are not locked.

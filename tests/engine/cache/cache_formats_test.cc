@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "engine/base/random.h"
 #include "tests/engine/cache/cache_writes.h"
 
@@ -24,6 +25,32 @@ TEST(CacheEntry, RoundTrips) {
   EXPECT_EQ(read.fresh_until, entry.fresh_until);
   EXPECT_EQ(read.expires_at, entry.expires_at);
   EXPECT_EQ(read.tags, entry.tags);
+}
+
+TEST(CacheEntry, OfALaterVersionIsATombstoneThatIsNeverFreshToVigil07) {
+  const CacheEntry entry{.kind = CacheEntry::Kind::kNotFound,
+                         .load_index = 3,
+                         .fresh_until = {4},
+                         .tags = {6},
+                         .value = "why",
+                         .version = 0x102};
+  const std::string bytes = entry.Encode();
+  EXPECT_EQ(absl::BytesToHexString(bytes),
+            "0301"
+            "0300000000000000"
+            "0000000000000000"
+            "0600000000000000"
+            "02"
+            "02010000"
+            "0400000000000000"
+            "776879");
+  EXPECT_EQ(bytes.size(), entry.encoded_bytes());
+  CacheEntry read;
+  read.value = read.DecodeHeader({.value = bytes}).value();
+  EXPECT_EQ(read.Encode(), bytes);
+  EXPECT_EQ(read.kind, entry.kind);
+  EXPECT_EQ(read.version, entry.version);
+  EXPECT_EQ(read.fresh_until, entry.fresh_until);
 }
 
 TEST(CacheEntry, TakesItsOwnIndexAndItsExpiryFromTheCell) {

@@ -24,6 +24,21 @@ TEST_F(EngineCache, AReaderGetsTheWholeEntryUntilItExpires) {
   EXPECT_EQ(Cached("k"), kNoEntry);
 }
 
+TEST_F(EngineCache, AHitAndAnUpdateSeeOnlyTheirOwnVersion) {
+  Do(CacheWrite::Set("k", {.fresh_until = CacheEntry::kNever,
+                           .expires_at = CacheEntry::kNever,
+                           .value = "1",
+                           .version = 2}));
+  for (const uint32_t version : {0, 1, 2}) {
+    std::string value;
+    const CacheId cache{MarkId::Of(ClearKey()).hash, version};
+    engine_->caches().FindFresh(EntryKey("k"), cache, clock_.Wall(), {}, value);
+    EXPECT_EQ(value, version == 2 ? "1" : "");
+  }
+  EXPECT_FALSE(Do(CacheWrite::Update("k", CacheUpdateKind::kIncrement, 1)));
+  EXPECT_EQ(Cached("k"), "1");
+}
+
 TEST_F(EngineCache, AMarkOfATagHidesOnlyEarlierLoadsWithThatTag) {
   Fill("both", "v", {"a", "b"});
   Fill("one", "v", {"a"});

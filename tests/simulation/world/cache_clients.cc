@@ -46,6 +46,7 @@ struct CacheClients::Call {
   const FreshValues::Call checked;
   const MonoTime began;
   std::vector<std::string> values;  // for each key; empty: none
+  const uint32_t release = application.release;
 };
 
 namespace {
@@ -59,6 +60,14 @@ constexpr absl::Duration kCacheStaleness = absl::Milliseconds(1200);
 constexpr char kSetSuffix[] = " set";
 // An oversized value is padded with so many spaces. See FaultProfile::oversized_loads.
 constexpr size_t kOversizedBytes = 200;
+
+constexpr uint32_t kNewRelease = 2;
+// A value of that release has this after its number.
+constexpr char kNewField[] = " new";
+
+std::string ValueOf(uint64_t version, uint32_t release) {
+  return absl::StrCat(version, release == kNewRelease ? kNewField : "");
+}
 
 absl::Status SourceIsDown() { return absl::UnknownError("the source is down"); }
 
@@ -112,11 +121,13 @@ void CacheClients::Next() {
   world_.scheduler.After(pause, [this] {
     if (others_.stopped()) return;
     in_sync_.Check();
+    ++steps_;
     Random& random = world_.random;
     const Process* const chosen = processes_[random.Uniform(processes_.size())].get();
     for (const auto& process : processes_) {
       if (!process->alive() || process->paused()) continue;
       Application& application = ApplicationIn(*process);
+      if (world_.profile.releases) FollowRollOut(application, &process - processes_.data());
       // Fills and loads from before such a change are soon gone, so all keys are read at once.
       const std::pair state(process->member().log_end().epoch, process->engine().loading());
       if (std::exchange(application.state, state) != state) {
@@ -138,7 +149,18 @@ CacheClients::Application& CacheClients::ApplicationIn(Process& process) {
   const FreshValues::ProcessId id(process.machine(), process.starts());
   if (const auto known = applications_.find(id); known != applications_.end()) return known->second;
   Application& application = applications_.emplace(id, Application{process, id}).first->second;
-  const std::shared_ptr<CacheService>& service = process.caches().service();
+  OpenCaches(application);
+  process.caches().on_begin = [this, &application](const Command& command) {
+    return OnSent(application, command);
+  };
+  process.caches().on_warning = [this, &application](const std::string& text) {
+    OnWarning(application, text);
+  };
+  return application;
+}
+
+void CacheClients::OpenCaches(Application& application) {
+  const std::shared_ptr<CacheService>& service = application.process.caches().service();
   for (const CacheShape& cache : CacheShape::All()) {
     application.caches[cache.name] = std::make_shared<const CacheRef>(
         CacheRef{service,
@@ -150,16 +172,22 @@ CacheClients::Application& CacheClients::ApplicationIn(Process& process) {
                   .timeout = kCacheTimeout,
                   .abandon_load_after = 2 * kCacheTimeout,
                   .once_per_group = cache.once_per_group,
-                  .max_staleness = kCacheStaleness},
+                  .max_staleness = kCacheStaleness,
+                  .version = application.release},
                  cache.decoder});
   }
-  process.caches().on_begin = [this, &application](const Command& command) {
-    return OnSent(application, command);
-  };
-  process.caches().on_warning = [this, &application](const std::string& text) {
-    OnWarning(application, text);
-  };
-  return application;
+}
+
+// One process after the other gets the new release, and then one after the other gets the old one.
+// A process does not restart for that, so it also meets the other release's loads and pending fills.
+void CacheClients::FollowRollOut(Application& application, size_t position) {
+  constexpr uint64_t kStepsPerProcess = 40;
+  const uint64_t stage = steps_ / kStepsPerProcess % (2 * processes_.size());
+  const bool is_new = position < stage && stage <= position + processes_.size();
+  const uint32_t release = is_new ? kNewRelease : 0;
+  if (std::exchange(application.release, release) == release) return;
+  ++world_.faults[is_new ? "cache_roll_out" : "cache_roll_back"];
+  OpenCaches(application);
 }
 
 const CacheClients::CacheShape& CacheClients::AnyCache() {
@@ -213,8 +241,9 @@ void CacheClients::Read(Application& application, const CacheShape& cache,
     world_.faults["cache_not_found_hit"] += !not_found.ok();
     const std::string stored_key = ref->cache->entry_prefix + key;
     const WallTime now = process.clock().Wall();
-    const bool is_stored = ref->service->WithCore(
-        [&](CacheCore& core) { return core.FindPending(stored_key, now).entry == nullptr; });
+    const bool is_stored = ref->service->WithCore([&](CacheCore& core) {
+      return core.FindPending({stored_key, ref->id.version}, now).entry == nullptr;
+    });
     world_.faults["cache_stored_hit"] += is_stored;
     world_.faults["cache_fast_stale_hit"] +=
         ref->service->StatusOf(*ref->cache).stale_hits - stale_hits;
@@ -242,11 +271,11 @@ void CacheClients::Load(const Call& call, const std::vector<std::string>& keys,
     ++application.loads_running[key];
     world_.trace.Say(application.process.name(), absl::StrCat("loads ", key, " = ", source_[key]));
     const uint64_t version = versions.emplace_back(source_[key]);
-    entries->push_back({absl::StrCat(version), {.tags = TagsOf(key)}});
+    entries->push_back({ValueOf(version, call.release), {.tags = TagsOf(key)}});
     if (world_.profile.oversized_loads && random.Uniform(2) == 0)
       entries->back().value->append(kOversizedBytes, ' ');
     if (MayBeAbsent(key) && version % 2 == 1)
-      entries->back().value = absl::NotFoundError(absl::StrCat(version));
+      entries->back().value = absl::NotFoundError(ValueOf(version, call.release));
     if (random.Uniform(3) == 0) entries->back().options.ttl = absl::Milliseconds(100);
     // A value with too many tags is not cached, but its callers must get it.
     std::vector<std::string>& tags = entries->back().options.tags;
@@ -256,14 +285,14 @@ void CacheClients::Load(const Call& call, const std::vector<std::string>& keys,
   const absl::Duration longest =
       !has_healed_ && random.Uniform(5) == 0 ? 3 * kCacheTimeout : absl::Milliseconds(40);
   application.process.Post(random.Between(absl::Microseconds(1), longest),
-                           [this, &application, keys, versions, entries,
+                           [this, &application, keys, versions, entries, release = call.release,
                             loaded = std::make_shared<decltype(loaded)>(std::move(loaded))] {
                              const MonoTime now = world_.scheduler.now();
                              for (size_t i = 0; i < keys.size(); ++i) {
                                const std::string& key = keys[i];
                                --application.loads_running[key];
                                application.load_ended[key] = now;
-                               MonoTime& fails_until = application.fails_until[key];
+                               MonoTime& fails_until = application.fails_until[{key, release}];
                                fails_until = entries.ok() ? std::min(fails_until, now)
                                                           : MonoTime::InfiniteFuture();
                                if (entries.ok())
@@ -283,6 +312,8 @@ void CacheClients::OnAnswer(const Call& call, const absl::Status& status) {
     const std::string& value = call.values[i];
     if (value.empty()) {
       if (status.ok()) Fail(application, "a call ends without a value");
+    } else if (absl::StrContains(value, kNewField) != (call.release == kNewRelease)) {
+      Fail(application, "a call gets the value of another release: " + value);
     } else if (std::stoull(value) != source_[call.keys[i]]) {
       Fail(application,
            fresh_.OnValue(call.checked, data, call.keys[i], std::stoull(value),
@@ -303,7 +334,8 @@ MonoTime CacheClients::OverdueFor(const Call& call, size_t index, bool has_timed
   Application& application = call.application;
   const std::string& key = call.keys[index];
   const MonoTime overdue = call.began + -kCacheStaleness / 0.95;  // The node's clock may be slow.
-  const bool is_stale_if_error = has_timed_out || application.fails_until[key] >= call.began;
+  const bool is_stale_if_error =
+      has_timed_out || application.fails_until[{key, call.release}] >= call.began;
   const bool was_just_loaded =
       application.version_loaded[{key, std::stoull(call.values[index])}] >= overdue;
   // After a takeover or an unclean election, another quorum may have confirmed the node.
@@ -380,7 +412,8 @@ void CacheClients::ChangeSource(Application& application) {
   SharedEntry kept;
   if (sets) {
     engine::CacheEntry entry = *ref.service->MakeEntry(
-        *ref.cache, ref.options, {absl::StrCat(version, kSetSuffix), {.tags = TagsOf(key)}},
+        *ref.cache, ref.options,
+        {ValueOf(version, application.release) + kSetSuffix, {.tags = TagsOf(key)}},
         backend.clock().Wall());
     entry.load_index = engine::kOwnIndex;
     const std::string value = entry.Encode();
@@ -493,6 +526,7 @@ void CacheClients::CheckAtEnd() {
     for (const auto& [name, ref] : application.caches) {
       const CacheStatus status = ref->service->StatusOf(*ref->cache);
       world_.faults["cache_unconfirmed_miss"] += status.misses_unconfirmed;
+      world_.faults["cache_other_version_miss"] += status.misses_other_version;
       world_.faults["cache_stale_hit"] += status.stale_hits;
       world_.faults["cache_dropped_fill"] += status.dropped_fills;
       world_.faults["cache_oversized_fill"] += status.oversized_fills;

@@ -11,6 +11,7 @@
 //   - After the healing, the living processes deliver all their invalidations, and then keep none.
 //     Only a Set may be forgotten, and only with a warning.
 //   - No oversized value reaches the log.
+//   - A call gets no value of another CacheOptions::version.
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_CACHE_CLIENTS_H_
@@ -51,13 +52,14 @@ class CacheClients {
   struct Application {
     Process& process;
     FreshValues::ProcessId id;
+    uint32_t release = 0;  // The CacheOptions::version of `caches`.
     std::map<std::string, std::shared_ptr<const CacheRef>> caches = {};
     std::map<std::string, int> loads_running = {};    // by key
     std::map<std::string, MonoTime> load_ended = {};  // likewise, the last one
     // The end of the last load of each key and version.
     std::map<std::pair<std::string, uint64_t>, MonoTime> version_loaded = {};
-    // For each key, the end of the first successful load after the last failed one.
-    std::map<std::string, MonoTime> fails_until = {};
+    // For each key and release, the end of the first successful load after the last failed one.
+    std::map<std::pair<std::string, uint32_t>, MonoTime> fails_until = {};
     // The node's epoch, and whether its data were unloaded, at the last look.
     std::pair<Epoch, bool> state = {};
   };
@@ -65,6 +67,8 @@ class CacheClients {
   void Next();
   // REQUIRES: the process is alive.
   Application& ApplicationIn(Process& process);
+  void OpenCaches(Application& application);
+  void FollowRollOut(Application& application, size_t position);
   const CacheShape& AnyCache();
   std::string AnyKey(const CacheShape& cache);
 
@@ -94,6 +98,7 @@ class CacheClients {
   std::map<FreshValues::ProcessId, Application> applications_;
   std::map<std::string, uint64_t> source_;  // the version of each key
   InSyncCheck in_sync_{world_, processes_, "cache"};
+  uint64_t steps_ = 0;
   bool has_healed_ = false;
   int64_t last_calls_ = 0;  // that began after the healing, and still run
 };

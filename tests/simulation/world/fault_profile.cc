@@ -46,6 +46,7 @@ constexpr std::pair<std::string_view, bool FaultProfile::*> kKinds[] = {
     {"caches", &FaultProfile::caches},
     {"few_kept_invalidations", &FaultProfile::few_kept_invalidations},
     {"oversized_loads", &FaultProfile::oversized_loads},
+    {"releases", &FaultProfile::releases},
     {"flush_all", &FaultProfile::flush_all},
     {"versions", &FaultProfile::versions},
     {"bursts", &FaultProfile::bursts},

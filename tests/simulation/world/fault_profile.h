@@ -143,6 +143,8 @@ struct FaultProfile {
   // Some loaded values are too large to share, because the master counts 100,000 followers. It needs
   // `caches`.
   bool oversized_loads = false;
+  // The processes change to another CacheOptions::version one by one, and back. It needs `caches`.
+  bool releases = false;
   // The users of caches also call FlushAll. No client writes keys meanwhile. It needs `caches`.
   bool flush_all = false;
   bool versions = false;  // Delete and Expire with if_version

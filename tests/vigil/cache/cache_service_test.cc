@@ -1521,5 +1521,90 @@ TEST_F(CacheOncePerGroup, IfTheLoadingNodeDiesAnotherOneTakesOver) {
   EXPECT_EQ(loads_.size(), 1u);
 }
 
+// --- Versions
+
+class CacheOfTwoReleases : public CacheInVirtualTime {
+ protected:
+  CacheOfTwoReleases() { options_.ttl = absl::InfiniteDuration(); }
+
+  std::string GetAs(uint32_t version, CacheEntryOptions entry = {}) {
+    options_.version = version;
+    const std::string value = Get("k", std::move(entry));
+    node_.Pass(absl::Seconds(1));
+    node_.AnswerAll();
+    return value;
+  }
+  void FillOnAnotherNode(uint32_t version, const std::string& value) {
+    const std::string entry = engine::CacheEntry{.load_index = node_.log_end()->index,
+                                                 .fresh_until = engine::CacheEntry::kNever,
+                                                 .value = value,
+                                                 .version = version}
+                                  .Encode();
+    ASSERT_TRUE(node_.Execute(FillRequest({key_, entry}).command()).As<bool>());
+  }
+  engine::CacheEntry Stored() const {
+    return node_.data()->Find(key_, cache_->hash, node_.clock().Wall()).value();
+  }
+
+  const std::string key_ = cache_->entry_prefix + "k";
+};
+
+TEST_F(CacheOfTwoReleases, AProcessKeepsItsValueWhileTheOtherReleaseReplacesTheEntry) {
+  FillOnAnotherNode(0, "old");
+  EXPECT_EQ(GetAs(2), "load 1");
+  EXPECT_EQ(Stored().value, "load 1");
+  EXPECT_EQ(status().pending_fills, 0u);
+  FillOnAnotherNode(0, "old");
+  EXPECT_EQ(GetAs(2), "load 1");
+  EXPECT_EQ(Stored().value, "old");
+  EXPECT_EQ(status().misses_other_version, 1u);
+  EXPECT_EQ(status().dropped_fills, 0u);
+}
+
+TEST_F(CacheOfTwoReleases, AProcessAlsoKeepsItsValueIfItsCodecRejectsTheOtherRelease) {
+  parses_ = [](const std::string& value) { return value != "theirs"; };
+  for (int round = 0; round < 3; ++round) {
+    FillOnAnotherNode(0, "theirs");
+    EXPECT_EQ(GetAs(0), "load 1");
+  }
+  EXPECT_EQ(status().misses_rejected, 1u);
+}
+
+TEST_F(CacheOfTwoReleases, AfterARollBackTheOldReleaseSharesItsValuesAgain) {
+  FillOnAnotherNode(2, "new");
+  EXPECT_EQ(GetAs(0), "load 1");
+  EXPECT_EQ(Stored().version, 0u);
+  EXPECT_EQ(Stored().value, "load 1");
+}
+
+TEST_F(CacheOfTwoReleases, EachInvalidationEndsTheStoredAndTheRetainedValues) {
+  for (const CacheKey& key :
+       {CacheKey::OfEntry("c", "k"), CacheKey::OfTag("c", "t"), CacheKey::OfCache("c")}) {
+    InvalidateOnAnotherNode(key);
+    const size_t before = loads_.size();
+    for (int round = 0; round < 3; ++round) {
+      for (const uint32_t version : {1, 2}) GetAs(version, {.tags = {"t"}});
+    }
+    // The first value has replaced nothing, so it was not retained.
+    EXPECT_EQ(loads_.size(), before + 3);
+    EXPECT_EQ(GetAs(1), absl::StrCat("load ", before + 3));
+    EXPECT_EQ(GetAs(2), absl::StrCat("load ", before + 2));
+  }
+}
+
+TEST_F(CacheOfTwoReleases, ACallTakesNoLoadAndNoStaleValueOfTheOtherRelease) {
+  options_.ttl = absl::Seconds(1);
+  options_.stale_if_error = absl::Hours(1);
+  GetAs(1);
+  const Result old_release = BeginGet();
+  options_.version = 2;
+  const Result new_release = BeginGet();
+  ASSERT_EQ(loads_.size(), 3u);
+  EndLoad(1, "old");
+  EndLoad(2, absl::UnavailableError(""));
+  EXPECT_EQ(*old_release, "old");
+  EXPECT_EQ(*new_release, "UNAVAILABLE");
+}
+
 }  // namespace
 }  // namespace vigil::cache_test

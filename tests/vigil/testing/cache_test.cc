@@ -75,6 +75,21 @@ class CacheOnAnyStore : public testing::TestWithParam<StoreKind> {
                      kPatientCache};
 };
 
+TEST_P(CacheOnAnyStore, VersionsShareTheirWritesButNotTheirValues) {
+  const Pages next(store(), pages_.name(), {.timeout = kPatientCache.timeout, .version = 2});
+  ASSERT_TRUE(pages_.Set("k", "old").ok());
+  EXPECT_EQ(Load(next, "k", "new"), "new");
+  ASSERT_TRUE(HasSentAll(next));
+  EXPECT_EQ(Load(pages_, "k", "old again"), "old again");
+  ASSERT_TRUE(HasSentAll(next));
+  EXPECT_TRUE(Has(next, "k", "new"));
+  ASSERT_TRUE(next.Set("k", "newer").ok());
+  EXPECT_TRUE(Has(next, "k", "newer"));
+  EXPECT_TRUE(Has(pages_, "k", "(none)"));
+  ASSERT_TRUE(pages_.Invalidate("k").ok());
+  EXPECT_TRUE(Has(next, "k", "(none)"));
+}
+
 TEST_P(CacheOnAnyStore, EachKindOfWriteEndsALoadedValue) {
   EXPECT_TRUE(absl::IsNotFound(pages_.GetIfPresent("k").status()));
   EXPECT_EQ(Load(pages_, "k", "1"), "1");

@@ -83,7 +83,7 @@ absl::Status CacheCall::AddKey(size_t index, std::string_view key) {
   std::string name = std::string(cache.entry_prefix).append(key);
   const bool may_load = request_.loader != nullptr;
   const auto would_wait_for_itself = [&](CacheCore& core) {
-    return core.IsInLoaderOf(name, std::this_thread::get_id());
+    return core.IsInLoaderOf({name, ref_->id.version}, std::this_thread::get_id());
   };
   if (may_load && ref_->service->WithCore(would_wait_for_itself)) {
     return absl::FailedPreconditionError(

@@ -44,7 +44,8 @@ CacheCore::Marks MarksOf(const Fill& fill) {
 SharedEntry TombstoneFor(const CacheEntry& entry, WallTime expires_at) {
   return std::make_shared<const CacheEntry>(CacheEntry{.kind = CacheEntry::Kind::kTombstone,
                                                        .load_index = entry.load_index,
-                                                       .expires_at = expires_at});
+                                                       .expires_at = expires_at,
+                                                       .version = entry.version});
 }
 
 // Returns true if `read` has already failed to parse the value of `entry`. After kRepeatsMax
@@ -108,7 +109,7 @@ bool CacheCore::HidesEntry(const Marks& marks, const LogEnd& end) const {
   return marks.AnyOf([&](uint64_t hash) { return invalidations_.IsMissingAt(hash, end); });
 }
 
-PendingValue CacheCore::FindPending(std::string_view key, WallTime now) {
+PendingValue CacheCore::FindPending(VersionedKey key, WallTime now) {
   const Fill* const fill = pending_.Find(key);
   if (fill == nullptr || fill->entry->expires_at <= now ||
       HasInvalidatedSince(MarksOf(*fill), fill->stamp.sequence))
@@ -120,7 +121,7 @@ PendingValue CacheCore::FindPending(std::string_view key, WallTime now) {
 bool CacheCore::ServesStale(std::string_view key, const CacheOptions& options,
                             const StaleValue& value, const Observation& seen, WallTime now,
                             MonoTime mono) const {
-  const auto running = loads_.find(key);
+  const auto running = loads_.find({key, options.version});
   const bool may_join = running != loads_.end() && mono < running->second->hung_at &&
                         IsCurrent(*running->second, seen);
   return now < value.UsableUntil(options) &&
@@ -130,7 +131,7 @@ bool CacheCore::ServesStale(std::string_view key, const CacheOptions& options,
 void CacheCore::Prepare(KeyRead& read) {
   if (read.began == 0) read.began = sequence_;
   read.prepared = sequence_;
-  const Fill* const fill = pending_.Find(read.query.key);
+  const Fill* const fill = pending_.Find(read.name());
   read.query.tags = fill ? fill->entry->tags : std::vector<uint64_t>();
 }
 
@@ -146,12 +147,15 @@ CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, M
 
   // A tombstone shows that the key's last value was not shared. Processes that claimed such a key
   // would only load one after the other.
-  const bool is_unshared = seen.stored && seen.stored->kind == CacheEntry::Kind::kTombstone;
+  const bool is_unshared = seen.stored && seen.stored->kind == CacheEntry::Kind::kTombstone &&
+                           seen.stored->version == read.options.version;
   CacheDecision decision;
   if (!is_outdated) decision = FindEntry(read, hash, seen, now, mono);
   if (decision.kind == CacheDecision::kFresh) return decision;
   const bool is_stopgap = decision.cause == MissCause::kUnconfirmed;
-  if (!is_stopgap) decision.cause = seen.cause;
+  const bool is_contested =
+      decision.cause == MissCause::kOtherVersion || decision.cause == MissCause::kRejected;
+  if (decision.cause == MissCause::kOrdinary) decision.cause = seen.cause;
   if (const MissCause lost = pending_.lost().Find(hash); lost != MissCause::kOrdinary)
     decision.cause = lost;
   if (!read.may_load) return decision;
@@ -159,7 +163,7 @@ CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, M
 
   // Join a running load of the key unless that load is considered hung. A load that began before
   // this read is joined only if the key has not been invalidated since the load began.
-  const auto running = loads_.find(read.query.key);
+  const auto running = loads_.find(read.name());
   const Load* const load = running == loads_.end() ? nullptr : running->second.get();
   assert(load == nullptr || !load->ended);
   const bool may_join =
@@ -184,15 +188,19 @@ CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, M
                       : std::make_shared<Load>(Load{
                             .cache = read.cache,
                             .key = read.query.key,
+                            .version = read.options.version,
                             .owner = read.caller,
                             .stamp = {seen.end, ++sequence_},
                             .began_at = mono,
                             .hung_at = mono + read.options.abandon_load_after,
                             .stale_until = decision.entry ? decision.entry->expires_at : WallTime{},
                             .stale_version = version,
-                            .is_stopgap = is_stopgap});
+                            .is_stopgap = is_stopgap,
+                            .is_contested = is_contested});
   decision.load->callers.insert(read.caller);
-  if (!may_join) loads_.insert_or_assign(read.query.key, decision.load);
+  if (may_join) return decision;
+  if (load != nullptr) loads_.erase(running);
+  loads_.emplace(decision.load->name(), decision.load);
   return decision;
 }
 
@@ -204,13 +212,19 @@ CacheDecision CacheCore::FindEntry(const KeyRead& read, uint64_t hash, Observati
   CacheDecision found{.trusted_until = TrustedUntil(seen.confirmed_at, options.max_staleness)};
   const auto is_within_ttl = [&] { return found.entry && now < found.entry->fresh_until; };
   const auto is_trusted = [&] { return mono < found.trusted_until; };
-  if (seen.stored && !IsUnparsable(read, *seen.stored) &&
-      !HidesEntry({hash, read.cache.hash, seen.stored->tags}, seen.end))
-    found.entry = std::make_shared<CacheEntry>(*std::move(seen.stored));
+  if (seen.stored && !HidesEntry({hash, read.cache.hash, seen.stored->tags}, seen.end)) {
+    if (seen.stored->version != options.version) {
+      found.cause = MissCause::kOtherVersion;
+    } else if (IsUnparsable(read, *seen.stored)) {
+      found.cause = MissCause::kRejected;
+    } else {
+      found.entry = std::make_shared<CacheEntry>(*std::move(seen.stored));
+    }
+  }
 
   const bool is_stored = is_within_ttl();
   const PendingValue pending =
-      is_stored && is_trusted() ? PendingValue{} : FindPending(read.query.key, now);
+      is_stored && is_trusted() ? PendingValue{} : FindPending(read.name(), now);
   if (pending.entry != nullptr && !IsUnparsable(read, *pending.entry) &&
       pending.IsCurrentIn(seen)) {
     found.entry = pending.entry;
@@ -223,7 +237,12 @@ CacheDecision CacheCore::FindEntry(const KeyRead& read, uint64_t hash, Observati
     found.kind = CacheDecision::kFresh;
     return found;
   }
-  if (is_stored || is_within_ttl()) found.cause = MissCause::kUnconfirmed;
+  if (is_stored || is_within_ttl()) {
+    found.cause = MissCause::kUnconfirmed;
+  } else if (found.cause == MissCause::kOrdinary &&
+             found.entry->kind != CacheEntry::Kind::kTombstone) {
+    found.cause = MissCause::kExpired;
+  }
   found.stale_until = StaleValue{EntryVersion::Of(*found.entry), is_trusted()}.UsableUntil(options);
   if (found.entry->kind != CacheEntry::Kind::kValue || now >= found.stale_until)
     found.entry = nullptr;
@@ -309,18 +328,18 @@ void CacheCore::AddFill(const Load& load, SharedEntry entry, const CacheLimits& 
   }
   next_batch_.bytes += kEncodedFillOverheadBytes + load.key.size() + entry->encoded_bytes();
   if (next_batch_.bytes >= limits.batch_bytes_max) next_batch_.due_at = {};
-  pending_.Add(
-      {&load.cache, load.key, load.stamp, std::move(entry), load.claim != 0, mono, load.is_stopgap},
-      /*is_local=*/load.is_stopgap || !load.stamp.end.epoch, limits.pending_bytes_max);
+  pending_.Add({&load.cache, load.key, load.stamp, std::move(entry), load.claim != 0, mono,
+                load.is_stopgap, load.is_contested},
+               /*is_local=*/load.is_stopgap || !load.stamp.end.epoch, limits.pending_bytes_max);
 }
 
 void CacheCore::Abandon(Load& load) {
   load.ended = true;
-  const auto newest = loads_.find(load.key);
+  const auto newest = loads_.find(load.name());
   if (newest != loads_.end() && newest->second.get() == &load) loads_.erase(newest);
 }
 
-bool CacheCore::IsInLoaderOf(std::string_view key, std::thread::id thread) const {
+bool CacheCore::IsInLoaderOf(VersionedKey key, std::thread::id thread) const {
   const auto newest = loads_.find(key);
   return newest != loads_.end() && newest->second->loader_thread == thread;
 }

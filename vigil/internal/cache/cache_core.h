@@ -14,8 +14,8 @@
 // Invariants, which are asserted here, in PendingFills and in LocalInvalidations:
 // - A load that callers can join has not ended, and a load gets at most one result.
 // - A fill that is sent carries the log position at which its load began.
-// - A key has at most one pending fill. Each fill and invalidation is in exactly one state, and is
-//   counted in its NamedCache.
+// - A version of a key has at most one pending fill. Each fill and invalidation is in exactly one
+//   state, and is counted in its NamedCache.
 //
 // Pure: no thread, lock or clock. Time: passed by the caller. Thread-safety: thread-compatible.
 // Lifetime: a NamedCache outlives its reads, loads, fills and invalidations.
@@ -64,6 +64,8 @@ struct CacheLimits {
 
 // The state of the read of one key in a CacheCall.
 struct KeyRead {
+  VersionedKey name() const { return {query.key, options.version}; }
+
   NamedCache& cache;
   const CacheOptions& options;
   CacheQuery query;
@@ -148,7 +150,7 @@ class CacheCore {
   // Returns the value of the pending fill of `key`, and makes that fill the most recently used. The
   // result has no entry if there is no fill, if the fill has expired, or if this process has
   // invalidated the value.
-  PendingValue FindPending(std::string_view key, WallTime now);
+  PendingValue FindPending(VersionedKey key, WallTime now);
   // Returns true if Decide() would answer a read that may load with `value`, and start no load.
   bool ServesStale(std::string_view key, const CacheOptions& options, const StaleValue& value,
                    const Observation& seen, WallTime now, MonoTime mono) const;
@@ -164,7 +166,7 @@ class CacheCore {
               WallTime now, MonoTime mono);
   void Abandon(Load& load);
   // Returns true if `thread` is in the loader of the newest running load of `key`.
-  bool IsInLoaderOf(std::string_view key, std::thread::id thread) const;
+  bool IsInLoaderOf(VersionedKey key, std::thread::id thread) const;
   // Records the cause of the key's next miss.
   void NoteLostFill(uint64_t hash, MissCause cause) { pending_.lost().Note(hash, cause); }
   // Briefly lets reads serve the key's stale value without starting a load. Call this when another
@@ -184,8 +186,8 @@ class CacheCore {
   // Returns when the next batch is due. Returns the infinite future if there is nothing to send, or
   // while a batch is in flight.
   MonoTime FillsDueAt() const;
-  // Notes that a caller waits until the master has the fill of `key`, if there is one.
-  void ExpediteFill(std::string_view key) { pending_.MakeUrgent(key); }
+  // Notes that a caller waits until the master has the fill of version 0 of `key`, if there is one.
+  void ExpediteFill(std::string_view key) { pending_.MakeUrgent({key}); }
   // Makes the next batch due at once, even during a back-off.
   void ExpediteFills() { next_batch_.due_at = pause_.until = pause_.urgent_at = {}; }
   // Records the master's answer to the batch in flight, or nullopt after an error. `record` is the log
@@ -258,8 +260,8 @@ class CacheCore {
   uint64_t replaced_at_ = 0;  // The value of `sequence_` at the last OnDataReplaced().
   PendingFills pending_;
   LocalInvalidations invalidations_;
-  // The newest running load of each key.
-  std::map<std::string, std::shared_ptr<Load>, std::less<>> loads_;
+  // The newest running load of each version of a key. The map's key points into that load.
+  std::map<VersionedKey, std::shared_ptr<Load>> loads_;
   std::map<uint64_t, Backoff> backoffs_;  // Indexed by the hash of the key.
   // Detects a race between a read and a change to this object. A read looks at the stored data
   // without the lock, between Prepare() and Decide(). Meanwhile a pending fill or invalidation may

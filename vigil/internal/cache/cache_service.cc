@@ -92,7 +92,7 @@ absl::StatusOr<std::shared_ptr<NamedCache>> CacheService::Register(std::string_v
     std::erase_if(caches_, [](const auto& each) {
       const std::shared_ptr<NamedCache>& cache = each.second;
       return cache.use_count() == 1 && cache->status.pending_fills == 0 &&
-             cache->local_invalidations.size() == 0;
+             cache->status.pending_bytes == 0 && cache->local_invalidations.size() == 0;
     });
   }
   if (caches_.size() == kCachesMax) {

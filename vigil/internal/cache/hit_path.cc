@@ -47,14 +47,16 @@ struct HitLookup {
 
 ValueId HitLookup::Run() const {
   const Header stored = data == nullptr ? Header() : data->FindHeader(key, now);
-  const bool is_stored = stored.id && stored.kind != CacheEntry::Kind::kTombstone;
+  const bool is_stored =
+      stored.id && stored.kind != CacheEntry::Kind::kTombstone && stored.version == ref.id.version;
   const bool is_trusted = is_stored && mono < TrustedUntil(confirmed_at, ref.options.max_staleness);
   const bool is_fresh = is_trusted && now < stored.fresh_until;
   if (is_fresh && ServeStored(stored, /*is_stale=*/false)) return stored.id;
   if (ref.service->stopped()) return {};
 
-  const PendingValue pending =
-      ref.service->WithCore([&](CacheCore& core) { return core.FindPending(key, now); });
+  const PendingValue pending = ref.service->WithCore([&](CacheCore& core) {
+    return core.FindPending({key, ref.id.version}, now);
+  });
   if (pending.entry != nullptr) {
     const Observation seen = ObserveMarksOf(pending.entry->tags);
     if (pending.IsCurrentIn(seen)) return ServePending(pending, seen);
@@ -101,7 +103,7 @@ bool HitLookup::ServesStale(CacheEntry::Kind kind, const StaleValue& value,
   return ref.service->WithCore([&](CacheCore& core) {
     // A loader that asks for its own key gets an error from its CacheCall.
     return core.ServesStale(key, ref.options, value, seen, now, mono) &&
-           !core.IsInLoaderOf(key, std::this_thread::get_id());
+           !core.IsInLoaderOf({key, ref.id.version}, std::this_thread::get_id());
   });
 }
 

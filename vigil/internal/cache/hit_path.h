@@ -60,9 +60,8 @@ engine::ValueId FindAnyHit(const CacheRef& ref, CacheBackend& backend,
   const bool is_trusted = confirmed_at == MonoTime::InfiniteFuture() ||
                           (now == MonoTime{} ? clock.Mono() : now) <
                               TrustedUntil(confirmed_at, ref.options.max_staleness);
-  const NamedCache& cache = *ref.cache;
-  if (is_trusted && !cache.local_invalidations.MayCover(key)) {
-    if (const auto id = data.FindFresh(key, cache.hash, clock.Wall(), known, hit.value.bytes)) {
+  if (is_trusted && !ref.cache->local_invalidations.MayCover(key)) {
+    if (const auto id = data.FindFresh(key, ref.id, clock.Wall(), known, hit.value.bytes)) {
       backend.NoteHit(key);
       return id;
     }

@@ -83,6 +83,7 @@ absl::StatusOr<engine::CacheEntry> MakeEntry(const NamedCache& cache, const Cach
   if (!found && !absl::IsNotFound(loaded.value.status())) return loaded.value.status();
 
   engine::CacheEntry entry;
+  entry.version = options.version;
   absl::Duration ttl = loaded.options.ttl.value_or(found ? options.ttl : options.not_found_ttl);
   if (options.jitter > 0) ttl *= 1 - options.jitter * random;
   entry.fresh_until = entry.expires_at = After(now, ttl);

@@ -5,6 +5,7 @@
 #ifndef VIGIL_INTERNAL_CACHE_LOAD_H_
 #define VIGIL_INTERNAL_CACHE_LOAD_H_
 
+#include <compare>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -32,6 +33,14 @@ struct LoadStamp {
   uint64_t sequence = 0;
 };
 
+// Each CacheOptions::version of a key has its own load and its own pending fill.
+struct VersionedKey {
+  friend auto operator<=>(const VersionedKey&, const VersionedKey&) = default;
+
+  std::string_view key;  // The full key in kCacheDatabase.
+  uint32_t version = 0;
+};
+
 // Tells the successive entries of one key apart.
 struct EntryVersion {
   static EntryVersion Of(const engine::CacheEntry& entry) {
@@ -44,9 +53,12 @@ struct EntryVersion {
 };
 
 struct Load {
+  VersionedKey name() const { return {key, version}; }
+
   NamedCache& cache;
-  const std::string key;     // The full key in kCacheDatabase.
-  const uint64_t owner = 0;  // The number of the call that runs the loader.
+  const std::string key;       // The full key in kCacheDatabase.
+  const uint32_t version = 0;  // CacheOptions::version.
+  const uint64_t owner = 0;    // The number of the call that runs the loader.
   const LoadStamp stamp;
   const MonoTime began_at;
   const MonoTime hung_at;      // From this time on, no caller joins the load.
@@ -55,6 +67,9 @@ struct Load {
   // True if only the lack of a confirmation has caused the load. Such a load takes no claim, and its
   // value is not sent to the master (rule 7 in README.md).
   const bool is_stopgap = false;
+  // True if the value will replace an entry that the caller could not use, but that another release
+  // of the application may still need (rule 9 in README.md).
+  const bool is_contested = false;
 
   // The remaining fields are mutable state, protected by the same lock as CacheCore.
   //

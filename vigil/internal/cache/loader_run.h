@@ -26,6 +26,7 @@ struct CacheRef {
   internal::ObjectDecoder decoder = nullptr;  // Null unless the callers share objects.
   // Use this in place of options.timeout, which may be unset.
   absl::Duration timeout = internal::Resolve(options.timeout, internal::kFallbackTimeout);
+  engine::CacheId id = {cache->hash, options.version};
 };
 
 // Calls `loader` on this thread. An exception from the loader becomes the error of all `loads`.

@@ -17,9 +17,12 @@ enum class MissCause : uint8_t {
   kCleared,
   kOtherTags,
   kSlowLoad,
-  kNoRoom
+  kNoRoom,
+  kExpired,
+  kOtherVersion,
+  kRejected,
 };
-inline constexpr size_t kMissCauses = 6;
+inline constexpr size_t kMissCauses = 9;
 
 // Remembers why the loaded values of keys were lost, like the ghost entries of an eviction policy.
 // The table is direct-mapped by the key's hash, so a loss may displace an earlier one.

@@ -11,18 +11,16 @@ constexpr size_t kFillOverheadBytes = 400;
 
 }  // namespace
 
-const Fill* PendingFills::Find(std::string_view key) const {
+const Fill* PendingFills::Find(VersionedKey key) const {
   const auto found = by_key_.find(key);
   return found == by_key_.end() ? nullptr : &found->second->fill;
 }
 
-void PendingFills::Touch(std::string_view key) {
-  slots_.splice(slots_.end(), slots_, by_key_.at(key));
-}
+void PendingFills::Touch(VersionedKey key) { slots_.splice(slots_.end(), slots_, by_key_.at(key)); }
 
 void PendingFills::Add(Fill fill, bool is_local, size_t bytes_max) {
   const uint64_t sequence = fill.stamp.sequence;
-  if (const auto earlier = by_key_.find(fill.key); earlier != by_key_.end()) {
+  if (const auto earlier = by_key_.find(fill.name()); earlier != by_key_.end()) {
     if (earlier->second->fill.stamp.sequence > sequence) return;
     Remove(earlier->second, /*counts_as_dropped=*/false);
   }
@@ -32,7 +30,7 @@ void PendingFills::Add(Fill fill, bool is_local, size_t bytes_max) {
   // it. A failed allocation then leaves slots_ and by_key_ consistent.
   Slots added;
   const auto slot = added.insert(added.end(), {std::move(fill), bytes});
-  by_key_.emplace(slot->fill.key, slot);
+  by_key_.emplace(slot->fill.name(), slot);
   slots_.splice(slots_.end(), added);
   bytes_ += bytes;
   CacheStatus& status = slot->fill.cache->status;
@@ -44,7 +42,7 @@ void PendingFills::Add(Fill fill, bool is_local, size_t bytes_max) {
   AssertInvariants(*slot);
 }
 
-void PendingFills::MakeUrgent(std::string_view key) {
+void PendingFills::MakeUrgent(VersionedKey key) {
   const Fill* const fill = Find(key);
   const auto found = fill ? unsent_.find(fill->stamp.sequence) : unsent_.end();
   if (found != unsent_.end()) urgent_.insert(*found);
@@ -66,7 +64,7 @@ void PendingFills::BeginBatch(absl::Span<const Fill> fills) {
   assert(batch_.empty());
   batch_.reserve(fills.size());
   for (const Fill& fill : fills)
-    batch_.push_back({fill.stamp.sequence, fill.entry != Find(fill.key)->entry});
+    batch_.push_back({fill.stamp.sequence, fill.entry != Find(fill.name())->entry});
   assert(std::ranges::is_sorted(batch_, {}, &Sent::sequence));
 }
 
@@ -99,10 +97,21 @@ void PendingFills::EndBatch(const FillsAnswer& answer, uint64_t record, bool is_
     urgent_.erase(batch[i].sequence);
     slot->fill.cache->status.oversized_fills += batch[i].is_placeholder;
     if (is_refused || batch[i].is_placeholder) continue;
+    if (slot->fill.is_contested && slot->fill.entry->kind != engine::CacheEntry::Kind::kTombstone) {
+      Retain(*slot);
+      continue;
+    }
     awaiting_.emplace(std::pair(record, batch[i].sequence), slot);
     slot->record = record;
     AssertInvariants(*slot);
   }
+}
+
+void PendingFills::Retain(Slot& slot) {
+  slot.is_retained = true;
+  CacheStatus& status = slot.fill.cache->status;
+  --status.pending_fills;
+  status.dropped_fills += !slot.may_be_stored;
 }
 
 void PendingFills::RemoveUpTo(uint64_t index, absl::FunctionRef<void(const Fill&)> removed) {
@@ -121,7 +130,8 @@ void PendingFills::RemoveWhile(absl::FunctionRef<bool(const Fill&)> is_useless) 
 void PendingFills::EvictDownTo(size_t bytes_max) {
   RemoveWhile([&](const Fill& fill) {
     if (bytes_ <= bytes_max || slots_.size() == 1) return false;
-    lost_.Note(engine::MarkId::Of(fill.key).hash, MissCause::kNoRoom);
+    if (!slots_.front().is_retained)
+      lost_.Note(engine::MarkId::Of(fill.key).hash, MissCause::kNoRoom);
     return true;
   });
 }
@@ -137,7 +147,7 @@ void PendingFills::Remove(Slots::iterator slot, bool counts_as_dropped) {
   const auto sent = std::ranges::lower_bound(batch_, sequence, {}, &Sent::sequence);
   if (counts && sent != batch_.end() && sent->sequence == sequence) {
     sent->counted_in = slot->fill.cache;
-  } else {
+  } else if (!slot->is_retained) {
     --status.pending_fills;
     status.dropped_fills += counts;
   }
@@ -145,13 +155,13 @@ void PendingFills::Remove(Slots::iterator slot, bool counts_as_dropped) {
   unsent_.erase(sequence);
   urgent_.erase(sequence);
   awaiting_.erase({slot->record, sequence});
-  by_key_.erase(slot->fill.key);
+  by_key_.erase(slot->fill.name());
   slots_.erase(slot);
 }
 
 void PendingFills::AssertInvariants([[maybe_unused]] const Slot& slot) const {
-  assert(by_key_.size() == slots_.size() && Find(slot.fill.key) == &slot.fill);
-  // A fill is unsent, awaits its record, or is local.
+  assert(by_key_.size() == slots_.size() && Find(slot.fill.name()) == &slot.fill);
+  // A fill is unsent, awaits its record, or is local or retained.
   assert(unsent_.size() + awaiting_.size() <= slots_.size() && urgent_.size() <= unsent_.size());
   assert(slot.record == 0 || (awaiting_.contains({slot.record, slot.fill.stamp.sequence}) &&
                               !unsent_.contains(slot.fill.stamp.sequence)));

@@ -1,14 +1,16 @@
 // PendingFills: the loaded values ("fills") that have not reached this node's stored data yet. Each
-// key has at most one fill.
+// version of a key has at most one fill.
 //
 //   Add ─▶ unsent ─▶ the master has answered ─▶ this node's log has that record ─▶ removed
-//            └──▶ local: it is never sent, or the master has refused it
+//            ├──▶ local: it is never sent, or the master has refused it
+//            └──▶ retained: the master has answered a contested fill (rule 9 in README.md)
 //
 // A fill is also removed when it expires or a newer fill replaces it. When the fills exceed their
 // memory limit, the least recently used fills are evicted. The newest fill is always kept.
 //
 // A removed fill counts in CacheStatus::dropped_fills unless the master may have stored it. So a
-// fill that is removed while its batch is in flight counts as pending until the master answers.
+// fill that is removed while its batch is in flight counts as pending until the master answers. A
+// retained fill counts only in CacheStatus::pending_bytes.
 //
 // Pure. Thread-safety: thread-compatible. A pointer to a fill is valid until the next change.
 #ifndef VIGIL_INTERNAL_CACHE_PENDING_FILLS_H_
@@ -33,13 +35,16 @@
 namespace vigil {
 
 struct Fill {
+  VersionedKey name() const { return {key, entry->version}; }
+
   NamedCache* cache = nullptr;
   std::string key;  // The full key in kCacheDatabase.
   LoadStamp stamp;  // stamp.sequence identifies the fill.
   SharedEntry entry;
   bool ends_claim = false;
-  MonoTime loaded_at = {};  // The end of the load.
-  bool is_stopgap = false;  // See Load::is_stopgap.
+  MonoTime loaded_at = {};    // The end of the load.
+  bool is_stopgap = false;    // See Load::is_stopgap.
+  bool is_contested = false;  // See Load::is_contested.
 };
 
 class PendingFills {
@@ -47,15 +52,15 @@ class PendingFills {
   // `seed` seeds the hash table. It must be secret, because an attacker may choose the keys.
   explicit PendingFills(uint64_t seed) : by_key_(0, SeededHash{seed}) {}
 
-  const Fill* Find(std::string_view key) const;
+  const Fill* Find(VersionedKey key) const;
   // Makes the fill of `key` the most recently used. REQUIRES: there is a fill of `key`.
-  void Touch(std::string_view key);
+  void Touch(VersionedKey key);
   // Does nothing if the key has a fill of a later load.
   void Add(Fill fill, bool is_local, size_t bytes_max);
 
   // An unsent fill is urgent if somebody waits for it. That includes each fill that ends a claim.
   // MakeUrgent() does nothing if `key` has no unsent fill.
-  void MakeUrgent(std::string_view key);
+  void MakeUrgent(VersionedKey key);
   bool has_urgent() const { return !urgent_.empty(); }
 
   // VisitUnsent() calls `visit` for each unsent fill, oldest load first. A fill stays unsent until
@@ -90,6 +95,7 @@ class PendingFills {
     size_t bytes = 0;
     uint64_t record = 0;  // The awaited log index, or 0 if the slot is not in awaiting_.
     bool may_be_stored = false;
+    bool is_retained = false;
   };
   struct Sent {
     uint64_t sequence = 0;
@@ -98,15 +104,16 @@ class PendingFills {
   };
   using Slots = std::list<Slot>;
   struct SeededHash {
-    size_t operator()(std::string_view key) const { return engine::HashKey(0, key, seed); }
+    size_t operator()(const VersionedKey& name) const { return engine::HashKey(0, name.key, seed); }
     uint64_t seed;
   };
 
+  void Retain(Slot& slot);
   void Remove(Slots::iterator slot, bool counts_as_dropped);
   void AssertInvariants(const Slot& slot) const;
 
   Slots slots_;  // Ordered from least to most recently used.
-  std::unordered_map<std::string_view, Slots::iterator, SeededHash> by_key_;
+  std::unordered_map<VersionedKey, Slots::iterator, SeededHash> by_key_;
   std::map<uint64_t, Slots::iterator> unsent_;  // Indexed by sequence number.
   std::map<uint64_t, Slots::iterator> urgent_;  // A part of unsent_.
   // The fills that the master has answered, ordered by log index and sequence number.
