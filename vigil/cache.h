@@ -133,8 +133,9 @@ class Cache {
   // Options::max_value_bytes, or with entry options that are out of range, is returned, but it is not
   // cached. A value whose copies for all replicas exceed 16 MiB is cached only in this process. An exception from the loader
   // propagates to this caller, unless it is a std::exception and a stale value covers the failure.
-  // This call waits for its own loader even within stale_while_revalidate.
-  //   kDeadlineExceeded    the load of another caller did not end within CacheOptions::timeout
+  // This call waits for its own loader even within stale_while_revalidate. `timeout` replaces
+  // CacheOptions::timeout for this call. With zero or less, the call waits for no other caller.
+  //   kDeadlineExceeded    the load of another caller did not end within the time-out; it goes on
   //   kUnknown             the loader of another caller threw an exception
   //   kFailedPrecondition  this thread is in the loader of this key, even in another fiber; or in
   //                        the body of a transaction
@@ -143,7 +144,8 @@ class Cache {
   //   kCancelled           the store is closing
   //   others               those of the loader and of the codec
   template <typename Loader>
-  absl::StatusOr<T> Get(OneString key, Loader&& loader) const {
+  absl::StatusOr<T> Get(OneString key, Loader&& loader,
+                        const std::optional<Duration>& timeout = {}) const {
     std::optional<T> value;
     absl::Status status = cache_.Get(
         key, [&](size_t, auto& found) { return Convert::Parse(found, value); },
@@ -153,7 +155,8 @@ class Cache {
           } else {
             return Convert::Encode(loader());
           }
-        });
+        },
+        timeout);
     if (!status.ok()) return status;
     return *std::move(value);
   }
@@ -174,7 +177,8 @@ class Cache {
   // if a load of another caller turns out to be outdated, or must be repeated as in Get. If any
   // key has an error other than kNotFound, returns the first such error.
   template <typename Loader>
-  absl::StatusOr<Values> GetMany(Items<std::string_view> keys, Loader&& loader) const {
+  absl::StatusOr<Values> GetMany(Items<std::string_view> keys, Loader&& loader,
+                                 const std::optional<Duration>& timeout = {}) const {
     Values values(keys.size());
     absl::Status status = cache_.GetMany(
         keys, [&](size_t i, auto& found) { return Convert::Parse(found, values[i]); },
@@ -185,7 +189,8 @@ class Cache {
           } else {
             loaded(Convert::EncodeMany(missing, loader(missing), entries));
           }
-        });
+        },
+        timeout);
     if (!status.ok()) return status;
     return values;
   }
@@ -220,6 +225,16 @@ class Cache {
     return cache_.Invalidate(this->tag(tag));
   }
   absl::StatusOr<Receipt> Clear() const { return cache_.Invalidate(all()); }
+  // These act like Invalidate or InvalidateTag for each item, but send one write for several hundred
+  // items. Each write may wait for CacheOptions::timeout. The receipt is that of the last write, and
+  // is empty for an empty list. After an error of the group, the store keeps all items that the group
+  // has not confirmed. An item that is too long is kInvalidArgument, but the others are invalidated.
+  absl::StatusOr<Receipt> InvalidateMany(Items<std::string_view> keys) const {
+    return cache_.InvalidateMany(cache_.KeysOf(keys, CacheKey::OfEntry));
+  }
+  absl::StatusOr<Receipt> InvalidateTags(Items<std::string_view> tags) const {
+    return cache_.InvalidateMany(cache_.KeysOf(tags, CacheKey::OfTag));
+  }
 
   // --- Transactions. Declare key() for Invalidate, tag() for InvalidateTag and all() for Clear.
   CacheInTransaction In(Transaction& transaction) const {
@@ -258,8 +273,8 @@ class Cache {
 //
 // A plain co_await of a hit on a node continues at once, on the caller's thread (coroutine.h).
 //
-// Blocking and asynchronous calls share their loads. CacheOptions::timeout and Cancel() also end
-// the wait for the call's own loader. The loaded value is still cached when it arrives.
+// Blocking and asynchronous calls share their loads. The time-out and Cancel() also end the wait for
+// the call's own loader. The loaded value is still cached when it arrives.
 template <typename T, typename Codec = DefaultCodec<typename internal::Pointee<T>::type>>
 class AsyncCache {
   using Blocking = Cache<T, Codec>;
@@ -274,7 +289,7 @@ class AsyncCache {
   // Calls loader(Done<T> loaded) or loader(CacheEntryOptions&, Done<T> loaded). In a cache of shared
   // objects, a loader may also take a Done<Object>, and that of GetMany a Done of a map of objects.
   template <std::copy_constructible Loader>
-  Deferred<T> Get(OneString key, Loader loader) const {
+  Deferred<T> Get(OneString key, Loader loader, const std::optional<Duration>& timeout = {}) const {
     auto load = [loader = std::move(loader)](const std::vector<std::string>&,
                                              Done<internal::LoadedEntries> loaded) mutable {
       const auto entry = std::make_shared<CacheEntryOptions>();
@@ -290,7 +305,7 @@ class AsyncCache {
         loader(std::move(encode));
       }
     };
-    return Defer<T>({{key}, ReadKind::kGet}, std::move(load));
+    return Defer<T>({{key}, ReadKind::kGet, timeout}, std::move(load));
   }
   Deferred<T> GetIfPresent(OneString key) const {
     return Defer<T>({{key}, ReadKind::kGetIfPresent}, nullptr);
@@ -298,7 +313,8 @@ class AsyncCache {
   // Calls loader(keys, Done<Loaded> loaded) or loader(keys, EntryOptions&, Done<Loaded> loaded).
   // `keys` stays valid until `loaded` is called.
   template <std::copy_constructible Loader>
-  Deferred<Values> GetMany(Items<std::string_view> keys, Loader loader) const {
+  Deferred<Values> GetMany(Items<std::string_view> keys, Loader loader,
+                           const std::optional<Duration>& timeout = {}) const {
     auto load = [loader = std::move(loader)](const std::vector<std::string>& missing,
                                              Done<internal::LoadedEntries> loaded) mutable {
       const auto entries = std::make_shared<EntryOptions>();
@@ -313,7 +329,7 @@ class AsyncCache {
         loader(missing, std::move(encode));
       }
     };
-    return Defer<Values>({keys, ReadKind::kGetMany}, std::move(load));
+    return Defer<Values>({keys, ReadKind::kGetMany, timeout}, std::move(load));
   }
 
   Deferred<Receipt> Set(OneString key, const Object& value,
@@ -332,6 +348,12 @@ class AsyncCache {
   }
   Deferred<Receipt> Clear() const {
     return cache_.DeferInvalidate(CacheKey::OfCache(cache_.name()));
+  }
+  Deferred<Receipt> InvalidateMany(Items<std::string_view> keys) const {
+    return cache_.DeferInvalidateMany(cache_.KeysOf(keys, CacheKey::OfEntry));
+  }
+  Deferred<Receipt> InvalidateTags(Items<std::string_view> tags) const {
+    return cache_.DeferInvalidateMany(cache_.KeysOf(tags, CacheKey::OfTag));
   }
 
  private:

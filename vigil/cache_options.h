@@ -48,7 +48,7 @@ struct CacheOptions {
   Duration not_found_ttl = absl::ZeroDuration();
 
   // How long a call waits for the load of another caller, and a write for its Ack. A loader is
-  // never interrupted. Range: positive.
+  // never interrupted. Get and GetMany can name another time-out for one call. Range: positive.
   std::optional<Duration> timeout = {};
 
   // A load that has run for this long counts as hung, and the next caller begins another one.

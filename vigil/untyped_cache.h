@@ -4,10 +4,12 @@
 #define VIGIL_UNTYPED_CACHE_H_
 
 #include <array>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,6 +22,7 @@
 #include "vigil/async.h"
 #include "vigil/cache_node.h"
 #include "vigil/cache_options.h"
+#include "vigil/duration.h"
 #include "vigil/items.h"
 #include "vigil/status.h"
 #include "vigil/store.h"
@@ -75,10 +78,11 @@ class UntypedCache {
                ObjectDecoder decoder = nullptr);
 
   absl::Status Get(std::string_view key, absl::FunctionRef<Parse> parse,
-                   absl::FunctionRef<absl::StatusOr<std::string>(CacheEntryOptions&)> loader) const;
+                   absl::FunctionRef<absl::StatusOr<std::string>(CacheEntryOptions&)> loader,
+                   const std::optional<Duration>& timeout = {}) const;
   absl::Status GetIfPresent(std::string_view key, absl::FunctionRef<Parse> parse) const;
   absl::Status GetMany(Items<std::string_view> keys, absl::FunctionRef<Parse> parse,
-                       CacheLoader loader) const;
+                       CacheLoader loader, const std::optional<Duration>& timeout = {}) const;
 
   // --- An asynchronous read calls TryHits(), and then BeginGet() unless it may end at once.
 
@@ -86,11 +90,16 @@ class UntypedCache {
   // A copy of the arguments of a read. It allocates nothing for one key of up to 128 bytes.
   class Read {
    public:
-    Read(absl::Span<const std::string_view> keys, ReadKind kind);
+    Read(absl::Span<const std::string_view> keys, ReadKind kind,
+         const std::optional<Duration>& timeout = {});
 
     ReadKind kind() const { return kind_; }
     size_t size() const { return size_; }
     std::string_view key(size_t index) const;
+    std::optional<Duration> timeout() const {
+      if (timeout_.count() < 0) return std::nullopt;
+      return timeout_;
+    }
 
    private:
     // The keys follow each other in `short_bytes_` if they fit, and otherwise in `long_bytes_`.
@@ -98,8 +107,10 @@ class UntypedCache {
     std::vector<char> long_bytes_;
     size_t first_end_ = 0;            // The offset at which the first key ends.
     std::vector<size_t> later_ends_;  // The same for the other keys.
-    size_t size_;
+    // These three members are packed, because a Deferred holds a Read inline (async.h).
+    uint32_t size_;
     ReadKind kind_;
+    std::chrono::nanoseconds timeout_{-1};  // Negative if the call has no time-out of its own.
   };
   struct Hits {
     absl::Status status = {};         // The result of the read, unless a key was missed.
@@ -119,6 +130,16 @@ class UntypedCache {
   absl::StatusOr<Receipt> Invalidate(const CacheKey& key) const;
   Deferred<Receipt> DeferSet(std::string_view key, LoadedEntry entry) const;
   Deferred<Receipt> DeferInvalidate(const CacheKey& key) const;
+  absl::StatusOr<Receipt> InvalidateMany(const std::vector<CacheKey>& keys) const;
+  Deferred<Receipt> DeferInvalidateMany(std::vector<CacheKey> keys) const;
+  // `key_of` is CacheKey::OfEntry or CacheKey::OfTag.
+  std::vector<CacheKey> KeysOf(absl::Span<const std::string_view> items,
+                               CacheKey (*key_of)(OneString, OneString)) const {
+    std::vector<CacheKey> keys;
+    keys.reserve(items.size());
+    for (const std::string_view item : items) keys.push_back(key_of(name(), item));
+    return keys;
+  }
 
   // --- The following methods serve the Redis port, and work only on a node.
 

@@ -180,6 +180,15 @@ TEST(Simulation, TwoReleasesShareTheirInvalidationsButNoValues) {
   for (const auto& [kind, times] : seen) EXPECT_GT(times, 0u) << kind;
 }
 
+TEST(Simulation, EachItemOfAListIsInvalidatedEvenIfAWriteFails) {
+  std::map<std::string, uint64_t> seen = {{"cache_bulk_invalidation", 0},
+                                          {"cache_failed_bulk_invalidation", 0}};
+  RunSeeds(2, {"caches", "partitions", "bulk_invalidations"}, [&](const Outcome& outcome) {
+    for (auto& [kind, times] : seen) times += Count(outcome, kind);
+  });
+  for (const auto& [kind, times] : seen) EXPECT_GT(times, 0u) << kind;
+}
+
 TEST(Simulation, AFaultOfOneReplicaMakesNoOtherNodeReload) {
   RunSeeds(2, {"caches_beside_a_fault"}, [](const Outcome&) {});
 }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "vigil/async.h"
 
 namespace vigil {
 
@@ -21,6 +22,17 @@ class Promised {
   std::promise<absl::StatusOr<Result>> promise_;
 };
 
+namespace test {
+
+// Begins `call`, and waits for its result.
+template <typename T>
+absl::StatusOr<T> ResultOf(const Deferred<T>& call) {
+  Promised<T> result;
+  const AsyncOperation begun = call.Then(result.done());
+  return begun.accepted() ? result.Get() : begun.status();
+}
+
+}  // namespace test
 }  // namespace vigil
 
 #endif  // VIGIL_TESTS_VIGIL_PROMISED_H_

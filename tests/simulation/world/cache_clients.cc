@@ -12,6 +12,7 @@
 #include "tests/engine/cache/cache_writes.h"
 #include "tests/simulation/checks/convergence.h"
 #include "tests/simulation/checks/shared_strings.h"
+#include "vigil/internal/cache/bulk_invalidation.h"
 #include "vigil/internal/cache/cache_call.h"
 #include "vigil/internal/cache/hit_path.h"
 #include "vigil/internal/cache/invalidating_write.h"
@@ -135,6 +136,8 @@ void CacheClients::Next() {
       }
       if (process.get() != chosen) continue;
       if (random.Uniform(6) == 0) ChangeSource(application);
+      if (world_.profile.bulk_invalidations && random.Uniform(12) == 0)
+        ChangeSourceInBulk(application);
       if (world_.profile.flush_all && random.Uniform(6) == 0) ChangeSourceAndFlush(application);
       const CacheShape& cache = AnyCache();
       std::vector<std::string> keys = {AnyKey(cache)};
@@ -428,6 +431,29 @@ void CacheClients::ChangeSource(Application& application) {
   std::ignore = backend.Begin(*sent, [this, write, sets, version](const auto& outcome) {
     if (write->End(outcome).ok() && sets) fresh_.OnSetAcked(version);
   });
+}
+
+// As UntypedCache::DeferInvalidateMany. The list may name a key twice.
+void CacheClients::ChangeSourceInBulk(Application& application) {
+  const CacheShape& cache = AnyCache();
+  std::vector<CacheKey> keys;
+  for (uint64_t left = 1 + world_.random.Uniform(6); left > 0; --left) {
+    keys.push_back(world_.random.Uniform(6) == 0 ? CacheKey::OfTag(cache.name, "t1")
+                                                 : CacheKey::OfEntry(cache.name, AnyKey(cache)));
+  }
+  const uint64_t version = fresh_.Tick();
+  for (const KeyName key : keys) {
+    for (const auto& [each, before] : InvalidationOf(application, key.name).versions)
+      source_[each] = version;
+  }
+  for (const KeyName key : keys) fresh_.OnCalled(InvalidationOf(application, key.name));
+  world_.trace.Say(application.process.name(),
+                   absl::StrCat("invalidates ", keys.size(), " items for version ", version));
+  const Ack ack = AckOfCacheWrite(application.process.caches().invalidation_ack());
+  std::make_shared<BulkInvalidation>(application.caches[cache.name], keys, ack)
+      ->Begin([this](const absl::Status& status) {
+        ++world_.faults[status.ok() ? "cache_bulk_invalidation" : "cache_failed_bulk_invalidation"];
+      });
 }
 
 // A process does not keep a FlushAll that has failed, so only its acknowledgement binds anybody. It is

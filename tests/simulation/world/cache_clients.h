@@ -80,6 +80,7 @@ class CacheClients {
   MonoTime OverdueFor(const Call& call, size_t index, bool has_timed_out);
 
   void ChangeSource(Application& application);
+  void ChangeSourceInBulk(Application& application);
   void ChangeSourceAndFlush(Application& application);
   // The invalidation of the key `name` of kCacheDatabase, if it is made now.
   FreshValues::Invalidation InvalidationOf(const Application& application, std::string_view name);

@@ -47,6 +47,7 @@ constexpr std::pair<std::string_view, bool FaultProfile::*> kKinds[] = {
     {"few_kept_invalidations", &FaultProfile::few_kept_invalidations},
     {"oversized_loads", &FaultProfile::oversized_loads},
     {"releases", &FaultProfile::releases},
+    {"bulk_invalidations", &FaultProfile::bulk_invalidations},
     {"flush_all", &FaultProfile::flush_all},
     {"versions", &FaultProfile::versions},
     {"bursts", &FaultProfile::bursts},

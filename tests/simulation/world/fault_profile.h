@@ -145,6 +145,8 @@ struct FaultProfile {
   bool oversized_loads = false;
   // The processes change to another CacheOptions::version one by one, and back. It needs `caches`.
   bool releases = false;
+  // The users of caches also invalidate lists, in writes of two items. It needs `caches`.
+  bool bulk_invalidations = false;
   // The users of caches also call FlushAll. No client writes keys meanwhile. It needs `caches`.
   bool flush_all = false;
   bool versions = false;  // Delete and Expire with if_version

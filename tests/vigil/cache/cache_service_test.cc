@@ -19,6 +19,7 @@
 #include "engine/base/reason.h"
 #include "engine/engine.h"
 #include "tests/support/fakes/manual_clock.h"
+#include "vigil/internal/cache/bulk_invalidation.h"
 #include "vigil/internal/cache/cache_call.h"
 #include "vigil/internal/cache/hit_path.h"
 #include "vigil/internal/cache/invalidating_write.h"
@@ -176,7 +177,8 @@ class CacheInVirtualTime : public testing::Test {
                            },
                            [this](const auto&, Done<internal::LoadedEntries> loaded) {
                              loads_.push_back(std::move(loaded));
-                           }});
+                           },
+                           /*many=*/false, call_timeout_});
     for (size_t i = 0; i < keys.size(); ++i) EXPECT_TRUE(call->AddKey(i, keys[i]).ok());
     call->Begin([result](absl::Status status) {
       if (!status.ok()) *result = absl::StatusCodeToString(status.code());
@@ -221,6 +223,7 @@ class CacheInVirtualTime : public testing::Test {
   CacheStatus status() const { return service_->StatusOf(*cache_); }
 
   CacheOptions options_{.ttl = absl::Minutes(1), .timeout = absl::Seconds(5)};
+  std::optional<Duration> call_timeout_;
   std::function<bool(const std::string&)> parses_;
   internal::ObjectDecoder decoder_ = nullptr;
   VirtualNode node_;
@@ -1350,6 +1353,88 @@ TEST_F(CacheInVirtualTime, ANewerEntryFromAnotherNodeEndsTheBackOff) {
   EXPECT_EQ(*second, "newer");
   node_.Pass(absl::Milliseconds(100));
   EXPECT_EQ(Get(), "load 4") << "the pauses begin with the shortest again";
+}
+
+TEST_F(CacheInVirtualTime, TheTimeOutOfOneCallEndsOnlyItsOwnWait) {
+  call_timeout_ = absl::Milliseconds(50);
+  const Result owner = BeginGet();
+  call_timeout_ = absl::Seconds(-1);
+  EXPECT_EQ(*BeginGet(), "DEADLINE_EXCEEDED");
+  call_timeout_ = absl::InfiniteDuration();
+  const Result patient = BeginGet();
+  node_.Pass(absl::Milliseconds(49));
+  EXPECT_EQ(*owner, "(waiting)");
+  node_.Pass(absl::Milliseconds(1));
+  EXPECT_EQ(*owner, "DEADLINE_EXCEEDED");
+  node_.Pass(absl::Seconds(30));
+  EndLoad(0, "late");
+  EXPECT_EQ(*patient, "late");
+  EXPECT_EQ(Get(), "late");
+}
+
+class BulkInvalidationInVirtualTime : public CacheInVirtualTime {
+ protected:
+  // Begins to invalidate five cached keys, of which two fit into a write.
+  BulkInvalidationInVirtualTime() {
+    std::vector<CacheKey> keys;
+    for (const char* key : {"0", "1", "2", "3", "4"}) {
+      Get(key);
+      node_.AnswerAll();
+      keys.push_back(CacheKey::OfEntry("c", key));
+    }
+    EXPECT_EQ(Stored(), "01234");
+    node_.allowed.batch_bytes_max = 700;
+    bulk_ =
+        std::make_shared<BulkInvalidation>(std::make_shared<CacheRef>(Ref()), keys, Ack::kQuorum);
+    bulk_->Begin([this](absl::Status status) { result_ = std::move(status); });
+  }
+
+  std::string Stored() const {
+    std::string keys;
+    for (const char key : std::string("01234")) {
+      if (node_.data()->Find(cache_->entry_prefix + key, cache_->hash, node_.clock().Wall()))
+        keys += key;
+    }
+    return keys;
+  }
+  void AnswerOne(const absl::Status& status = absl::OkStatus()) {
+    ASSERT_EQ(node_.messages.size(), 1u);
+    VirtualNode::Message message = std::move(node_.messages.front());
+    node_.messages.clear();
+    message.done(status.ok() ? absl::StatusOr<Outcome>(node_.Execute(*message.command)) : status);
+  }
+
+  std::shared_ptr<BulkInvalidation> bulk_;
+  std::optional<absl::Status> result_;
+};
+
+TEST_F(BulkInvalidationInVirtualTime, HidesAllKeysAtOnceAndEndsWithTheLastWrite) {
+  EXPECT_EQ(*BeginGet("4"), "(waiting)");
+  AnswerOne();
+  AnswerOne();
+  EXPECT_EQ(Stored(), "4");
+  EXPECT_FALSE(result_.has_value());
+  AnswerOne();
+  EXPECT_EQ(Stored(), "");
+  EXPECT_EQ(result_, absl::OkStatus());
+  EXPECT_EQ(bulk_->receipt().index, node_.log_end()->index);
+}
+
+TEST_F(BulkInvalidationInVirtualTime, AfterAnErrorTheRemainingKeysAreKeptAndDelivered) {
+  AnswerOne();
+  AnswerOne(absl::UnavailableError("no master"));
+  EXPECT_TRUE(absl::IsUnavailable(result_.value()));
+  EXPECT_EQ(status().undelivered_invalidations, 3u);
+  node_.Pass(absl::Seconds(1));
+  node_.AnswerAll();
+  EXPECT_EQ(Stored(), "");
+}
+
+TEST_F(BulkInvalidationInVirtualTime, ACancelledCallKeepsTheKeysThatItHasNotSent) {
+  bulk_->Cancel(0);
+  AnswerOne();
+  EXPECT_TRUE(absl::IsCancelled(result_.value()));
+  EXPECT_EQ(status().undelivered_invalidations, 3u);
 }
 
 TEST_F(CacheInVirtualTime, AWaiterWhoseTimeIsUpGetsTheStaleValue) {

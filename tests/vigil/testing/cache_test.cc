@@ -90,6 +90,49 @@ TEST_P(CacheOnAnyStore, VersionsShareTheirWritesButNotTheirValues) {
   EXPECT_TRUE(Has(next, "k", "(none)"));
 }
 
+TEST_P(CacheOnAnyStore, ListsOfKeysAndOfTagsAreInvalidated) {
+  std::vector<std::string> many(2000);
+  for (size_t i = 0; i < many.size(); ++i) many[i] = std::to_string(i);
+  const std::function<absl::StatusOr<Receipt>()> calls[] = {
+      [&] { return pages_.InvalidateMany(many); },
+      [&] {
+        return pages_.InvalidateTags({"other", "t"});
+      },
+      [&] { return ResultOf(pages_.async().InvalidateMany(many)); },
+      [&] { return ResultOf(pages_.async().InvalidateTags({"t"})); }};
+  ASSERT_TRUE(pages_.Set("spared", "v").ok());
+  for (const auto& invalidate : calls) {
+    ASSERT_TRUE(pages_.Set("1999", "v", {.tags = {"t"}}).ok());
+    EXPECT_EQ(invalidate().value().reached, Ack::kInSync);
+    EXPECT_TRUE(Has(pages_, "1999", "(none)"));
+  }
+  EXPECT_TRUE(pages_.InvalidateMany({}).ok());
+  EXPECT_TRUE(ResultOf(pages_.async().InvalidateMany({})).ok());
+  EXPECT_TRUE(Has(pages_, "spared", "v"));
+  const std::string too_long(100'000, 'k');
+  EXPECT_TRUE(absl::IsInvalidArgument(pages_.InvalidateMany({too_long, "spared"}).status()));
+  EXPECT_TRUE(Has(pages_, "spared", "(none)"));
+}
+
+TEST_P(CacheOnAnyStore, EachFormOfGetTakesATimeOutOfItsOwn) {
+  std::promise<Done<std::string>> begun;
+  const auto hang = [&](Done<std::string> loaded) { begun.set_value(std::move(loaded)); };
+  const auto unused = [](const auto&...) { return absl::InternalError("a second load"); };
+  const absl::Duration timeout = absl::Milliseconds(1);
+  for (const absl::Status& status :
+       {ResultOf(pages_.async().Get("k", hang, timeout)).status(),
+        ResultOf(pages_.async().GetMany(
+                     {"k"}, [](const auto&, Done<Pages::Loaded>) {}, timeout))
+            .status(),
+        pages_.Get("k", unused, timeout).status(),
+        pages_.GetMany({"k"}, unused, timeout).status()}) {
+    EXPECT_TRUE(absl::IsDeadlineExceeded(status)) << status;
+    EXPECT_NE(status.message().find("within 1ms"), std::string::npos) << status;
+  }
+  begun.get_future().get()("late");
+  EXPECT_TRUE(Has(pages_, "k", "late"));
+}
+
 TEST_P(CacheOnAnyStore, EachKindOfWriteEndsALoadedValue) {
   EXPECT_TRUE(absl::IsNotFound(pages_.GetIfPresent("k").status()));
   EXPECT_EQ(Load(pages_, "k", "1"), "1");

@@ -26,13 +26,6 @@ using Text = std::shared_ptr<const std::string>;
 using Texts = Cache<Text>;
 using Keys = std::vector<std::string>;
 
-template <typename T>
-absl::StatusOr<T> ResultOf(const Deferred<T>& call) {
-  Promised<T> result;
-  const AsyncOperation begun = call.Then(result.done());
-  return begun.accepted() ? result.Get() : begun.status();
-}
-
 // Imitates a message, and counts its instances.
 struct Counted {
   // The memory that an instance counts with: its SpaceUsedLong(), and half as much for the allocator.

@@ -207,7 +207,7 @@ bool CacheCall::Step(CacheBackend& backend) {
     return true;
   }
 
-  if (!time_.deadline) time_.deadline = time_.now + ref_->timeout;
+  if (!time_.deadline) time_.deadline = time_.now + timeout_;
   bool has_changed = false;
   for (Key& key : keys_) {
     const State before = key.state;
@@ -287,7 +287,7 @@ void CacheCall::Decide(Key& key, Observation seen, CacheBackend& backend) {
   if (!decision.claims) return;
   key.state = State::kClaiming;
   // Leave half of the time-out for the load, for which other callers of this process may be waiting.
-  key.until = time_.now + std::min(CacheService::kClaimTimeout, ref_->timeout / 2);
+  key.until = time_.now + std::min(CacheService::kClaimTimeout, timeout_ / 2);
   if (time_.deadline) key.until = std::min(key.until, *time_.deadline);
   key.claim = std::make_shared<Reply<bool>>();
   ref_->service->Claim(decision.load,
@@ -369,7 +369,7 @@ void CacheCall::TakeResult(Key& key) {
 void CacheCall::TimeOut(Key& key) {
   if (ServeStale(key)) return;
   Fail(key, absl::DeadlineExceededError(absl::StrCat("the load of the key has not ended within ",
-                                                     absl::FormatDuration(ref_->timeout),
+                                                     absl::FormatDuration(timeout_),
                                                      "; the load goes on")));
 }
 

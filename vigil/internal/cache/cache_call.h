@@ -28,6 +28,7 @@
 #ifndef VIGIL_INTERNAL_CACHE_CACHE_CALL_H_
 #define VIGIL_INTERNAL_CACHE_CACHE_CALL_H_
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -52,8 +53,9 @@ class CacheCall final : public Cancellable, public std::enable_shared_from_this<
  public:
   struct Request {
     std::function<internal::UntypedCache::Parse> parse;
-    internal::CacheLoader loader;  // Empty if the call does not load missing keys.
-    bool many = false;             // If true, kNotFound for a key does not fail the call.
+    internal::CacheLoader loader;          // Empty if the call does not load missing keys.
+    bool many = false;                     // If true, kNotFound for a key does not fail the call.
+    std::optional<Duration> timeout = {};  // Replaces the cache's time-out.
   };
 
   CacheCall(std::shared_ptr<const CacheRef> ref, Request request)
@@ -125,6 +127,8 @@ class CacheCall final : public Cancellable, public std::enable_shared_from_this<
 
   const std::shared_ptr<const CacheRef> ref_;
   Request request_;
+  const absl::Duration timeout_ =
+      std::max<absl::Duration>(request_.timeout.value_or(ref_->timeout), absl::ZeroDuration());
   std::vector<Key> keys_;
   absl::Status status_;
   std::exception_ptr thrown_;  // The exception of this call's loader, or null.

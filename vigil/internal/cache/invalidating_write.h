@@ -29,6 +29,7 @@ class InvalidatingWrite {
 
   // Records the group's answer, and returns the result for the application. Call at most once.
   absl::StatusOr<Receipt> End(const absl::StatusOr<Outcome>& outcome);
+  const std::string& key() const { return invalidation_.key; }
 
  private:
   void KeepValue();

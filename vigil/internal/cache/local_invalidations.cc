@@ -8,8 +8,6 @@ namespace {
 
 // The approximate memory use of an invalidation, excluding its key.
 constexpr size_t kInvalidationOverheadBytes = 216;
-// The most that one invalidation adds to a log record, excluding its key.
-constexpr size_t kMarkBucketBytesMax = 320;
 
 }  // namespace
 
@@ -93,7 +91,7 @@ std::vector<Invalidation> LocalInvalidations::TakeUndelivered(size_t bytes_max) 
   size_t bytes = 0;
   for (const Name* name : NamesIn(State::kUndelivered)) {
     Item& item = items_.at(*name);
-    bytes += kMarkBucketBytesMax + name->second.size();
+    bytes += RecordBytesOfInvalidation(name->second);
     if (bytes > bytes_max && !taken.empty()) break;
     taken.push_back({name->second, item.sequence});
     items.push_back(&item);

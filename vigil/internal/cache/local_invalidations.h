@@ -24,6 +24,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -39,6 +40,9 @@ struct Invalidation {
   uint64_t sequence = 0;
   bool is_set = false;  // True if the invalidation stands only for Sets.
 };
+
+// Returns the most that the invalidation of `key` adds to a log record: the key, and a bucket of marks.
+inline size_t RecordBytesOfInvalidation(std::string_view key) { return key.size() + 320; }
 
 class LocalInvalidations {
  public:

@@ -5,6 +5,7 @@
 
 #include "engine/command/cache_update.h"
 #include "vigil/cache.h"
+#include "vigil/internal/cache/bulk_invalidation.h"
 #include "vigil/internal/cache/cache_call.h"
 #include "vigil/internal/cache/hit_path.h"
 #include "vigil/internal/cache/invalidating_write.h"
@@ -233,16 +234,18 @@ UntypedCache::UntypedCache(Store* store, const std::shared_ptr<CacheService>& se
 
 [[gnu::flatten]] absl::Status UntypedCache::Get(
     std::string_view key, absl::FunctionRef<Parse> parse,
-    absl::FunctionRef<absl::StatusOr<std::string>(CacheEntryOptions&)> loader) const {
+    absl::FunctionRef<absl::StatusOr<std::string>(CacheEntryOptions&)> loader,
+    const std::optional<Duration>& timeout) const {
   absl::Status status;
   if (handle_->guard.refuses() || !handle_->valid.ok()) {
     status = handle_->Check();
   } else if (!handle_->TryHit({key, parse}, status)) {
-    status = handle_->Miss(key, {parse, [loader](const auto&, Done<LoadedEntries> loaded) {
-                                   LoadedEntries entries(1);
-                                   entries[0].value = loader(entries[0].options);
-                                   loaded(std::move(entries));
-                                 }});
+    const auto load = [loader](const auto&, Done<LoadedEntries> loaded) {
+      LoadedEntries entries(1);
+      entries[0].value = loader(entries[0].options);
+      loaded(std::move(entries));
+    };
+    status = handle_->Miss(key, {.parse = parse, .loader = load, .timeout = timeout});
   }
   return status;
 }
@@ -256,7 +259,8 @@ absl::Status UntypedCache::GetIfPresent(std::string_view key,
 }
 
 absl::Status UntypedCache::GetMany(Items<std::string_view> keys, absl::FunctionRef<Parse> parse,
-                                   CacheLoader loader) const {
+                                   CacheLoader loader,
+                                   const std::optional<Duration>& timeout) const {
   if (absl::Status s = handle_->Check(); !s.ok()) return s;
   std::vector<size_t> missed;
   for (size_t i = 0; i < keys.size(); ++i) {
@@ -264,15 +268,17 @@ absl::Status UntypedCache::GetMany(Items<std::string_view> keys, absl::FunctionR
       missed.push_back(i);
   }
   if (missed.empty()) return absl::OkStatus();
-  CacheCall call(handle_->ref, {parse, std::move(loader), /*many=*/true});
+  CacheCall call(handle_->ref, {parse, std::move(loader), /*many=*/true, timeout});
   for (const size_t i : missed) {
     if (absl::Status s = call.AddKey(i, keys[i]); !s.ok()) return s;
   }
   return call.Run();
 }
 
-UntypedCache::Read::Read(absl::Span<const std::string_view> keys, ReadKind kind)
-    : size_(keys.size()), kind_(kind) {
+UntypedCache::Read::Read(absl::Span<const std::string_view> keys, ReadKind kind,
+                         const std::optional<Duration>& timeout)
+    : size_(static_cast<uint32_t>(keys.size())), kind_(kind) {
+  if (timeout) timeout_ = absl::ToChronoNanoseconds(std::max<absl::Duration>(*timeout, {}));
   if (keys.empty()) return;
   size_t bytes = first_end_ = keys[0].size();
   later_ends_.reserve(keys.size() - 1);
@@ -319,8 +325,8 @@ AsyncOperation UntypedCache::BeginGet(const Read& read, const Hits& hits,
   std::shared_ptr<CacheCall> call;
   if (!hits.missed.empty()) {
     call = std::make_shared<CacheCall>(
-        handle_->ref,
-        CacheCall::Request{std::move(parse), std::move(loader), read.kind() == ReadKind::kGetMany});
+        handle_->ref, CacheCall::Request{std::move(parse), std::move(loader),
+                                         read.kind() == ReadKind::kGetMany, read.timeout()});
     for (const size_t i : hits.missed) status.Update(call->AddKey(i, read.key(i)));
   }
   absl::StatusOr<HookedAsync::Answer> answer = handle_->Accept(std::move(done));
@@ -356,6 +362,28 @@ Deferred<Receipt> UntypedCache::DeferInvalidate(const CacheKey& key) const {
   return [handle = handle_, key](Done<Receipt> done) {
     if (absl::Status s = handle->Check(); !s.ok()) return OperationOf(s);
     return handle->BeginWrite(key, handle->InvalidateCommand(key), std::move(done));
+  };
+}
+
+absl::StatusOr<Receipt> UntypedCache::InvalidateMany(const std::vector<CacheKey>& keys) const {
+  if (absl::Status s = handle_->Check(); !s.ok()) return s;
+  BulkInvalidation bulk(handle_->ref, keys, handle_->ResolveAck());
+  const auto execute = [this](const Command& batch) { return handle_->Execute(batch); };
+  if (absl::Status s = bulk.Run(execute); !s.ok()) return s;
+  return bulk.receipt();
+}
+
+Deferred<Receipt> UntypedCache::DeferInvalidateMany(std::vector<CacheKey> keys) const {
+  return [handle = handle_, keys = std::move(keys)](Done<Receipt> done) {
+    if (absl::Status s = handle->Check(); !s.ok()) return OperationOf(s);
+    const auto bulk = std::make_shared<BulkInvalidation>(handle->ref, keys, handle->ResolveAck());
+    absl::StatusOr<HookedAsync::Answer> answer =
+        handle->Accept([bulk, done = std::move(done)](const absl::Status& status) mutable {
+          if (done) done(status.ok() ? absl::StatusOr<Receipt>(bulk->receipt()) : status);
+        });
+    if (!answer.ok()) return OperationOf(answer.status());
+    bulk->Begin(*std::move(answer));
+    return OperationOf(bulk, 0);
   };
 }
 
