@@ -1,6 +1,7 @@
 #include "engine/engine.h"
 
 #include <functional>
+#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -28,15 +29,27 @@ namespace vigil::engine {
 
 namespace {
 
-// Sets the keys, keyspaces and bytes of `status`.
+void AddCaches(const Shard& shard, std::map<std::string, StoredCache>& sums) {
+  for (const auto& [name, totals] : shard.caches().totals()) {
+    StoredCache& sum = sums[name];
+    sum.name = name;
+    sum.entries += totals.entries;
+    sum.bytes += totals.bytes;
+    sum.evictions += totals.evictions;
+  }
+}
+
+// Sets the keys, keyspaces, caches and bytes of `status`.
 void SumShards(DataSet& data, int databases, EngineStatus& status) {
   const std::string map = data.MapBytes();
+  std::map<std::string, StoredCache> caches;
   for (int i = 0; i < databases; ++i) status.keyspaces.push_back({.database = i});
   for (size_t shard_id = 0; shard_id < data.shards(); ++shard_id) {
     data.Read(shard_id, [&](const Shard& shard) {
       status.bytes += shard.bytes();
       status.keys += shard.keys(kProtectedDatabase);
       status.cache_entries += shard.keys(kCacheDatabase);
+      AddCaches(shard, caches);
       for (KeyspaceStatus& sum : status.keyspaces) {
         const auto physical = static_cast<uint8_t>(map[sum.database]);
         if (physical >= shard.databases().size()) continue;
@@ -48,6 +61,7 @@ void SumShards(DataSet& data, int databases, EngineStatus& status) {
     });
   }
   std::erase_if(status.keyspaces, [](const KeyspaceStatus& sum) { return sum.keys == 0; });
+  for (auto& [name, cache] : caches) status.stored_caches.push_back(std::move(cache));
 }
 
 // Fills in the fields of `memory` that describe the shards, and computes the total.
@@ -58,9 +72,10 @@ void AddShardMemory(const ShardBytes& bytes, size_t idle_page_bytes, MemoryStatu
   memory.free_bytes = bytes.empty_pages() + idle_page_bytes;
   memory.total_bytes = memory.used_bytes + memory.log_bytes + memory.free_bytes +
                        memory.storage_bytes + memory.staging_bytes + memory.unfreed_bytes;
-  if (bytes.small_cells == 0) return;
-  memory.fragmentation = static_cast<double>(bytes.pages + idle_page_bytes) /
-                         static_cast<double>(bytes.small_cells + bytes.table);
+  if (bytes.cells == 0) return;
+  // The free bytes include the holes between large cells, so the divisor must include those cells.
+  memory.fragmentation =
+      1 + static_cast<double>(memory.free_bytes) / static_cast<double>(bytes.cells + bytes.table);
 }
 
 }  // namespace
@@ -464,6 +479,16 @@ EngineStatus Engine::status() const {
                    .freed_values = freeing.freed};
   AddShardMemory(status.bytes, status.idle_page_bytes, status.memory);
   return status;
+}
+
+absl::StatusOr<CacheReport> Engine::InspectCacheEntry(const internal::Command& read) const {
+  CacheReport report = caches_.Inspect(read.key.name, parts_->clock.Wall(), [this](uint64_t index) {
+    return parts_->housekeeper.AgeOf(index);
+  });
+  if (absl::Status s = parts_->data.CheckLoaded(); !s.ok()) return s;
+  read.ForEachOfMoreKeys(
+      [&](const KeyName& tag) { report.named_tags.push_back(MarkId::Of(tag.name).hash); });
+  return report;
 }
 
 const Stats& Engine::stats() const { return parts_->stats; }

@@ -69,6 +69,7 @@ struct EngineStatus : StoreStatus {
   ShardBytes bytes;
   size_t idle_page_bytes = 0;  // free pages, kept for reuse
   uint64_t cache_entries = 0;
+  std::vector<StoredCache> stored_caches;
 };
 
 class Engine {
@@ -142,6 +143,8 @@ class Engine {
   }
 
   const CacheReader& caches() const { return caches_; }
+  // Answers a kInspectRule read. Returns kFailedPrecondition while the data set is not in memory.
+  absl::StatusOr<CacheReport> InspectCacheEntry(const internal::Command& read) const;
 
   // --- Reads of a whole database (transaction/scanner.h).
   ScanPage Scan(const ScanOptions& options) const { return scanner_.Scan(options); }

@@ -323,12 +323,13 @@ struct CacheDiagnostics {
   // Loaded values that the group has not stored, because an invalidation or a failover came first,
   // or because there was no room. A value does not count if it is unknown whether it was stored.
   uint64_t dropped_fills = 0;
-  // Loaded values that only this process has at the moment, and their memory.
+  // Loaded values that only this process has at the moment, and their memory. The bytes include the
+  // copies that this process keeps of values which have replaced another version.
   uint64_t pending_fills = 0;
   uint64_t pending_bytes = 0;
 
   // The `misses` that have one of the following causes (docs/caching.md, "Watching a cache"). In
-  // the other misses, the key was new, or its entry had expired or was evicted or invalidated.
+  // the other misses, the key was new, or its entry was evicted or invalidated.
   uint64_t misses_unconfirmed = 0;  // The value exceeded CacheOptions::max_staleness.
   uint64_t misses_cleared = 0;      // The whole cache was cleared.
   uint64_t misses_other_tags = 0;   // Too many other tags were invalidated since the load.
@@ -345,6 +346,20 @@ struct CacheDiagnostics {
   uint64_t oversized_fills = 0;
   // Loaded values that were returned but not cached, because their CacheEntryOptions were out of range.
   uint64_t uncacheable_loads = 0;
+
+  // Further causes of `misses`.
+  uint64_t misses_expired = 0;        // The entry had outlived its ttl.
+  uint64_t misses_other_version = 0;  // The entry had another CacheOptions::version.
+  uint64_t misses_rejected = 0;       // The codec could not parse the entry.
+};
+
+// What a node stores of one cache. Every node has all entries of its group, so do not add up the
+// figures of several nodes. Entries count until their memory is freed, even if they are invalid.
+struct StoredCache {
+  std::string name;
+  uint64_t entries = 0;
+  uint64_t bytes = 0;      // The part of MemoryStatus::entries_bytes that these entries take.
+  uint64_t evictions = 0;  // Since this node has loaded or copied its data.
 };
 
 // One of the largest entries found by the last background scan of all keys.
@@ -507,6 +522,7 @@ struct NodeDiagnostics : StoreStatus, ReplicaCounters, DroppedCounters, Formatio
   std::string alarm = {};
   // The stored entries of all caches. They do not count as `keys`.
   uint64_t cache_entries = 0;
+  std::vector<StoredCache> stored_caches = {};  // By name, whichever process has used them.
   // Distinguishes groups that have the same name. A failover does not change the id. Empty if the
   // node has not joined a group yet.
   std::string group_id = {};

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "absl/types/span.h"
 #include "vigil/status.h"
 
 #pragma GCC visibility push(default)
@@ -26,6 +27,11 @@ inline constexpr char kMetricsContentType[] = "text/plain; version=0.0.4";
 // Once the node has joined its group, every series also has the label `group_id`.
 // docs/operations.md has alert rules.
 std::string Metrics(const NodeStatus& status);
+// Returns one page for several stores of a process. Prometheus would reject their joined pages.
+// Every series also has the label `store`, which is the store's position in the list, from 0.
+//
+//   vigil::Metrics({node->status(), cache_node->status()});
+std::string Metrics(absl::Span<const NodeStatus> stores);
 
 // The status in the style of Redis' INFO.
 //

@@ -77,8 +77,15 @@ void Housekeeper::Tick() {
   // Count the ticks from this object's construction, because keys that were inserted before the
   // first call are stamped with tick 0.
   const auto tick = static_cast<uint32_t>((stopwatch_.Mono().ns - began_.ns) / kTickNs);
-  for (size_t shard_id = 0; shard_id < data_.shards(); ++shard_id)
-    data_.Write(shard_id, [&](Shard& shard) { shard.SetTick(tick); });
+  const uint64_t last_index = log_.last_index();
+  uint64_t generations = 0;
+  for (size_t shard_id = 0; shard_id < data_.shards(); ++shard_id) {
+    data_.Write(shard_id, [&](Shard& shard) {
+      shard.SetTick(tick);
+      generations += shard.generation();
+    });
+  }
+  ages_.Sample(last_index, generations, stopwatch_.Mono());
   big_key_scanner_.Step({log_.last_index(), sweeper_.data_bytes()});
   done_.reset();
 }

@@ -36,6 +36,7 @@
 #include "engine/log/log.h"
 #include "engine/memory/page_pool.h"
 #include "engine/memory/reclaimer.h"
+#include "engine/stats/record_ages.h"
 #include "engine/stats/task_registry.h"
 
 namespace vigil::engine {
@@ -77,11 +78,13 @@ class Housekeeper {
 
   uint64_t expired() const { return expirer_.expired(); }
   BigKeys big_keys() const { return big_key_scanner_.big_keys(); }
+  RecordAge AgeOf(uint64_t index) const { return ages_.AgeOf(index, stopwatch_.Mono()); }
   Digester& digester() { return digester_; }
 
  private:
   void Run(const std::function<void()>& on_tick);
-  // Advances the eviction policy's clock, and does one step of the scan for big keys.
+  // Advances the eviction policy's clock, samples the log's end, and does one step of the scan for
+  // big keys.
   void Tick();
   // Continues the current round until `deadline`. Returns true if the round is complete.
   bool Round(MonoTime deadline);
@@ -110,6 +113,7 @@ class Housekeeper {
   std::bitset<kJobs> done_ ABSL_GUARDED_BY(mu_);
   size_t turn_ ABSL_GUARDED_BY(mu_) = 0;
   BigKeyScanner big_key_scanner_;
+  RecordAges ages_;
   // Only thread_ uses this member. It calls a listener, so no lock may be held.
   FlushTask flush_task_;
   Digester digester_;

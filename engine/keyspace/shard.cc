@@ -93,6 +93,7 @@ void Shard::Count(const Cell& cell, bool added) {
     if (PageDatabaseOf(cell.database()) == PageDatabaseOf(kProtectedDatabase))
       recipe_keys_.Count(cell, added);
   }
+  if (cell.database() == kCacheDatabase) caches_.Count(cell, added);
   if (IsPageDatabase(cell.database()) && !cell.expires()) {
     const std::pair orphan(cell.database(), IdOfPageZero(cell.key()));
     if (orphan.second != 0 && added) orphans_.insert(orphan);
@@ -253,6 +254,7 @@ Cell* Shard::Overwrite(uint64_t hash, Cell& cell, const Cell::Content& content, 
 
 bool Shard::Erase(uint64_t hash, const RecordView& effect, Cell* cell) {
   if (cell == nullptr || effect.index <= cell->version()) return false;
+  if (effect.database == kCacheDatabase) caches_.NoteDelete(hash, *cell, effect.cause);
   Remove(hash, *cell, effect.cause == Cause::kEvicted);
   return true;
 }

@@ -24,6 +24,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/types/span.h"
+#include "engine/keyspace/cache_ledger.h"
 #include "engine/keyspace/cell.h"
 #include "engine/keyspace/cell_heap.h"
 #include "engine/keyspace/digest_scan.h"
@@ -252,6 +253,7 @@ class Shard {
   using Orphans = std::set<std::pair<uint8_t, uint64_t>>;
   const Orphans& orphans() const { return orphans_; }
   const RecipeKeys& recipe_keys() const { return recipe_keys_; }
+  const CacheLedger& caches() const { return caches_; }
   ShardBytes bytes() const;
   size_t large_hole_bytes() const { return heap_.large_hole_bytes(); }
   uint64_t HashOf(const Cell& cell) const;
@@ -303,6 +305,7 @@ class Shard {
   std::unique_ptr<DigestScan> digest_;
   RecipeKeys recipe_keys_;
   PageSource& pool_;
+  CacheLedger caches_;
 };
 
 }  // namespace vigil::engine

@@ -9,6 +9,18 @@ namespace {
 
 enum class WantedPart { kNothing, kHeader, kHeaderAndValue };
 
+// Returns why `shard` has no entry for `key`, or kCommand if it does not know.
+Cause CauseOfAbsence(const Shard& shard, uint64_t hash, std::string_view key, WallTime now) {
+  const Cell* const cell = shard.FindStored(hash, kCacheDatabase, key);
+  if (cell == nullptr) return shard.caches().CauseOfDelete(hash);
+  return cell->ExpiredAt(now) ? Cause::kExpired : Cause::kCommand;
+}
+
+absl::Duration TimeLeftUntil(WallTime end, WallTime now) {
+  if (end == CacheEntry::kNever) return absl::InfiniteDuration();
+  return absl::Milliseconds(end.ms) - absl::Milliseconds(now.ms);
+}
+
 }  // namespace
 
 // Returns true if `key` has an entry that was not invalidated, and that the caller wants.
@@ -136,6 +148,66 @@ bool CacheReader::IsMergedAfter(const MarkId& mark, uint64_t index) const {
     // The complement belongs to another bucket, so its mark in this one is the floor.
     return FindMark(bucket, ~mark.hash) >= last;
   });
+}
+
+bool CacheReader::HasExpired(std::string_view key, WallTime now) const {
+  const uint64_t hash = data_.Hash(kCacheDatabase, key);
+  return data_.ReadHash(hash, [&](const Shard& shard) {
+    return CauseOfAbsence(shard, hash, key, now) == Cause::kExpired;
+  });
+}
+
+CacheReport CacheReader::Inspect(std::string_view key, WallTime now,
+                                 absl::FunctionRef<RecordAge(uint64_t)> age_of) const {
+  using State = CacheReport::State;
+  CacheEntry entry;
+  CellPin large;
+  std::string_view large_value;  // copied after the lock is released
+  const uint64_t hash = data_.Hash(kCacheDatabase, key);
+  const std::optional<Cause> absence =
+      data_.ReadHash(hash, [&](const Shard& shard) -> std::optional<Cause> {
+        const Cell* const cell = shard.Find(hash, kCacheDatabase, key, now);
+        const std::optional<std::string_view> value = entry.DecodeHeader(StateOf(cell));
+        if (!value) return CauseOfAbsence(shard, hash, key, now);
+        entry.id.version = cell->version();
+        if (IsLarge(*cell)) {
+          large = CellPin(*cell);
+          large_value = *value;
+        } else {
+          entry.value = *value;
+        }
+        return std::nullopt;
+      });
+  if (absence == Cause::kExpired) return {State::kExpired};
+  if (absence == Cause::kEvicted) return {State::kEvicted};
+  if (absence) {
+    const MarkId mark = MarkId::Of(key);
+    if (Mark(mark) == 0 || IsMergedAfter(mark, 0)) return {State::kUnknown};
+    return {.state = State::kInvalidated, .invalidated = age_of(Mark(mark))};
+  }
+
+  CacheReport report{.state = entry.kind == CacheEntry::Kind::kValue      ? State::kValue
+                              : entry.kind == CacheEntry::Kind::kNotFound ? State::kNotFound
+                                                                          : State::kTombstone,
+                     .written = age_of(entry.id.version),
+                     .version = entry.version,
+                     .fresh_for = TimeLeftUntil(entry.fresh_until, now),
+                     .expires_in = TimeLeftUntil(entry.expires_at, now),
+                     .tags = entry.tags,
+                     .value = large.get() ? std::string(large_value) : std::move(entry.value)};
+  const auto check = [&](const MarkId& mark, State state) {
+    const uint64_t index = Mark(mark);
+    if (index <= entry.load_index || report.invalidated) return;
+    report.state = state;
+    if (state != State::kTagMarksMerged) report.invalidated = age_of(index);
+  };
+  check(MarkId::Of(CacheKeyOf(CacheNameIn(key), CacheScope::kCache)), State::kCleared);
+  for (const uint64_t tag : entry.tags) {
+    const MarkId mark{CacheScope::kTag, tag};
+    check(mark,
+          IsMergedAfter(mark, entry.load_index) ? State::kTagMarksMerged : State::kTagInvalidated);
+  }
+  return report;
 }
 
 }  // namespace vigil::engine

@@ -13,8 +13,10 @@
 #include <string>
 #include <string_view>
 
+#include "absl/functional/function_ref.h"
 #include "absl/types/span.h"
 #include "engine/base/small_vector.h"
+#include "engine/command/cache_report.h"
 #include "engine/concurrency/clock.h"
 #include "engine/record/cache_entry.h"
 #include "engine/record/cache_marks.h"
@@ -68,6 +70,11 @@ class CacheReader {
   // Returns true if Mark() is later than `index` only because its bucket has dropped marks. The
   // result is meant for statistics.
   bool IsMergedAfter(const MarkId& mark, uint64_t index) const;
+  // Returns true if the last entry of `key` has expired, as far as this node remembers.
+  bool HasExpired(std::string_view key, WallTime now) const;
+  // Describes the entry of `key`. It does not count as a use. `age_of` dates a log index.
+  CacheReport Inspect(std::string_view key, WallTime now,
+                      absl::FunctionRef<RecordAge(uint64_t)> age_of) const;
 
  private:
   template <typename Choose>

@@ -71,14 +71,22 @@ TEST_F(Cli, ListsAndInvalidatesCaches) {
     for (const char* key : {"a", "b", "c"}) keys += cache.GetIfPresent(key).ok() ? key : "";
     return keys;
   };
+  EXPECT_THAT(Run({"cache", "get", "pages", "a", "--tag", "of-a"}),
+              AllOf(Ends(0), testing::ContainsRegex("state +fresh\nsize +1 bytes\nage .*\n"
+                                                    "tags +of-a\nversion +0\n")));
+  EXPECT_THAT(Run({"cache", "get", "pages", "a", "--raw"}), Ends(0, "v"));
   EXPECT_THAT(Run({"cache", "invalidate", "pages"}), Ends(2, "--tag"));
   EXPECT_THAT(Run({"cache", "invalidate", "pages", "a"}), Ends(0, "OK"));
   EXPECT_EQ(present(), "bc");
+  EXPECT_THAT(Run({"cache", "get", "pages", "a"}),
+              Ends(1, "no entry: the key was last invalidated"));
   EXPECT_THAT(Run({"cache", "invalidate", "pages", "--tag", "of-b"}), Ends(0));
   EXPECT_EQ(present(), "c");
   EXPECT_THAT(Run({"cache", "clear", "pages"}), Ends(0));
   EXPECT_EQ(present(), "");
-  EXPECT_THAT(Run({"cache", "list"}), AllOf(Ends(0), testing::ContainsRegex("pages +3 +0 +6 ")));
+  EXPECT_THAT(
+      Run({"cache", "list"}),
+      AllOf(Ends(0), testing::ContainsRegex("pages +2 +[0-9]+ B +0 +3 +0 +6 .* cleared 33 %")));
 }
 
 TEST_F(Cli, ListsAndRedrivesDeadLetters) {

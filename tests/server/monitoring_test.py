@@ -51,6 +51,7 @@ class Monitored(Test):
         master.redis.execute_command("QUEUE.PUSH", "mail", "job")
         master.redis.execute_command("LOCK.ACQUIRE", "report", "WAIT", 0, "TTL", 3_600_000)
         master.redis.execute_command("CACHE.GETIFPRESENT", "pages", "home")
+        master.redis.execute_command("CACHE.SET", "pages", "home", "page")
 
 
 class Names(Monitored):

@@ -1,37 +1,31 @@
-// The commands that list and invalidate caches.
+// The commands that list, inspect and invalidate caches.
+#include <algorithm>
 #include <iostream>
-#include <map>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "engine/command/cache_report.h"
 #include "vigil/cache.h"
 #include "vigil/cli/commands.h"
 #include "vigil/cli/terminal.h"
+#include "vigil/internal/access.h"
 #include "vigil/internal/dashboard/survey.h"
 
 namespace vigil::cli {
 namespace {
 
-void AddTo(CacheStatus& sum, const CacheStatus& each) {
-  sum.hits += each.hits;
-  sum.stale_hits += each.stale_hits;
-  sum.misses += each.misses;
-  sum.loads += each.loads;
-  sum.load_errors += each.load_errors;
-  sum.load_time += each.load_time;
-  sum.dropped_fills += each.dropped_fills;
-  sum.pending_fills += each.pending_fills;
-  sum.undelivered_invalidations += each.undelivered_invalidations;
-}
-
-Row RowOf(const std::string& name, const CacheStatus& sum) {
+Row RowOf(const dashboard::GroupCache& sum) {
   const std::string mean_load_time =
       sum.loads == 0 ? "-"
                      : absl::StrFormat("%.1fms", absl::ToDoubleMilliseconds(sum.load_time) /
                                                      static_cast<double>(sum.loads));
-  return {Printable(name),
+  return {Printable(sum.name),
+          absl::StrCat(sum.stored.entries),
+          Bytes(sum.stored.bytes),
+          absl::StrCat(sum.stored.evictions),
           absl::StrCat(sum.hits),
           absl::StrCat(sum.stale_hits),
           absl::StrCat(sum.misses),
@@ -40,7 +34,57 @@ Row RowOf(const std::string& name, const CacheStatus& sum) {
           mean_load_time,
           absl::StrCat(sum.dropped_fills),
           absl::StrCat(sum.pending_fills),
-          absl::StrCat(sum.undelivered_invalidations)};
+          absl::StrCat(sum.undelivered_invalidations),
+          dashboard::MissCausesOf(sum)};
+}
+
+std::string TimeText(absl::Duration time) {
+  if (time == absl::InfiniteDuration()) return "ever";
+  return absl::FormatDuration(absl::Trunc(time, absl::Milliseconds(100)));
+}
+
+std::string AgeText(const engine::RecordAge& record) {
+  return (record.is_lower_bound ? "at least " : "") + TimeText(record.age);
+}
+
+std::string StateText(const engine::CacheReport& report) {
+  using enum engine::CacheReport::State;
+  const std::string ago = report.invalidated ? " " + AgeText(*report.invalidated) + " ago" : "";
+  switch (report.state) {
+    case kUnknown:
+      break;
+    case kExpired:
+      return "no entry: it has expired";
+    case kEvicted:
+      return "no entry: it was evicted to free memory";
+    case kInvalidated:
+      return "no entry: the key was last invalidated or set" + ago;
+    case kCleared:
+      return "invalid: the cache was cleared" + ago;
+    case kTagInvalidated:
+      return "invalid: one of its tags was invalidated" + ago;
+    case kTagMarksMerged:
+      return "invalid: too many tags were invalidated since its load";
+    case kTombstone:
+      return "no value: the last loaded value was too large to share, or was not to be cached";
+    case kValue:
+      return report.fresh_for > absl::ZeroDuration() ? "fresh" : "stale";
+    case kNotFound:
+      return "a cached 'not found'";
+  }
+  return "no entry: none was stored, or it was removed some time ago";
+}
+
+// Shows a tag by its name if the user has named it, and otherwise by its hash.
+std::string TagsText(const engine::CacheReport& report, const Arguments& arguments) {
+  std::vector<std::string> texts;
+  for (const uint64_t hash : report.tags) {
+    texts.push_back(absl::StrFormat("#%016x", hash));
+    for (size_t i = 0; i < std::min(arguments.words.size(), report.named_tags.size()); ++i) {
+      if (report.named_tags[i] == hash) texts.back() = Printable(arguments.words[i]);
+    }
+  }
+  return texts.empty() ? "-" : absl::StrJoin(texts, " ");
 }
 
 Cache<std::string> CacheOf(Client& client, const Arguments& arguments) {
@@ -64,21 +108,46 @@ Answer Report(const absl::Status& status) {
 
 Answer ListCaches(Client& client, const Arguments&) {
   const dashboard::Survey survey(client);
-  std::map<std::string, CacheStatus> sums;
   bool complete = true;
   for (const auto& [name, status] : survey.nodes) {
-    if (status.ok()) {
-      for (const CacheStatus& each : status->caches) AddTo(sums[each.name], each);
-    } else {
-      std::cerr << "'" << name << "' is left out: " << status.status().message() << "\n";
-      complete = false;
-    }
+    if (status.ok()) continue;
+    std::cerr << "'" << name << "' is left out: " << status.status().message() << "\n";
+    complete = false;
   }
-  std::vector<Row> rows = {{"CACHE", "HITS", "STALE", "MISSES", "LOADS", "ERRORS", "MEAN-LOAD",
-                            "DROPPED", "PENDING", "UNDELIVERED"}};
-  for (const auto& [name, sum] : sums) rows.push_back(RowOf(name, sum));
+  std::vector<Row> rows = {{"CACHE", "ENTRIES", "MEMORY", "EVICTED", "HITS", "STALE", "MISSES",
+                            "LOADS", "ERRORS", "MEAN-LOAD", "DROPPED", "PENDING", "UNDELIVERED",
+                            "CAUSES-OF-MISSES"}};
+  for (const dashboard::GroupCache& sum : survey.Caches()) rows.push_back(RowOf(sum));
   std::cout << Table(rows);
   return complete;
+}
+
+Answer GetCacheEntry(Client& client, const Arguments& arguments) {
+  using State = engine::CacheReport::State;
+  const CacheKey key = CacheKey::OfEntry(arguments.cache, arguments.key);
+  internal::Request read(
+      {.kind = internal::Command::Kind::kRead, .rule = engine::kInspectRule, .key = key});
+  for (const std::string& tag : arguments.words) read.AddKey(CacheKey::OfTag(arguments.cache, tag));
+  internal::Outcome outcome;
+  if (absl::Status s = internal::Access::Execute(client, read.command(), outcome); !s.ok())
+    return s;
+  const auto report = outcome.As<engine::CacheReport>();
+  if (arguments.raw) {
+    if (report.state != State::kValue) std::cerr << StateText(report) << "\n";
+    if (report.state == State::kValue) std::cout << report.value;
+    return report.state == State::kValue;
+  }
+  std::vector<Row> rows = {{"state", StateText(report)}};
+  if (report.written) {
+    rows.insert(rows.end(), {{"size", absl::StrCat(report.value.size(), " bytes")},
+                             {"age", AgeText(*report.written)},
+                             {"fresh for", TimeText(std::max(report.fresh_for, {}))},
+                             {"stored for", TimeText(report.expires_in)},
+                             {"tags", TagsText(report, arguments)},
+                             {"version", absl::StrCat(report.version)}});
+  }
+  std::cout << Table(rows);
+  return report.state == State::kValue || report.state == State::kNotFound;
 }
 
 Answer InvalidateCache(Client& client, const Arguments& arguments) {

@@ -93,6 +93,7 @@ Answer ScanKeys(Client& client, const Arguments& arguments);
 
 // cache_commands.cc
 Answer ListCaches(Client& client, const Arguments& arguments);
+Answer GetCacheEntry(Client& client, const Arguments& arguments);
 Answer InvalidateCache(Client& client, const Arguments& arguments);
 Answer ClearCache(Client& client, const Arguments& arguments);
 

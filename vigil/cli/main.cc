@@ -26,8 +26,8 @@ constexpr char kFooter[] =
 
 Exit status:
   0  done
-  1  no: the key is missing, nothing was applied, (status) the group or a node takes no
-     writes or needs an operator, or (config, cache list) some node was left out
+  1  no: the key or entry is missing, nothing was applied, (status) the group or a node
+     takes no writes or needs an operator, or (config, cache list) some node was left out
   2  a bad argument, or --yes is needed
   3  no node or no master was in reach, or it was busy; nothing was changed; try again
   4  the secret or certificate was refused, or does not allow this
@@ -312,8 +312,15 @@ class CommandLine {
   }
 
   void AddCaches() {
-    CLI::App& cache = AddGroup("cache", "List caches, or invalidate entries");
+    CLI::App& cache = AddGroup("cache", "List caches, or inspect or invalidate entries");
     Add(cache, "list", "Show the statistics of each cache, summed over all nodes", ListCaches);
+    CLI::App& get =
+        Add(cache, "get", "Describe one entry, or say why there is none", GetCacheEntry);
+    get.add_option("NAME", a_.cache, "Of the cache")->required();
+    get.add_option("KEY", a_.key)->required();
+    get.add_option("--tag", a_.words, "Show this tag by name; entries store only hashes")
+        ->allow_extra_args(false);
+    get.add_flag("--raw", a_.raw, "Print only the value's bytes");
     CLI::App& invalidate =
         Add(cache, "invalidate", "Discard one entry, or all entries with a tag", InvalidateCache);
     CLI::App& clear = Add(cache, "clear", "Discard all entries of a cache", ClearCache);

@@ -1355,6 +1355,18 @@ TEST_F(CacheInVirtualTime, ANewerEntryFromAnotherNodeEndsTheBackOff) {
   EXPECT_EQ(Get(), "load 4") << "the pauses begin with the shortest again";
 }
 
+TEST_F(CacheInVirtualTime, AMissCountsAsExpiredWhetherOrNotAStaleValueRemains) {
+  Get("gone");
+  options_.stale_if_error = absl::Hours(1);
+  Get("stale");
+  node_.Pass(absl::Seconds(1));
+  node_.AnswerAll();
+  node_.Pass(options_.ttl);
+  for (const char* key : {"gone", "stale", "new"}) Get(key);
+  EXPECT_EQ(status().misses, 5u);
+  EXPECT_EQ(status().misses_expired, 2u);
+}
+
 TEST_F(CacheInVirtualTime, TheTimeOutOfOneCallEndsOnlyItsOwnWait) {
   call_timeout_ = absl::Milliseconds(50);
   const Result owner = BeginGet();

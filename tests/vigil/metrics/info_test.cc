@@ -131,7 +131,11 @@ NodeStatus Master() {
                                                  .decodes = 6,
                                                  .object_bytes = 700,
                                                  .oversized_fills = 7,
-                                                 .uncacheable_loads = 8};
+                                                 .uncacheable_loads = 8,
+                                                 .misses_expired = 9,
+                                                 .misses_other_version = 10,
+                                                 .misses_rejected = 11};
+  s.stored_caches = {{"pages", 6, 600, 12}};
   s.cache_entries = 6;
   return s;
 }
@@ -271,8 +275,9 @@ db7:keys=1,expires=0
 # Caches
 cache_entries:6
 confirmed:0
-cache0:hits=80,stale_hits=5,misses=15,loads=12,load_errors=2,load_usec=1500000,dropped_fills=3,pending_fills=4,pending_bytes=400,undelivered_invalidations=1,misses_unconfirmed=1,misses_cleared=2,misses_other_tags=3,misses_slow_load=4,misses_no_room=5,decodes=6,object_bytes=700,oversized_fills=7,uncacheable_loads=8,name="pages"
-cache1:hits=0,stale_hits=0,misses=0,loads=0,load_errors=0,load_usec=0,dropped_fills=0,pending_fills=0,pending_bytes=0,undelivered_invalidations=0,misses_unconfirmed=0,misses_cleared=0,misses_other_tags=0,misses_slow_load=0,misses_no_room=0,decodes=0,object_bytes=0,oversized_fills=0,uncacheable_loads=0,name="\"\xff"
+cache0:hits=80,stale_hits=5,misses=15,loads=12,load_errors=2,load_usec=1500000,dropped_fills=3,pending_fills=4,pending_bytes=400,undelivered_invalidations=1,misses_unconfirmed=1,misses_cleared=2,misses_other_tags=3,misses_slow_load=4,misses_no_room=5,decodes=6,object_bytes=700,oversized_fills=7,uncacheable_loads=8,misses_expired=9,misses_other_version=10,misses_rejected=11,name="pages"
+cache1:hits=0,stale_hits=0,misses=0,loads=0,load_errors=0,load_usec=0,dropped_fills=0,pending_fills=0,pending_bytes=0,undelivered_invalidations=0,misses_unconfirmed=0,misses_cleared=0,misses_other_tags=0,misses_slow_load=0,misses_no_room=0,decodes=0,object_bytes=0,oversized_fills=0,uncacheable_loads=0,misses_expired=0,misses_other_version=0,misses_rejected=0,name="\"\xff"
+stored_cache0:entries=6,bytes=600,evictions=12,name="pages"
 
 # Slowlog
 slow8:time=1700000000,usec=12000,command=set,key_bytes=5,value_bytes=9,key="a\n\"b\""
@@ -421,19 +426,42 @@ TEST(Metrics, OfACacheHaveItsEscapedNameAsALabel) {
   NodeStatus s = Master();
   s.server.group.clear();
   const std::string text = Metrics(s);
-  for (const std::string line :
-       {R"(entries 6)", R"(requests_total{result="hit",cache="pages"} 80)",
-        R"(requests_total{result="stale_hit",cache="pages"} 5)",
-        R"(requests_total{result="miss",cache="pages"} 15)",
-        R"(load_duration_seconds_sum{cache="pages"} 1.5)",
-        R"(load_duration_seconds_count{cache="pages"} 12)", R"(load_errors_total{cache="pages"} 2)",
-        R"(decodes_total{cache="pages"} 6)", R"(object_bytes{cache="pages"} 700)",
-        R"(oversized_fills_total{cache="pages"} 7)", R"(uncacheable_loads_total{cache="pages"} 8)",
-        R"(dropped_fills_total{cache="pages"} 3)", R"(pending_fills{cache="pages"} 4)",
-        R"(pending_bytes{cache="pages"} 400)", R"(undelivered_invalidations{cache="pages"} 1)",
-        R"(pending_fills{cache="\\\"\\xff"} 0)"}) {
+  for (const std::string line : {R"(entries 6)",
+                                 R"(requests_total{result="hit",cache="pages"} 80)",
+                                 R"(requests_total{result="stale_hit",cache="pages"} 5)",
+                                 R"(requests_total{result="miss",cache="pages"} 15)",
+                                 R"(load_duration_seconds_sum{cache="pages"} 1.5)",
+                                 R"(load_duration_seconds_count{cache="pages"} 12)",
+                                 R"(load_errors_total{cache="pages"} 2)",
+                                 R"(misses_total{cause="expired",cache="pages"} 9)",
+                                 R"(misses_total{cause="other_version",cache="pages"} 10)",
+                                 R"(misses_total{cause="rejected",cache="pages"} 11)",
+                                 R"(stored_entries{cache="pages"} 6)",
+                                 R"(stored_bytes{cache="pages"} 600)",
+                                 R"(evictions_total{cache="pages"} 12)",
+                                 R"(decodes_total{cache="pages"} 6)",
+                                 R"(object_bytes{cache="pages"} 700)",
+                                 R"(oversized_fills_total{cache="pages"} 7)",
+                                 R"(uncacheable_loads_total{cache="pages"} 8)",
+                                 R"(dropped_fills_total{cache="pages"} 3)",
+                                 R"(pending_fills{cache="pages"} 4)",
+                                 R"(pending_bytes{cache="pages"} 400)",
+                                 R"(undelivered_invalidations{cache="pages"} 1)",
+                                 R"(pending_fills{cache="\\\"\\xff"} 0)"}) {
     EXPECT_NE(text.find("\nvigil_cache_" + line + "\n"), std::string::npos) << line;
   }
+}
+
+TEST(Metrics, OfSeveralStoresShareEachHeaderAndDifferInALabel) {
+  const std::string text = Metrics({NodeStatus(), NodeStatus(), Master()});
+  const std::string type = "# TYPE vigil_master gauge\n";
+  EXPECT_EQ(text.find(type), text.rfind(type));
+  EXPECT_NE(text.find(type + R"(vigil_master{store="0"} 0
+vigil_master{store="1"} 0
+vigil_master{store="2",group="orders",node="a"} 1
+)"),
+            std::string::npos)
+      << text;
 }
 
 TEST(Metrics, HaveTheIdentityOfTheGroupAsALabel) {

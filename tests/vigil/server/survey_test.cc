@@ -150,16 +150,22 @@ TEST(StatusPage, HasARowForEachCacheWithTheSumsOfTheNodesThatAnswer) {
                     .load_errors = 1,
                     .load_time = absl::Milliseconds(20)};
   users.dropped_fills = 2;
+  users.misses_expired = 1;
+  users.misses_rejected = 5;
+  survey.nodes["a"]->stored_caches = survey.nodes["b"]->stored_caches = {{"users", 9, 2048, 3}};
   survey.nodes["a"]->caches = {users};
   survey.nodes["b"]->caches = {{.name = "pages"}, users};
   survey.nodes["c"] = absl::UnavailableError("down");
   StatusPage page([&] { return survey; });
   EXPECT_THAT(page.Answer({.path = "/status.json"}).body,
-              HasSubstr(R"("caches":[{"name":"pages","hit ratio":"-","hits":0,)"
-                        R"("stale hits":0,"misses":0,"loads":0,"mean load time":"-",)"
+              HasSubstr(R"("caches":[{"name":"pages","entries":0,"memory":"0 B","evictions":0,)"
+                        R"("hit ratio":"-","hits":0,"stale hits":0,"misses":0,)"
+                        R"("causes of misses":"-","loads":0,"mean load time":"-",)"
                         R"("load errors":0,"dropped fills":0},)"
-                        R"({"name":"users","hit ratio":"86.0 %","hits":80,)"
-                        R"("stale hits":6,"misses":14,"loads":10,"mean load time":"4ms",)"
+                        R"({"name":"users","entries":9,"memory":"2.0 KiB","evictions":3,)"
+                        R"("hit ratio":"86.0 %","hits":80,"stale hits":6,"misses":14,)"
+                        R"("causes of misses":"rejected by codec 71 %, expired 14 %",)"
+                        R"("loads":10,"mean load time":"4ms",)"
                         R"("load errors":2,"dropped fills":4}])"));
 }
 

@@ -117,6 +117,9 @@ CacheStatus CacheService::StatusOf(const NamedCache& cache) const {
   status.misses_other_tags = misses(MissCause::kOtherTags);
   status.misses_slow_load = misses(MissCause::kSlowLoad);
   status.misses_no_room = misses(MissCause::kNoRoom);
+  status.misses_expired = misses(MissCause::kExpired);
+  status.misses_other_version = misses(MissCause::kOtherVersion);
+  status.misses_rejected = misses(MissCause::kRejected);
   status.decodes = cache.answers.Sum(NamedCache::kDecode);
   status.object_bytes = *cache.object_bytes;
   return status;

@@ -15,7 +15,7 @@ auto NumbersOf(MaybeConst<Observation> auto& seen) {
 MissCause WhyMissing(const engine::CacheReader& data, std::string_view key, uint64_t cache,
                      WallTime now) {
   const engine::CacheReader::Header entry = data.FindHeader(key, now);
-  if (!entry.id) return MissCause::kOrdinary;
+  if (!entry.id) return data.HasExpired(key, now) ? MissCause::kExpired : MissCause::kOrdinary;
   if (data.Mark({engine::CacheScope::kCache, cache}) > entry.load_index) return MissCause::kCleared;
   const bool is_merged = std::ranges::any_of(entry.tags, [&](uint64_t tag) {
     return data.IsMergedAfter({engine::CacheScope::kTag, tag}, entry.load_index);

@@ -84,16 +84,20 @@ Json LockJson(const LockStatus& lock) {
   return Json::Object({{"name", lock.name}, {"holder", HolderOf(lock)}, {"waiters", lock.waiters}});
 }
 
-Json CacheJson(const CacheStatus& cache) {
+Json CacheJson(const GroupCache& cache) {
   const std::string mean_load_time =
       cache.loads == 0
           ? "-"
           : absl::FormatDuration(absl::Trunc(cache.load_time / cache.loads, absl::Microseconds(1)));
   return Json::Object({{"name", cache.name},
+                       {"entries", cache.stored.entries},
+                       {"memory", Bytes(cache.stored.bytes)},
+                       {"evictions", cache.stored.evictions},
                        {"hit ratio", HitRatioOf(cache)},
                        {"hits", cache.hits},
                        {"stale hits", cache.stale_hits},
                        {"misses", cache.misses},
+                       {"causes of misses", MissCausesOf(cache)},
                        {"loads", cache.loads},
                        {"mean load time", mean_load_time},
                        {"load errors", cache.load_errors},

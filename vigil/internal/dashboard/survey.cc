@@ -17,6 +17,16 @@ bool IsVoter(const TopologyNode& node) {
   return node.kind != MemberKind::kReadReplica && node.kind != MemberKind::kNewcomer;
 }
 
+constexpr std::pair<const char*, uint64_t CacheStatus::*> kCausesOfMisses[] = {
+    {"expired", &CacheStatus::misses_expired},
+    {"other version", &CacheStatus::misses_other_version},
+    {"rejected by codec", &CacheStatus::misses_rejected},
+    {"unconfirmed", &CacheStatus::misses_unconfirmed},
+    {"cleared", &CacheStatus::misses_cleared},
+    {"other tags", &CacheStatus::misses_other_tags},
+    {"slow load", &CacheStatus::misses_slow_load},
+    {"no room", &CacheStatus::misses_no_room}};
+
 void AddTo(CacheStatus& sum, const CacheStatus& cache) {
   sum.name = cache.name;
   sum.hits += cache.hits;
@@ -29,6 +39,7 @@ void AddTo(CacheStatus& sum, const CacheStatus& cache) {
   sum.pending_fills += cache.pending_fills;
   sum.pending_bytes += cache.pending_bytes;
   sum.undelivered_invalidations += cache.undelivered_invalidations;
+  for (const auto& [cause, count] : kCausesOfMisses) sum.*count += cache.*count;
 }
 
 }  // namespace
@@ -278,13 +289,20 @@ std::string Survey::SentinelWarning() const {
   return text;
 }
 
-std::vector<CacheStatus> Survey::Caches() const {
-  std::map<std::string, CacheStatus> by_name;
+std::vector<GroupCache> Survey::Caches() const {
+  std::map<std::string, GroupCache> by_name;
+  const NodeStatus* holder = Find(topology.master);
   for (const auto& [name, status] : nodes) {
     if (!status.ok()) continue;
     for (const CacheStatus& cache : status->caches) AddTo(by_name[cache.name], cache);
+    if (holder == nullptr || holder->stored_caches.empty()) holder = &*status;
   }
-  std::vector<CacheStatus> sums;
+  if (holder == nullptr) return {};
+  for (const StoredCache& stored : holder->stored_caches) {
+    by_name[stored.name].name = stored.name;
+    by_name[stored.name].stored = stored;
+  }
+  std::vector<GroupCache> sums;
   for (auto& [name, sum] : by_name) sums.push_back(std::move(sum));
   return sums;
 }
@@ -361,6 +379,19 @@ std::string HolderOf(const LockStatus& lock) {
   return lock.heartbeat_age < lock.ttl
              ? lock.holder
              : lock.holder + " (silent for " + Age(lock.heartbeat_age) + ")";
+}
+
+std::string MissCausesOf(const CacheStatus& cache) {
+  std::multimap<uint64_t, const char*, std::greater<>> by_percent;
+  for (const auto& [cause, count] : kCausesOfMisses) {
+    const uint64_t percent =
+        (100 * (cache.*count) + cache.misses / 2) / std::max<uint64_t>(cache.misses, 1);
+    if (percent > 0) by_percent.emplace(percent, cause);
+  }
+  std::string text;
+  for (const auto& [percent, cause] : by_percent)
+    absl::StrAppend(&text, text.empty() ? "" : ", ", cause, " ", percent, " %");
+  return text.empty() ? "-" : text;
 }
 
 std::string HitRatioOf(const CacheStatus& cache) {

@@ -15,6 +15,11 @@
 
 namespace vigil::dashboard {
 
+// One cache in the whole group. The inherited counts are summed over the responding nodes.
+struct GroupCache : CacheStatus {
+  StoredCache stored = {};  // On the master, or else on another node.
+};
+
 struct Survey {
   // Queries each node in turn, waiting up to the client's timeout for each.
   explicit Survey(const Client& client);
@@ -59,8 +64,8 @@ struct Survey {
   // Returns a warning, with advice, if too few sentinels are in contact with the master. Empty
   // otherwise.
   std::string SentinelWarning() const;
-  // Returns the statistics of each cache, summed over the responding nodes and ordered by name.
-  std::vector<CacheStatus> Caches() const;
+  // Returns the statistics of each cache, ordered by name.
+  std::vector<GroupCache> Caches() const;
   // Returns one line for each condition that needs the operator's attention.
   std::vector<std::string> Remarks() const;
 
@@ -77,6 +82,8 @@ std::string HolderOf(const LockStatus& lock);
 // Returns a ratio such as "85.0 %", counting stale hits as hits. Returns "-" before the first
 // request.
 std::string HitRatioOf(const CacheStatus& cache);
+// Returns the most frequent causes of the cache's misses, as in "expired 60 %, cleared 5 %", or "-".
+std::string MissCausesOf(const CacheStatus& cache);
 // Returns `text` as a quoted JSON string. The result is ASCII, with HTML's special characters
 // escaped.
 std::string JsonString(const std::string& text);

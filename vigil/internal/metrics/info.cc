@@ -299,19 +299,26 @@ void Caches(const NodeStatus& s, Lines& lines) {
   lines.AddRows(s, metrics::kCaches);
   for (size_t i = 0; i < s.caches.size(); ++i) {
     const CacheStatus& cache = s.caches[i];
-    lines.Add(Sprintf("cache%d", i), "hits=", cache.hits, ",stale_hits=", cache.stale_hits,
-              ",misses=", cache.misses, ",loads=", cache.loads, ",load_errors=", cache.load_errors,
-              ",load_usec=", absl::ToInt64Microseconds(cache.load_time),
-              ",dropped_fills=", cache.dropped_fills, ",pending_fills=", cache.pending_fills,
-              ",pending_bytes=", cache.pending_bytes,
-              ",undelivered_invalidations=", cache.undelivered_invalidations,
-              ",misses_unconfirmed=", cache.misses_unconfirmed,
-              ",misses_cleared=", cache.misses_cleared,
-              ",misses_other_tags=", cache.misses_other_tags,
-              ",misses_slow_load=", cache.misses_slow_load,
-              ",misses_no_room=", cache.misses_no_room, ",decodes=", cache.decodes,
-              ",object_bytes=", cache.object_bytes, ",oversized_fills=", cache.oversized_fills,
-              ",uncacheable_loads=", cache.uncacheable_loads, ",name=", Quoted(cache.name));
+    lines.Add(
+        Sprintf("cache%d", i), "hits=", cache.hits, ",stale_hits=", cache.stale_hits,
+        ",misses=", cache.misses, ",loads=", cache.loads, ",load_errors=", cache.load_errors,
+        ",load_usec=", absl::ToInt64Microseconds(cache.load_time),
+        ",dropped_fills=", cache.dropped_fills, ",pending_fills=", cache.pending_fills,
+        ",pending_bytes=", cache.pending_bytes,
+        ",undelivered_invalidations=", cache.undelivered_invalidations,
+        ",misses_unconfirmed=", cache.misses_unconfirmed, ",misses_cleared=", cache.misses_cleared,
+        ",misses_other_tags=", cache.misses_other_tags,
+        ",misses_slow_load=", cache.misses_slow_load, ",misses_no_room=", cache.misses_no_room,
+        ",decodes=", cache.decodes, ",object_bytes=", cache.object_bytes,
+        ",oversized_fills=", cache.oversized_fills, ",uncacheable_loads=", cache.uncacheable_loads,
+        ",misses_expired=", cache.misses_expired,
+        ",misses_other_version=", cache.misses_other_version,
+        ",misses_rejected=", cache.misses_rejected, ",name=", Quoted(cache.name));
+  }
+  for (size_t i = 0; i < s.stored_caches.size(); ++i) {
+    const StoredCache& cache = s.stored_caches[i];
+    lines.Add(Sprintf("stored_cache%d", i), "entries=", cache.entries, ",bytes=", cache.bytes,
+              ",evictions=", cache.evictions, ",name=", Quoted(cache.name));
   }
 }
 

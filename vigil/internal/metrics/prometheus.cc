@@ -4,13 +4,16 @@
 #include <algorithm>
 #include <cstdint>
 #include <initializer_list>
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/time/time.h"
 #include "engine/base/sprintf.h"
@@ -25,12 +28,15 @@ using metrics::Counter;
 using metrics::Gauge;
 using metrics::Metric;
 
-// Writes the text format. The samples of a metric must be added one after the other.
+// Writes the text format, in which all samples of a metric follow its one HELP and TYPE.
 class Exposition {
  public:
   using LabelList = std::initializer_list<std::pair<const char*, std::string>>;
 
-  explicit Exposition(const NodeStatus& status) {
+  // Sets the labels that all further samples have.
+  void BeginStore(const NodeStatus& status, LabelList labels) {
+    common_.clear();
+    Append(labels, common_);
     if (status.server.group.empty()) return;
     Append({{"group", status.server.group}}, common_);
     if (!status.group_id.empty()) Append({{"group_id", status.group_id}}, common_);
@@ -39,18 +45,20 @@ class Exposition {
 
   template <typename T>
   void Add(const Metric& metric, const T& value, LabelList labels = {}, const char* suffix = "") {
-    if (std::exchange(last_name_, metric.name) != metric.name) {
-      absl::StrAppend(&text_, "# HELP vigil_", metric.name, " ", metric.help, "\n# TYPE vigil_",
+    const auto [position, is_new] = positions_.try_emplace(metric.name, texts_.size());
+    std::string& text = is_new ? texts_.emplace_back() : texts_[position->second];
+    if (is_new) {
+      absl::StrAppend(&text, "# HELP vigil_", metric.name, " ", metric.help, "\n# TYPE vigil_",
                       metric.name, " ", metric.type, "\n");
     }
     std::string all = common_;
     if (metric.label) Append({{metric.label, metric.label_value}}, all);
     Append(labels, all);
-    absl::StrAppend(&text_, "vigil_", metric.name, suffix,
+    absl::StrAppend(&text, "vigil_", metric.name, suffix,
                     all.empty() ? "" : absl::StrCat("{", all, "}"), " ", Number(value), "\n");
   }
 
-  std::string Take() { return std::move(text_); }
+  std::string Text() const { return absl::StrJoin(texts_, ""); }
 
   static std::string Number(uint64_t value) { return absl::StrCat(value); }
   static std::string Number(absl::Duration value) {
@@ -67,8 +75,8 @@ class Exposition {
   }
 
   std::string common_;
-  std::string_view last_name_;
-  std::string text_;
+  std::vector<std::string> texts_;                // One for each metric, in the order of first use.
+  std::map<std::string_view, size_t> positions_;  // In `texts_`, by the metric's name.
 };
 
 void ExposeNode(const NodeStatus& s, Exposition& out) {
@@ -182,6 +190,9 @@ void ExposeCaches(const NodeStatus& s, Exposition& out) {
   of_each(misses.Where("cause", "other_tags"), &CacheStatus::misses_other_tags);
   of_each(misses.Where("cause", "slow_load"), &CacheStatus::misses_slow_load);
   of_each(misses.Where("cause", "no_room"), &CacheStatus::misses_no_room);
+  of_each(misses.Where("cause", "expired"), &CacheStatus::misses_expired);
+  of_each(misses.Where("cause", "other_version"), &CacheStatus::misses_other_version);
+  of_each(misses.Where("cause", "rejected"), &CacheStatus::misses_rejected);
   // Write _sum and _count together for each cache, because Prometheus requires the lines of one
   // summary to be adjacent.
   const Metric loads{"summary", "cache_load_duration_seconds",
@@ -209,6 +220,16 @@ void ExposeCaches(const NodeStatus& s, Exposition& out) {
   of_each(
       Gauge("cache_undelivered_invalidations", "Invalidations that the group has not taken yet."),
       &CacheStatus::undelivered_invalidations);
+}
+
+void ExposeStoredCaches(const NodeStatus& s, Exposition& out) {
+  for (const StoredCache& each : s.stored_caches) {
+    const Exposition::LabelList name = {{"cache", LabelOf(each.name)}};
+    out.Add(Gauge("cache_stored_entries", "Entries of one cache."), each.entries, name);
+    out.Add(Gauge("cache_stored_bytes", "The memory of one cache's entries."), each.bytes, name);
+    out.Add(Counter("cache_evictions_total", "Entries of one cache that were evicted."),
+            each.evictions, name);
+  }
 }
 
 void ExposeSentinel(const NodeStatus& s, Exposition& out) {
@@ -264,10 +285,8 @@ void ExposeUpgrade(const NodeStatus& s, Exposition& out) {
   }
 }
 
-}  // namespace
-
-std::string Metrics(const NodeStatus& status) {
-  Exposition out(status);
+void ExposeStore(const NodeStatus& status, Exposition::LabelList labels, Exposition& out) {
+  out.BeginStore(status, labels);
   ExposeNode(status, out);
   metrics::ForEachRow<Metric>(status,
                               [&](const Metric& row, const auto& value) { out.Add(row, value); });
@@ -275,9 +294,24 @@ std::string Metrics(const NodeStatus& status) {
   ExposeOperations(status, out);
   ExposeRecipes(status, out);
   ExposeCaches(status, out);
+  ExposeStoredCaches(status, out);
   ExposeSentinel(status, out);
   ExposeUpgrade(status, out);
-  return out.Take();
+}
+
+}  // namespace
+
+std::string Metrics(const NodeStatus& status) {
+  Exposition out;
+  ExposeStore(status, {}, out);
+  return out.Text();
+}
+
+std::string Metrics(absl::Span<const NodeStatus> stores) {
+  Exposition out;
+  for (size_t i = 0; i < stores.size(); ++i)
+    ExposeStore(stores[i], {{"store", absl::StrCat(i)}}, out);
+  return out.Text();
 }
 
 }  // namespace vigil

@@ -212,6 +212,7 @@ void VisitActivity(auto& s, auto&& row) {
   row("queues", s.queues);
   row("locks", s.locks);
   row("caches", s.caches);
+  row("stored_caches", s.stored_caches);
   row("cache_entries", s.cache_entries, Info{kCaches, "cache_entries"},
       Gauge("cache_entries", "Stored entries of all caches."));
   row("confirmed", s.confirmed, Info{kCaches, "confirmed"},

@@ -161,6 +161,7 @@ void ReportEngine(const engine::Engine& engine, NodeStatus& to) {
   const engine::EngineStatus status = engine.status();
   static_cast<StoreStatus&>(to) = status;
   to.cache_entries = status.cache_entries;
+  to.stored_caches = status.stored_caches;
   const engine::Stats& stats = engine.stats();
   to.hits = stats.operations.hits();
   to.misses = stats.operations.misses();

@@ -101,10 +101,16 @@ NodeCalls::Result NodeCalls::operator()(const QueryRequest& request) const {
   read.kind = internal::Command::Kind::kRead;
   internal::Outcome outcome;
   uint64_t age_ms = 0;
-  const absl::Status executed =
-      read.rule == kObserveRule
-          ? Hooks(node.async()).caches()->ObserveForClient(read, outcome, age_ms)
-          : internal::Access::Execute(node, read, outcome);
+  absl::Status executed;
+  if (read.rule == kObserveRule) {
+    executed = Hooks(node.async()).caches()->ObserveForClient(read, outcome, age_ms);
+  } else if (read.rule == engine::kInspectRule) {
+    const absl::StatusOr<engine::CacheReport> report = engine.InspectCacheEntry(read);
+    executed = report.status();
+    if (report.ok()) internal::TupleWriter<>(outcome.tuple).Add(*report);
+  } else {
+    executed = internal::Access::Execute(node, read, outcome);
+  }
   if (!executed.ok()) return executed;
   if (outcome.tuple.size() <= kQueryBytesMax) {
     if (absl::Status s = reservation->Acquire(outcome.tuple.size()); !s.ok()) return s;
