@@ -4,7 +4,7 @@
 //   pod NAME=ADDRESS LISTEN_ADDRESS FOUNDER=ADDRESS...
 //
 // The founders form the group when all of them run, so no pod can form one alone. Any other pod
-// joins them, and gets its vote from the autopilot. The data are in ./NAME.
+// joins them, and votes only in place of a founder that is down. The data are in ./NAME.
 //
 //   VIGIL_SECRET  the members' secret
 //   READ_ONLY_SECRET  if it is set, a secret for monitoring
@@ -27,8 +27,8 @@ vigil::MemberAddress ParseMember(const std::string& word) {
 void SetMembers(const vigil::MemberAddress& self, const std::vector<vigil::MemberAddress>& founders,
                 vigil::Options& options) {
   options.node_id = self.name;
-  // A pod that was scaled away counts as a member that is down, until it is removed.
-  options.autopilot = vigil::AutopilotOptions{.remove_after = absl::Seconds(15)};
+  // Further pods are spares, so any number of them can be scaled away at once.
+  options.autopilot = vigil::AutopilotOptions{.max_voters = 3};
   if (std::getenv("FOUNDED") == nullptr &&
       std::ranges::count(founders, self.name, &vigil::MemberAddress::name) > 0) {
     options.members = founders;

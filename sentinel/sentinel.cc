@@ -46,7 +46,7 @@ Epoch NewestLeapOf(const Topology& topology) {
 Sentinel::Sentinel(const Options& options, const PersistentState& state, MonoTime now)
     : options_(options),
       topology_(options, now),
-      election_(options_, state, topology_, outbox_),
+      election_(options_, state, topology_, outbox_, now),
       repoint_due_(now),
       wake_(now) {}
 
@@ -196,7 +196,7 @@ void Sentinel::Evaluate(MonoTime now) {
     no_quorum_since_ = now;
   }
   established_ = established_ || IsEstablished(topology_, now) ||
-                 (options_.members_move && IsCaughtUpSpare(topology_));
+                 (options_.members_move && IsCaughtUpSpare(topology_, options_.max_voters));
 }
 
 // A node without a vote treats its replication stream as the master's heartbeat, and pings less
@@ -428,6 +428,12 @@ std::string Sentinel::UnavailableReason() const {
   }
   const std::optional<MemberView>& own = topology_.own().view;
   if (own.has_value() && own->old_copy) return replication::OldCopyAdvice(own->expelled);
+  if (topology_.AwaitsClaim() && members.version == 0) {
+    return topology_.WasClaimed()
+               ? "this node had begun to copy the data of a group, and waits for that group to "
+                 "call again. Open it with join"
+               : "this node has no data, and waits for a moment in case its group exists already";
+  }
   if (topology_.in_doubt())
     return "this node has no vote until its former address is down, because it may be a copy";
   if (!topology_.joins() && !IsMember(members, options_.name, options_.id)) {

@@ -67,7 +67,9 @@ class Admin {
   // too. The new node follows the master, and the call waits until the node has caught up. Writes
   // continue meanwhile. OK means that the change is committed.
   //   kFailedPrecondition  this node is not the master; MasterOf(status) names
-  //                        it. Or it is a private store. Nothing was changed
+  //                        it. Or it is a private store. Or it is the only
+  //                        member, lacks Options::join, and the change would give
+  //                        another node a vote. Nothing was changed
   //   kNotFound            no member has this name (RemoveMember: and no read
   //                        replica)
   //   kAlreadyExists       the node is a member already, or, for

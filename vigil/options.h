@@ -91,8 +91,8 @@ struct Event {
 };
 
 // Without `group`, `node_id` and `members`, a node is a *private store*: it has no network and no
-// sentinel. Its data_dir can later be opened with these three, as the only member, and the group
-// can then grow (`join`).
+// sentinel. Its data_dir can later be opened with these three, as the only member. With `join` as
+// well, the group can then grow.
 struct Options {
   // The group's name. Nodes of different groups refuse each other. Range: 1 to 64 characters from
   // A-Z a-z 0-9 . - _
@@ -128,10 +128,14 @@ struct Options {
   // own address is skipped, so all nodes can have the same list.
   //
   // Without `join`, nodes that have no data form a new group as soon as all their `members` are
-  // running. A sole member does so at once. This happens even if the nodes belonged to a group that
-  // has grown since, unless that group's master finds them first. So after the first membership
-  // change, open every node with `join`. If a majority then restarts empty, the group waits for
-  // Admin::Recover, or for SentinelOptions::unclean_election_after.
+  // running. This happens even if the nodes belonged to a group that has grown since, unless that
+  // group finds them first. So after the first membership change, open every node with `join`. If a
+  // majority then restarts empty, the group waits for Admin::Recover, or for
+  // SentinelOptions::unclean_election_after.
+  //
+  // A sole member without `join` gives no other node a vote: reopen it with its data_dir and `join`
+  // first. If it has no data and a fixed port, Open waits for twice sentinel.down_after (0.5 to 8 s)
+  // before it forms a group. If a group that has this member calls meanwhile, the node joins it.
   std::vector<std::string> join = {};
 
   // This member's former address, if Admin::MoveMember has given it a new address while it was

@@ -3,6 +3,8 @@
 #ifndef VIGIL_POLICIES_H_
 #define VIGIL_POLICIES_H_
 
+#include <optional>
+
 #include "absl/time/time.h"
 #include "vigil/duration.h"
 
@@ -73,6 +75,13 @@ struct AutopilotOptions {
 
   // Members that are down are not removed if fewer than this would be left. Range: 2 to 7.
   int min_members = 3;
+
+  // At most this many nodes vote, and further nodes follow as spares. Where zones and hosts make no
+  // difference, the votes go to the first names: "shop-2" comes before "shop-3" and "shop-10". So a
+  // StatefulSet can scale down to this size in one step. The master obeys the highest value among
+  // its connected nodes. Requires a data_dir. Range: min_members to 7.
+  // Default: seven nodes vote, whatever their names are.
+  std::optional<int> max_voters = {};
 };
 
 }  // namespace vigil

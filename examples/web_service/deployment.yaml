@@ -24,14 +24,19 @@ spec:
   selector: {app: shop}
   ports: [{name: http, port: 8080}]
 ---
+# Draining machines stops one replica at a time.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: shop}
+spec:
+  maxUnavailable: 1
+  selector: {matchLabels: {app: shop}}
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: shop}
 spec:
   replicas: 3
-  # A new replica is ready before it has the entries. It gets this long to copy them before an old
-  # replica is stopped. Allow more for a cache of many gigabytes.
-  minReadySeconds: 15
   strategy: {rollingUpdate: {maxUnavailable: 0}}
   selector: {matchLabels: {app: shop}}
   template:
@@ -55,14 +60,20 @@ spec:
           command: [web_service, shop]
           env:
             - {name: CATALOG, value: "http://catalog:8080"}
-            - {name: PEERS, value: "shop-headless:7001"}
+            - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            # Keep the final dot: DNS would look for a shorter name outside the cluster, too.
+            # Change cluster.local if your cluster has another domain.
+            - {name: PEERS, value: "shop-headless.$(NAMESPACE).svc.cluster.local.:7001"}
             - {name: VIGIL_SECRET, valueFrom: {secretKeyRef: {name: shop, key: secret}}}
             - {name: MAX_MEMORY_MIB, value: "256"}
           # A replica holds the entries twice during a full sync (docs/operations.md, "Memory").
           # Set no limit for the processor: throttling delays the pings, which can cause a failover.
           resources: {requests: {cpu: 250m, memory: 1Gi}, limits: {memory: 1Gi}}
           ports: [{name: http, containerPort: 8080}, {name: vigil, containerPort: 7001}]
-          readinessProbe: {httpGet: {path: /healthz, port: http}, periodSeconds: 2}
+          # A new replica gets 15 seconds to copy the entries before an update or a drain stops the
+          # next one. Allow more for a cache of many gigabytes. (A drain ignores minReadySeconds.)
+          readinessProbe:
+            {httpGet: {path: /healthz, port: http}, initialDelaySeconds: 15, periodSeconds: 2}
           # Requests keep arriving until the load balancer has noticed that the pod is ending.
           lifecycle: {preStop: {exec: {command: [sleep, "5"]}}}
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}

@@ -50,7 +50,9 @@ absl::Status Serve(httplib::Server& server, const sigset_t& stop) {
   // Health does not depend on the group, because the caches also work without one.
   server.Get("/healthz", [](const Request&, Response& response) { Reply(response, "OK\n"); });
   server.set_tcp_nodelay(true);
-  if (!server.bind_to_port("0.0.0.0", 8080)) return absl::UnavailableError("port 8080 is in use");
+  // "::" accepts IPv4, too, but does not exist in a kernel without IPv6.
+  if (!server.bind_to_port("::", 8080) && !server.bind_to_port("0.0.0.0", 8080))
+    return absl::UnavailableError("port 8080 is in use");
   std::atomic<bool> has_ended = false;
   const std::jthread serving([&] {
     server.listen_after_bind();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cassert>
 #include <string_view>
+#include <tuple>
 #include <utility>
 
 namespace vigil::replication {
@@ -68,12 +69,16 @@ std::vector<ConfigurationChange> Autopilot::Propose(const Configuration& members
   for (const auto& [link, node] : links_) {
     if (!node.opened.autopilot || node.leaving || members.Find(node.id) != nullptr) continue;
     has_spare |= options_.leaving || master_.replicas().at(node.id).formed;
-    if (KeepsUp(link, now) && gives_votes) propose(Promotion(members, node, now), node);
+    if (KeepsUp(link, now) && gives_votes) {
+      if (const auto request = Promotion(members, node, now)) propose(*request, node);
+    }
     if (awaits) propose({.kind = ChangeRequest::Kind::kAddReader, .name = node.name}, node);
   }
   if (const Member* dead = awaits ? DeadReader(members, now) : nullptr)
     propose({.kind = ChangeRequest::Kind::kRemove, .name = dead->name}, *dead);
   if (members.size() <= options_.autopilot->min_members) return changes;
+  if (const Member* surplus = Surplus(members, now))
+    propose({.kind = ChangeRequest::Kind::kRemove, .name = surplus->name}, *surplus);
   for (const Member& member : members.members) {
     if (DownFor(member, now) >= options_.autopilot->remove_after)
       propose({.kind = ChangeRequest::Kind::kRemove, .name = member.name}, member);
@@ -88,7 +93,7 @@ std::vector<ConfigurationChange> Autopilot::Propose(const Configuration& members
     // A spare pings the members in turn, so it can need more than link_timeout to find a new master.
     const bool is_new_link =
         now - master_.replicas().at(node.id).linked_at < 2 * options_.link_timeout;
-    if (is_last && (is_new_link || (has_spare && members.size() < kMembersMax))) continue;
+    if (is_last && (is_new_link || (has_spare && members.size() < VotersMax()))) continue;
     propose({.kind = ChangeRequest::Kind::kRemove, .name = node.name}, node);
   }
   return changes;
@@ -126,40 +131,69 @@ std::optional<ConfigurationChange> Autopilot::NewAddresses(const Configuration& 
   return ConfigurationChange{.target = std::move(next), .newcomer = {}};
 }
 
-// Returns a request that makes `node` a voter. Names are unique, so if a member has the same name,
-// `node` can replace only that member.
-ChangeRequest Autopilot::Promotion(const Configuration& members, const Follower& node,
-                                   MonoTime now) const {
+// The highest request counts. A node judges its readiness by its own option, so a rolling update
+// that raises or removes the option would otherwise wait for a vote that never comes.
+int Autopilot::VotersMax() const {
+  int most = options_.autopilot->max_voters.value_or(kMembersMax);
+  for (const auto& [link, node] : links_) {
+    const int asked = node.opened.max_voters;
+    if (node.opened.autopilot) most = std::max(most, asked > 0 ? asked : kMembersMax);
+  }
+  return std::min(most, kMembersMax);
+}
+
+// Returns a request that makes `node` a voter, or nullopt if it stays a spare. Names are unique, so
+// if a member has the same name, `node` can replace only that member.
+std::optional<ChangeRequest> Autopilot::Promotion(const Configuration& members,
+                                                  const Follower& node, MonoTime now) const {
   const auto down_for = [&](const Member& member) { return DownFor(member, now); };
   const Member* replaced = members.Find(node.name);
   if (replaced == nullptr) replaced = &*std::ranges::max_element(members.members, {}, down_for);
   if (down_for(*replaced) > options_.link_timeout)
-    return {ChangeRequest::Kind::kReplace, replaced->name, node.name};
-  if (const Member* crowded = Crowded(members, node))
-    return {ChangeRequest::Kind::kReplace, crowded->name, node.name};
-  return {.kind = ChangeRequest::Kind::kAddMember, .name = node.name};
+    return ChangeRequest{ChangeRequest::Kind::kReplace, replaced->name, node.name};
+  if (members.size() < VotersMax())
+    return ChangeRequest{.kind = ChangeRequest::Kind::kAddMember, .name = node.name};
+  if (const Member* crowded = Crowded(members, &node))
+    return ChangeRequest{ChangeRequest::Kind::kReplace, crowded->name, node.name};
+  return std::nullopt;
 }
 
-// Returns the member that `spare` should replace to spread the voters better. Returns nullptr if
-// there is none, or if fewer than kMembersMax voters are connected. Never chooses the master, or a
-// member without the autopilot option, which would never regain its vote.
-const Member* Autopilot::Crowded(const Configuration& members, const Follower& spare) const {
+// Returns the member that should become a spare because there are too many voters, or nullptr.
+const Member* Autopilot::Surplus(const Configuration& members, MonoTime now) const {
+  if (members.size() <= VotersMax()) return nullptr;
+  for (const Member& member : members.members) {
+    if (DownFor(member, now) > options_.link_timeout) return &member;
+  }
+  return Crowded(members, /*spare=*/nullptr);
+}
+
+// Returns the worst placed member. If `spare` is given, considers only members that are placed worse
+// than the spare would be. Returns nullptr if there is none, or if a voter is disconnected. Never
+// chooses the master, or a member without the autopilot option, which would never regain its vote.
+const Member* Autopilot::Crowded(const Configuration& members, const Follower* spare) const {
   std::vector<Site> voters = {{self_, options_.address, options_.zone}}, movable;
   for (const auto& [link, node] : links_) {
     if (members.Find(node.id) == nullptr) continue;
     voters.emplace_back(node.id, node.address, node.opened.zone);
     if (node.opened.autopilot) movable.push_back(voters.back());
   }
-  if (std::ssize(voters) < kMembersMax) return nullptr;
-  const Site offered(spare.id, spare.address, spare.opened.zone);
+  if (std::ssize(voters) < members.size()) return nullptr;
+  // Shorter names come first, so that numbered names are in the order of their numbers.
+  const auto rank = [&](const Site& site, std::string_view name, NodeId except) {
+    if (!options_.autopilot->max_voters) name = {};
+    return std::tuple(CrowdAt(site, voters, except), name.size(), name);
+  };
   const Member* crowded = nullptr;
-  std::pair<int, int> worst;
+  std::tuple<std::pair<int, int>, size_t, std::string_view> worst;
   for (const Site& voter : movable) {
-    const auto crowd = CrowdAt(voter, voters, voter.id);
-    if (crowd > std::max(worst, CrowdAt(offered, voters, voter.id))) {
-      crowded = members.Find(voter.id);
-      worst = crowd;
-    }
+    const Member* const member = members.Find(voter.id);
+    const auto own = rank(voter, member->name, voter.id);
+    if (own <= worst) continue;
+    if (spare != nullptr &&
+        own <= rank({spare->id, spare->address, spare->opened.zone}, spare->name, voter.id))
+      continue;
+    crowded = member;
+    worst = own;
   }
   return crowded;
 }

@@ -7,8 +7,9 @@
 //   - If a member connects from a new address, the address is recorded.
 //   - A node that also has the option and keeps up with the log becomes a voter. It replaces a
 //     member that is down, if there is one.
-//   - If there are already seven voters, such a node replaces a voter in a more crowded zone, or
-//     else on a more crowded host.
+//   - If all votes are taken (max_voters, or seven), such a node replaces a voter in a more crowded
+//     zone, or else on a more crowded host, or else, with max_voters, a voter with a later name.
+//   - Voters beyond max_voters become spares.
 //   - A member that stays down is removed, as long as min_members remain. Without this minimum, a
 //     temporary outage would shrink the group, and the returning members would not count.
 //   - A member that is leaving (Options::leaving) is removed at once, as long as min_members remain.
@@ -18,7 +19,8 @@
 // MembershipChange decides whether a proposal is safe now, as it does for an operator's request.
 //
 // Rebalancing terminates. Each move either reduces the number of voter pairs that share a zone, or
-// leaves that number unchanged and reduces the number of pairs that share a host.
+// leaves that number unchanged and reduces the number of pairs that share a host, or leaves both
+// unchanged and gives the vote to an earlier name.
 //
 // Pure. Thread-compatible.
 #ifndef VIGIL_REPLICATION_CORE_AUTOPILOT_H_
@@ -67,8 +69,11 @@ class Autopilot {
   std::optional<ConfigurationChange> NewAddresses(const Configuration& members) const;
   std::optional<ChangeRequest> Reinstatement(const Configuration& members,
                                              const Follower& node) const;
-  ChangeRequest Promotion(const Configuration& members, const Follower& node, MonoTime now) const;
-  const Member* Crowded(const Configuration& members, const Follower& spare) const;
+  int VotersMax() const;
+  std::optional<ChangeRequest> Promotion(const Configuration& members, const Follower& node,
+                                         MonoTime now) const;
+  const Member* Surplus(const Configuration& members, MonoTime now) const;
+  const Member* Crowded(const Configuration& members, const Follower* spare) const;
   const Member* DeadReader(const Configuration& members, MonoTime now);
   bool KeepsUp(LinkId link, MonoTime now);
   bool IsConnected(const Member& member) const;

@@ -68,6 +68,17 @@ void MembershipChange::Advance(uint64_t last, MonoTime now, Actions& actions) {
   }
 }
 
+// A group that a recovery or a takeover has reduced to one member has grown before, and must heal.
+std::string MembershipChange::RefusalToGrow() const {
+  if (!options_.founds_alone || current().size() > 1 || current().recovery) return {};
+  return absl::StrCat(
+      "'", state_.name,
+      "' gives no other node a vote, because it would found a second group if it lost its data. ",
+      options_.memory_only ? "Without a data_dir, list all members in the option members"
+                           : "First reopen it with its data_dir, and with the other nodes' "
+                             "addresses in the option join");
+}
+
 absl::Status MembershipChange::CheckRequest(const ChangeRequest& request) const {
   using Kind = ChangeRequest::Kind;
   const bool is_self = request.name == state_.name;
@@ -80,6 +91,10 @@ absl::Status MembershipChange::CheckRequest(const ChangeRequest& request) const 
                      "if it is alone, just open it at the new address; nothing was changed"));
   }
   const Member* const member = current().Find(request.name);
+  const bool gives_vote =
+      member == nullptr ? request.kind == Kind::kAddMember : request.kind == Kind::kReplace;
+  if (const std::string why = RefusalToGrow(); gives_vote && !why.empty())
+    return absl::FailedPreconditionError(why + "; nothing was changed");
   const auto wants_its_place = [&](const auto& link) {
     return link.second.id == member->id && link.second.opened.autopilot;
   };
@@ -212,6 +227,11 @@ void MembershipChange::OnTick(uint64_t last, MonoTime now, Actions& actions) {
     return Append(std::move(next), last, actions);
   }
   for (ConfigurationChange& change : autopilot_.Propose(current(), now)) {
+    if (std::string why = RefusalToGrow(); change.target.joint() && !why.empty()) {
+      if (!std::exchange(has_warned_of_refusal_, true))
+        actions.push_back(Report{.warning = true, .line = std::move(why)});
+      continue;
+    }
     const uint64_t catch_up_to =
         change.newcomer ? master_.replicas().at(change.newcomer).caught_up_at : 0;
     if (WaitsFor(change, catch_up_to, last).empty())

@@ -77,6 +77,8 @@ class MembershipChange {
   bool IsCommitted() const;
   bool IsStable() const;
   Policy DuePolicy() const;
+  // Returns why this master gives no other node a vote, or "" if it may.
+  std::string RefusalToGrow() const;
   absl::Status CheckRequest(const ChangeRequest& request) const;
   void Begin(uint64_t last, Actions& actions);
   void FinishUpgrade(uint64_t last, MonoTime now, Actions& actions);
@@ -96,7 +98,8 @@ class MembershipChange {
   Autopilot autopilot_{options_, state_.id, master_, links_};
   std::optional<Pending> pending_;
   std::vector<UpgradeHold> holds_;
-  Epoch recovery_;           // The argument of a TakeOver() that Advance() has not handled yet.
+  Epoch recovery_;  // The argument of a TakeOver() that Advance() has not handled yet.
+  bool has_warned_of_refusal_ = false;
   uint64_t mode_index_ = 0;  // The index of the last record that changed the mode.
 };
 

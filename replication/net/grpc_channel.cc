@@ -1,5 +1,6 @@
 #include "replication/net/grpc_channel.h"
 
+#include <algorithm>
 #include <atomic>
 #include <set>
 #include <utility>
@@ -18,6 +19,8 @@ constexpr absl::Duration kUnusedPeerKept = absl::Seconds(30);
 constexpr absl::Duration kFailingPeerKept = absl::Seconds(1);
 // A client polls each second, so each of its polls also sends the keep-alives.
 constexpr absl::Duration kKeepAlivePause = absl::Milliseconds(500);
+// A connection is silent after this many time-outs in a row, if the calls span kSilenceMax.
+constexpr int kUnansweredMax = 3;
 
 }  // namespace
 
@@ -34,15 +37,33 @@ struct UnaryChannel::Peer {
     session_token = std::move(to);
   }
 
+  // Records the end of a call that was not cancelled.
+  void OnEnd(MonoTime began, bool timed_out) {
+    const MonoTime now = SystemClock().Mono();
+    MutexLock lock(mu);
+    if (!timed_out) {
+      unanswered = 0;
+      heard_at = now;
+    } else if (began >= heard_at && unanswered++ == 0) {
+      silent_since = began;
+    }
+    is_silent = unanswered >= kUnansweredMax && now - silent_since >= kSilenceMax;
+  }
+
   const GrpcConnection connection;
   const MonoTime made_at = SystemClock().Mono();
   std::atomic<bool> doubted{false};
+  std::atomic<bool> is_silent{false};
   MonoTime called_at;  // Guarded by UnaryChannel::mu_.
   Mutex mu;
   // The session token, or empty before authentication. Having a token implies that the peer has
   // proved itself. So the token must not outlive the TCP connection, because an impostor may answer
   // the next connection.
   std::string session_token ABSL_GUARDED_BY(mu);
+  MonoTime heard_at ABSL_GUARDED_BY(mu) = made_at;
+  // The number of calls that began after heard_at and have timed out, and the start of the first.
+  int unanswered ABSL_GUARDED_BY(mu) = 0;
+  MonoTime silent_since ABSL_GUARDED_BY(mu);
 };
 
 // A call in flight. Its steps run sequentially, so it needs no lock.
@@ -55,6 +76,7 @@ struct UnaryChannel::Pending {
   UnaryCaller caller;
   int authentications_left = 2;
   bool redialled = false;
+  const MonoTime began = SystemClock().Mono();
 };
 
 UnaryChannel::UnaryChannel(GrpcLoop& loop, const Credentials& credentials, size_t message_bytes_max,
@@ -93,6 +115,14 @@ UnaryChannel::Pending& UnaryChannel::AddCall(std::shared_ptr<Peer> peer, std::st
   return *calls_.emplace(last_number_, std::move(call)).first->second;
 }
 
+bool UnaryChannel::IsDead(const Peer& peer) const {
+  if (!peer.is_silent) return false;
+  return std::ranges::all_of(calls_, [&peer](const auto& each) {
+    const Pending& call = *each.second;
+    return call.peer.get() != &peer || call.path == kKeepAlivePath || call.caller.is_parked();
+  });
+}
+
 void UnaryChannel::KeepFormerConnectionsAlive() {
   std::set<std::shared_ptr<Peer>> former;
   {
@@ -104,7 +134,9 @@ void UnaryChannel::KeepFormerConnectionsAlive() {
       const auto current = peers_.find(call->peer->connection.address());
       const bool is_former = current == peers_.end() || current->second != call->peer;
       if (!is_former || call->path == kKeepAlivePath) continue;
-      if (call->peer->connection.IsIn(GRPC_CHANNEL_READY)) {
+      if (IsDead(*call->peer)) {
+        call->caller.Cancel();
+      } else if (call->peer->connection.IsIn(GRPC_CHANNEL_READY)) {
         former.insert(call->peer);
       } else if (now - call->peer->made_at > kFailingPeerKept &&
                  call->peer->connection.IsIn(GRPC_CHANNEL_CONNECTING)) {
@@ -154,7 +186,8 @@ std::shared_ptr<UnaryChannel::Peer> UnaryChannel::PeerAt(const std::string& addr
   auto credentials = credentials_.now();
   std::shared_ptr<Peer>& peer = peers_[address];
   if (peer == nullptr || peer->connection.credentials()->number != credentials->number ||
-      peer->connection.HasSwitchedKind() || (peer->doubted && peer->connection.IsOutdated()) ||
+      peer->is_silent || peer->connection.HasSwitchedKind() ||
+      (peer->doubted && peer->connection.IsOutdated()) ||
       (now - peer->made_at > kFailingPeerKept &&
        peer->connection.IsIn(GRPC_CHANNEL_TRANSIENT_FAILURE))) {
     peer = std::make_shared<Peer>(GrpcConnection(loop_.resolver(), address, std::move(credentials),
@@ -230,6 +263,9 @@ bool UnaryChannel::Redial(Pending& call) {
 
 void UnaryChannel::End(Pending& call, UnaryResult result) {
   if (call.caller.switched_kind() && !call.redialled && Redial(call)) return;
+  if (!result.cancelled)
+    call.peer->OnEnd(call.began,
+                     absl::IsDeadlineExceeded(result.reply.status()) && result.refusal.ok());
   if (result.reply.ok()) {
     call.peer->doubted = false;
   } else if (result.refusal.ok() && !result.cancelled &&

@@ -5,15 +5,19 @@
 #include <grpcpp/security/tls_credentials_options.h>
 #include <grpcpp/version_info.h>
 
+#include <cerrno>
 #include <functional>
 #include <optional>
 #include <string_view>
+#include <system_error>
 #include <type_traits>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "engine/concurrency/mutex.h"
 #include "replication/auth/openssl_certificate.h"
 #include "replication/dns/address.h"
@@ -170,6 +174,26 @@ class ReloadedServerCredentials {
 constexpr int kUnacknowledgedMsMax = 3000;
 constexpr int kDayMs = 24 * 60 * 60 * 1000;
 
+// Returns the message of a failed call, with the system's errors in English. gRPC reports them only
+// as the text of strerror(), which follows the application's locale, and may escape that text.
+std::string MessageInEnglish(const grpc::Status& status) {
+  constexpr std::pair<int, const char*> kErrors[] = {{ECONNREFUSED, "Connection refused"},
+                                                     {ECONNRESET, "Connection reset by peer"},
+                                                     {EPIPE, "Broken pipe"},
+                                                     {ETIMEDOUT, "Connection timed out"},
+                                                     {EHOSTUNREACH, "No route to host"},
+                                                     {ENETUNREACH, "Network is unreachable"},
+                                                     {ENOENT, "No such file or directory"}};
+  if (status.error_code() != grpc::StatusCode::UNAVAILABLE) return status.error_message();
+  std::vector<std::pair<std::string, std::string>> translations;
+  for (const auto& [error, english] : kErrors) {
+    const std::string local = std::generic_category().message(error);
+    translations.emplace_back(local, english);
+    translations.emplace_back(absl::CHexEscape(local), english);
+  }
+  return absl::StrReplaceAll(status.error_message(), translations);
+}
+
 // True if gRPC could not connect. Only the prefix is matched, because an error returned by the peer
 // may quote the same words.
 bool FailedToConnect(const grpc::Status& status) {
@@ -222,7 +246,7 @@ std::shared_ptr<grpc::ServerCredentials> MakeServerCredentials(const Credentials
 // gRPC reports TLS handshake failures only as text, so this function matches on the text. If gRPC
 // changes its wording, the error merely becomes less helpful.
 absl::Status DescribeCallFailure(const grpc::Status& status, const std::string& address, bool tls) {
-  const std::string& message = status.error_message();
+  const std::string message = MessageInEnglish(status);
   const auto code = static_cast<absl::StatusCode>(status.error_code());
   if (code == absl::StatusCode::kUnauthenticated || code == absl::StatusCode::kPermissionDenied) {
     return {code, absl::StrCat(address, " refused this node: ", message)};
@@ -253,7 +277,7 @@ absl::Status DescribeCallFailure(const grpc::Status& status, const std::string& 
 // reacts to a TLS handshake in many different ways, or not at all.
 bool SuggestsOtherKind(const grpc::Status& status, bool tls) {
   if (!FailedToConnect(status)) return false;
-  const std::string message = status.error_message();
+  const std::string message = MessageInEnglish(status);
   return tls ? !absl::StrContains(message, "Connection refused") : WasCut(message);
 }
 

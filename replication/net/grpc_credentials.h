@@ -38,7 +38,7 @@ inline grpc::Status ToGrpc(const absl::Status& status) {
 
 // Converts the status of a failed call into a readable error. If either side rejected the other's
 // credentials, returns kUnauthenticated with a message that says which side. Other errors from the
-// peer keep their code.
+// peer keep their code. The system's network errors are in English, whatever the locale is.
 absl::Status DescribeCallFailure(const grpc::Status& status, const std::string& address, bool tls);
 
 // True if a failure to connect suggests that the peer expects plaintext (if `tls` is true) or TLS

@@ -7,6 +7,13 @@
 #include "engine/base/reason.h"
 
 namespace vigil::replication {
+namespace {
+
+// A shorter call soon ends by itself, so the beginning of its reply is not worth an event.
+constexpr absl::Duration kParkedTimeMin = absl::Seconds(10);
+constexpr size_t kParkedRequestBytesMax = 64 << 10;
+
+}  // namespace
 
 grpc::ByteBuffer ToBuffer(const std::string& bytes) {
   const grpc::Slice slice(bytes);
@@ -39,7 +46,11 @@ void UnaryCaller::Call(const std::string& path, const std::string& request,
   done_ = std::move(done);
   rpc_ = grpc::GenericStub(connection_.channel())
              .PrepareUnaryCall(context, path, ToBuffer(request), loop_.queue());
+  const bool parks = left > kParkedTimeMin && request.size() <= kParkedRequestBytesMax;
+  is_parked_ = parks;
+  events_left_ = parks ? 2 : 1;
   rpc_->StartCall();
+  if (parks) rpc_->ReadInitialMetadata(&reply_begun_);
   rpc_->Finish(&reply_, &status_, &finished_);
 }
 
@@ -54,8 +65,9 @@ bool UnaryCaller::cancelled() const {
   return cancelled_;
 }
 
-// Calls done_ even if memory has run out, because the owner may wait for that call.
-void UnaryCaller::OnFinished() {
+// Calls done_ at the last event, even if memory has run out, because the owner may wait for it.
+void UnaryCaller::OnEvent() {
+  if (--events_left_ > 0) return;
   UnaryResult result{.reply = OutOfMemoryError(), .sent = true};
   CatchBadAlloc([&] { result = TakeResult(); });
   std::exchange(done_, nullptr)(std::move(result));

@@ -13,6 +13,7 @@
 #include <grpcpp/grpcpp.h>
 #include <grpcpp/support/async_unary_call.h>
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -36,11 +37,14 @@ inline constexpr char kAnsweredTrailer[] = "vigil-answered-bin";
 // A trailer that carries the name of an error's Reason, if the error has one.
 inline constexpr char kReasonTrailer[] = "vigil-reason-bin";
 
-// A keep-alive is a call of this method, which no node has. Its only purpose is to make TCP
+// A keep-alive is a call of this method, which no node has. It makes TCP
 // transmit, so that a dead connection gets a reset or no acknowledgement, and is closed
-// (MakeChannel). A message on a stream would not do, because HTTP/2's flow control can hold it back.
+// (MakeChannel). The peer's error also shows that the connection works. A message on a stream would not do, because HTTP/2's flow control can hold it back.
 // gRPC's own pings would not do either, because a node closes a connection that pings every second.
 inline constexpr char kKeepAlivePath[] = "/vigil.v1.Admission/KeepAlive";
+// A proxy acknowledges packets even if the connection beyond it is dead. So a connection also counts
+// as dead if calls get no answer for this long, and no large message explains that.
+inline constexpr absl::Duration kSilenceMax = absl::Seconds(3);
 // Keep-alives are sent about once a second, and each should have ended before the next.
 inline constexpr absl::Duration kKeepAliveTimeout = absl::Milliseconds(900);
 
@@ -79,12 +83,15 @@ class UnaryCaller {
   void Cancel();
   bool cancelled() const;
   MonoTime deadline() const { return deadline_; }
+  // True if the current call has a distant deadline, its request is small, and its reply has not
+  // begun to arrive. Such a call cannot be what delays other calls on its connection.
+  bool is_parked() const { return is_parked_; }
   // True if the latest call's failure caused a switch between TLS and plaintext (see
   // GrpcConnection::SwitchKindAfter).
   bool switched_kind() const { return switched_kind_; }
 
  private:
-  void OnFinished();
+  void OnEvent();
   UnaryResult TakeResult();
 
   GrpcLoop& loop_;
@@ -99,7 +106,13 @@ class UnaryCaller {
   grpc::Status status_;
   bool switched_kind_ = false;
   std::function<void(UnaryResult)> done_;
-  GrpcEvent finished_{[this](bool) { OnFinished(); }};
+  std::atomic<bool> is_parked_{false};
+  std::atomic<int> events_left_{0};
+  GrpcEvent reply_begun_{[this](bool) {
+    is_parked_ = false;
+    OnEvent();
+  }};
+  GrpcEvent finished_{[this](bool) { OnEvent(); }};
 };
 
 // Attaches a session token to a call (grpc_authentication.h).

@@ -23,6 +23,7 @@ struct OpenedWith {
   bool autopilot = false;  // True if the node wants a vote and may change its address.
   Policy policy = {};      // The policy that the node requests.
   std::string zone = {};
+  int max_voters = 0;  // AutopilotOptions::max_voters, or 0 if that is not set.
 };
 
 // The size of the largest group, with all nodes that follow the master without a vote.
@@ -41,6 +42,9 @@ struct Options {
   // The members that this node was opened with, without identities. Empty if the node was opened
   // with `join`.
   std::vector<Member> listed;
+  // True if this node would found a group by itself after losing its data. While it is the only
+  // member, it then gives no other node a vote, because two groups could result.
+  bool founds_alone = false;
   std::optional<AutopilotOptions> autopilot = {};
   std::string zone = {};  // nodes in one zone may fail together
   // Only with the autopilot. If true, nodes that join a single member stay read replicas until a
@@ -97,7 +101,8 @@ struct Options {
   MonoTime rollback_until = {};
 
   OpenedWith opened_with() const {
-    return {listed, memory_only, autopilot.has_value(), policy, zone};
+    const int max_voters = autopilot ? autopilot->max_voters.value_or(0) : 0;
+    return {listed, memory_only, autopilot.has_value(), policy, zone, max_voters};
   }
   // How long either end of a new stream waits for its first message.
   absl::Duration first_message_timeout() const { return std::max(dial_timeout, link_timeout); }

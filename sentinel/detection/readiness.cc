@@ -25,10 +25,9 @@ bool IsEstablished(const Topology& topology, MonoTime now) {
   });
 }
 
-bool IsCaughtUpSpare(const Topology& topology) {
+bool IsCaughtUpSpare(const Topology& topology, int max_voters) {
   const replication::Configuration& members = topology.configuration();
-  if (!topology.joins() || members.joint() || members.size() < replication::kMembersMax)
-    return false;
+  if (!topology.joins() || members.joint() || members.size() < max_voters) return false;
   return topology.own().view->caught_up &&
          std::ranges::all_of(topology.instances(), [&](const Instance& peer) {
            return !topology.IsNamed(peer) || peer.reachable();

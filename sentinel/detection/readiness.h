@@ -22,10 +22,10 @@ namespace vigil::sentinel {
 // touch with every member that is up.
 bool IsEstablished(const Topology& topology, MonoTime now);
 
-// True if this node has caught up, and the group has no vote to give it: the group has the largest
-// number of members, and all of them answer. A node that is about to replace a member is no spare,
+// True if this node has caught up, and the group has no vote to give it: the group has
+// `max_voters` members, and all of them answer. A node that is about to replace a member is no spare,
 // so that a rolling restart waits until that node has its vote.
-bool IsCaughtUpSpare(const Topology& topology);
+bool IsCaughtUpSpare(const Topology& topology, int max_voters);
 
 }  // namespace vigil::sentinel
 

@@ -279,6 +279,8 @@ std::optional<MemberView> Topology::IntroductionFor(const Instance& peer, bool r
   const Member* const known = theirs.Find(options_.name);
   if (theirs.version > 0)
     return known != nullptr && *known == *recorded ? std::nullopt : own().view;
+  // An empty peer that lists only itself is about to found a second group, so any voter claims it.
+  if (theirs.size() == 1 && !peer.view->lineage) return own().view;
   // The peer has no recorded configuration. If its options do not list this node, introduce this
   // node only if it is master with a majority, or runs a forced recovery, which must fence the
   // peer. Otherwise leave the peer alone, because it may be meant to form a new group.
@@ -307,8 +309,19 @@ bool Topology::IsMeantBy(const MemberView& introduction) const {
   const auto is_here = [&](const Member& member) {
     return member.name == options_.name && member.address == options_.address;
   };
-  return !own().view->lineage && (introduction.role == Role::kMaster || seeking()) &&
-         std::ranges::any_of(configuration.everybody(), is_here);
+  const bool is_free =
+      AwaitsClaim() || (!own().view->lineage && (introduction.role == Role::kMaster || seeking()));
+  return is_free && std::ranges::any_of(configuration.everybody(), is_here);
+}
+
+bool Topology::AwaitsClaim() const {
+  return options_.awaits_claim && !options_.restored && own().view &&
+         !own().view->configuration.Names(options_.id);
+}
+
+bool Topology::WasClaimed() const {
+  const Epoch& promise = own().view->promise;
+  return promise && promise.leader != options_.id;
 }
 
 std::vector<Member> Topology::founders() const {

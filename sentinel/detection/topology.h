@@ -136,8 +136,14 @@ class Topology {
   // Returns true if the view with which another node introduces itself concerns this node: its
   // configuration names this node, or it is from the master on the other side of a takeover. For a
   // node without data, a match of name and address is enough if the sender is a master, or if this
-  // node is seeking().
+  // node is seeking() or AwaitsClaim().
   bool IsMeantBy(const replication::MemberView& introduction) const;
+  // True if this node would found a group by itself (Options::awaits_claim), and its log does not
+  // record it as a node of any group yet.
+  bool AwaitsClaim() const;
+  // True if this node has accepted another node's epoch, perhaps before a restart. It must then
+  // found no group, because that group would have the other one's lineage.
+  bool WasClaimed() const;
   // A node that was restored from a backup sends founders(), the members of its new group, in its
   // pings. A receiver without data adopts that list if it is named there.
   std::vector<replication::Member> founders() const;

@@ -11,10 +11,11 @@
 namespace vigil::sentinel {
 
 Election::Election(const Options& options, const PersistentState& state, Topology& topology,
-                   Outbox& outbox)
+                   Outbox& outbox, MonoTime now)
     : options_(options),
       topology_(topology),
       outbox_(outbox),
+      began_(now),
       random_(options.seed),
       voter_(options.id, state),
       back_off_(options.election_timeout(), options.failover_timeout) {}
@@ -85,6 +86,10 @@ bool Election::MayTry(const Situation& situation, MonoTime now) {
   if (!IsMember(Voters(situation), options_.name, options_.id)) return false;
 
   MonoTime from = not_before_;
+  if (topology_.AwaitsClaim() && topology_.configuration().version == 0) {
+    if (topology_.WasClaimed()) return false;
+    from = std::max(from, began_ + options_.claim_wait());
+  }
   const bool has_waited = situation.unclean != nullptr && situation.unclean->is_solo();
   if (topology_.in_doubt() && !has_waited) return false;
   if (topology_.PromiseIsUnused() && promise_.leader != options_.id && !has_waited) {

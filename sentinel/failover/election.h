@@ -42,8 +42,8 @@ namespace vigil::sentinel {
 class Election {
  public:
   // All arguments except `state` must outlive this object.
-  Election(const Options& options, const PersistentState& state, Topology& topology,
-           Outbox& outbox);
+  Election(const Options& options, const PersistentState& state, Topology& topology, Outbox& outbox,
+           MonoTime now);
   void OnOptionsChanged() {
     back_off_ = BackOff(options_.election_timeout(), options_.failover_timeout);
   }
@@ -109,6 +109,7 @@ class Election {
   const Options& options_;
   Topology& topology_;
   Outbox& outbox_;
+  const MonoTime began_;
   Random random_;
   Voter voter_;
   BackOff back_off_;

@@ -45,6 +45,13 @@ struct Options {
   // True if members may restart at other addresses, which the master then records.
   bool members_move = false;
 
+  // The number of members from which a joining node expects no vote (AutopilotOptions::max_voters).
+  int max_voters = replication::kMembersMax;
+
+  // True if `members` has only this node, and a group that has grown from it may exist. Without
+  // data, the node then founds a group only if no other has claimed it within claim_wait().
+  bool awaits_claim = false;
+
   // True if this member was restored from a backup, for a new group of `members`. Until that group
   // exists, this node sends the list to the other members, whose options may have only `join`.
   bool restored = false;
@@ -94,6 +101,11 @@ struct Options {
   absl::Duration turn_period() const { return std::min(absl::Seconds(1), down_after); }
   // A ping fails after this time. So at most four periodic pings to a peer are in flight.
   absl::Duration ping_timeout() const { return 4 * ping_period(); }
+  // How long a group may need to claim a node that has started: an attempt to connect that began
+  // too early, a ping that shows the node to be empty, and a ping with the introduction.
+  absl::Duration claim_wait() const {
+    return std::max(2 * ping_timeout(), absl::Milliseconds(500));
+  }
   // How long a peer's opinion of the master counts: five ping periods, as in Redis.
   absl::Duration opinion_validity() const { return 5 * ping_period(); }
   // How soon to ping again after a refused connection. Long enough that the next ping tries a new

@@ -40,7 +40,8 @@ constexpr size_t kMessageBytesMax = 64 << 10;
 // Classifies the error of a call. gRPC has one code for "the process is gone" and "the host is
 // unreachable", so a dead process is recognised by phrases in the error's text. A missing phrase
 // only delays the detection until down_after, but a wrong one could take a network fault for a dead
-// process. The last two phrases come from a server that is shutting down.
+// process. The phrases are English in every locale (DescribeCallFailure). The last two come from a
+// server that is shutting down.
 Failure FailureOf(const absl::Status& why) {
   if (absl::IsDeadlineExceeded(why)) return Failure::kTimeout;
   if (absl::IsUnauthenticated(why) || absl::IsPermissionDenied(why)) return Failure::kRejected;
@@ -98,9 +99,13 @@ class GrpcTransport final : public Transport {
     // After any error, have the address resolved again, because the member may have moved. Even a
     // refusal may come from another node that now has the member's IP address.
     channel_.MarkSuspect(connection.address());
-    return {.answer = connection.Explain(in.status()),
-            .failure = failure,
-            .no_listener = absl::StrContains(in.status().message(), kNoListener)};
+    const bool no_listener = absl::StrContains(in.status().message(), kNoListener);
+    // gRPC repeats its last error until it has connected again. One reset before a network fault
+    // would count as many refusals, so have the next question dial anew.
+    if (failure == Failure::kRefused && !no_listener)
+      channel_.Disconnect(connection.address(), &connection);
+    return {
+        .answer = connection.Explain(in.status()), .failure = failure, .no_listener = no_listener};
   }
 
   GrpcLoop& loop_;

@@ -165,6 +165,11 @@ TEST_F(Cli, ExplainsThatAMasterAloneRefusesOnlyQuorumWrites) {
 TEST_F(Cli, ChangesMembers) {
   LiveGroup group(1);
   Use(group.options(0).members[0].address);
+  EXPECT_THAT(Run({"member", "add", "d"}), testing::HasSubstr("in the option join"));
+  group.Close(0);
+  Options growing = group.options(0);
+  growing.join = {growing.members[0].address};
+  LiveNode founder(growing);
   ProgramRun early(VIGIL_CLI_BINARY, {"member", "add", "d", "--read-replica", "-a", common_[1]});
   ASSERT_TRUE(early.AwaitLine("waiting for 'd'", absl::Seconds(60)));
   Options options = OptionsOfGroup(1, "")[0];
@@ -175,9 +180,9 @@ TEST_F(Cli, ChangesMembers) {
   EXPECT_THAT(Run({"member", "move", "d", "127.0.0.1:1"}), Ends(2, "'d' is running"));
   EXPECT_THAT(Run({"member", "add", "d"}), Ends(0));
   EXPECT_THAT(Run({"member", "remove", "d"}), Ends(2, "--yes"));
-  EXPECT_EQ(group.master().status().members.size(), 2u);
+  EXPECT_EQ(founder->status().members.size(), 2u);
   EXPECT_THAT(Run({"member", "remove", "d", "--yes"}), Ends(0));
-  EXPECT_EQ(group.master().status().members.size(), 1u);
+  EXPECT_EQ(founder->status().members.size(), 1u);
   EXPECT_TRUE(Eventually([&] { return Ends(0, "newcomer").Matches(Run({"status"})); }));
   common_.back() = "300ms";
   EXPECT_THAT(Run({"member", "add", "misspelt"}), Ends(3));

@@ -32,11 +32,12 @@ COLLECTIONS = {"Service": "api/v1/namespaces/test/services",
 
 @unittest.skipUnless(shutil.which("new-kube-apiserver"), "needs .ci/setup slow_tools, with conda")
 class Kubernetes(programs.ProgramTest):
-    def call(self, path, body=None):
+    def call(self, path, body=None, patch=False):
         """Returns the status and the answer."""
         request = urllib.request.Request(
             f"https://{self.address}/{path}", body and body.encode(),
-            {"Authorization": "Bearer token", "Content-Type": "application/yaml"})
+            {"Authorization": "Bearer token", "Content-Type": "application/merge-patch+json" if patch else "application/yaml"},
+            method="PATCH" if patch else None)
         trust = ssl.create_default_context(cafile=self.directory / "tls.crt")
         try:
             answer = urllib.request.urlopen(request, context=trust)
@@ -100,11 +101,12 @@ class Kubernetes(programs.ProgramTest):
             item = self.create(COLLECTIONS[re.search(r"^kind: (\w+)", text, re.M)[1]], text)
             made[item["kind"], item["metadata"]["name"]] = item["spec"]
         shop = made["Deployment", "shop"]
-        self.assertGreater(shop["minReadySeconds"], 0)
+        self.assertGreater(shop["template"]["spec"]["containers"][0]["readinessProbe"]["initialDelaySeconds"], 0)
+        self.assertEqual(made["PodDisruptionBudget", "shop"]["selector"], shop["selector"])
         self.until(lambda: len(self.items("Pod")) == shop["replicas"] + 1)  # One pod is the catalog.
 
         [peers] = [each["value"] for each in shop["template"]["spec"]["containers"][0]["env"] if each["name"] == "PEERS"]
-        service = made["Service", peers.split(":")[0]]
+        service = made["Service", peers.removesuffix(".$(NAMESPACE).svc.cluster.local.:7001")]
         self.assertEqual(service["clusterIP"], "None")
         listed = [pod["spec"]["containers"][0]["command"] for pod in self.items("Pod")
                   if service["selector"].items() <= pod["metadata"]["labels"].items()]
@@ -122,10 +124,10 @@ class Kubernetes(programs.ProgramTest):
         pods, service = self.items("Pod"), made["Service"]
         [port] = [each["port"] for each in service["spec"]["ports"]]
         members = [f"{pod['metadata']['name']}={pod['spec']['hostname']}."
-                   f"{service['metadata']['name']}:{port}" for pod in pods]
+                   f"{service['metadata']['name']}.$(NAMESPACE).svc.cluster.local.:{port}" for pod in pods]
         for pod in pods:
             container = pod["spec"]["containers"][0]
-            self.assertEqual(container["args"][1:], [f"0.0.0.0:{port}", *members])
+            self.assertEqual(container["args"][1:], [f"[::]:{port}", *members])
             self.assertEqual(pod["spec"]["subdomain"], service["metadata"]["name"])
             self.assertLessEqual(service["spec"]["selector"].items(),
                                  pod["metadata"]["labels"].items())
@@ -143,6 +145,31 @@ class Kubernetes(programs.ProgramTest):
 
         self.until(lambda: budget()["expectedPods"] == replicas)
         self.assertGreater(budget()["desiredHealthy"], replicas / 2)
+
+    def test_an_update_stops_no_pod_while_another_is_down(self):
+        for text in MANIFEST.read_text().split("\n---\n"):
+            self.create(COLLECTIONS[re.search(r"^kind: (\w+)", text, re.M)[1]], text)
+        self.until(lambda: len(self.items("Pod")) == 3)
+
+        def set_ready(number, ready):
+            status = {"phase": "Running", "conditions": [{"type": "Ready", "status": str(ready)}]}
+            self.call(f"{COLLECTIONS['Pod']}/shop-{number}/status", json.dumps({"status": status}), patch=True)
+
+        def evict(name):  # as restart-pods does
+            return self.call(f"{COLLECTIONS['Pod']}/{name}/eviction", json.dumps(
+                {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name}}))[0]
+
+        for number in range(3):
+            set_ready(number, number != 0)
+        before = [pod["metadata"]["uid"] for pod in self.items("Pod")]
+        self.call(COLLECTIONS["StatefulSet"] + "/shop",
+                  json.dumps({"spec": {"template": {"metadata": {"annotations": {"release": "2"}}}}}), patch=True)
+        self.until(lambda: self.items("StatefulSet")[0]["status"].get("observedGeneration") == 2)
+        self.assertEqual(evict("shop-2"), 429)
+        self.assertEqual([pod["metadata"]["uid"] for pod in self.items("Pod")], before)
+        set_ready(0, True)
+        self.until(lambda: evict("shop-2") == 201)
+        self.until(lambda: "release" in self.items("Pod")[-1]["metadata"]["annotations"])
 
 
 @unittest.skipUnless(shutil.which("new-docker-compose"), "needs .ci/setup slow_tools, with conda")
@@ -208,12 +235,10 @@ class Updates(PodTest):
     def test_the_group_grows_shrinks_and_grows_again_on_the_old_volumes(self):
         self.pods[1].run("metrics", os.environ["VIGIL_CLI"])
         for _ in range(2):
-            self.create(3)
-            self.create(4)
-            self.await_members(5)
-            self.assertEqual(self.pods[1].execute(os.environ["VIGIL_CLI"], f"--address={self.pods[1].ip}:7001",
-                                                  "failover", "shop-4").wait(), 0)
-            self.delete(3, 4)
+            for number in 3, 4, 5:
+                self.create(number)
+            self.await_members(3)
+            self.delete(3, 4, 5)
             self.await_members(3)
         self.delete(0)  # two of three are a quorum again
         self.await_write(self.pods[1])

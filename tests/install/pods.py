@@ -24,7 +24,7 @@ def arguments_of(container):
     """Its command and its args."""
     found = re.search(rf"^ {{8}}- name: {container}\n.*?command: \[(.*?)\]\n +args:\n(.*?)\n {{10}}\w",
                       MANIFEST.read_text(), re.M | re.S)
-    return found[1].split(", ") + re.findall(r"^ +- (\S+)", found[2], re.M)
+    return found[1].split(", ") + re.findall(r'^ +- "?([^"\s]+)', found[2], re.M)
 
 
 def is_serving(ip, service):
@@ -61,7 +61,8 @@ class Pod:
         self.process = self.run("shop", test.POD)
 
     def run(self, container, program):
-        words = [re.sub(r"\b(0\.0\.0\.0|127\.0\.0\.1)\b", self.ip, word.replace("$(POD_NAME)", self.name))
+        words = [re.sub(r"\[::]|\$\(POD_IP\)|127\.0\.0\.1", self.ip,
+                        word.replace("$(POD_NAME)", self.name).replace("$(NAMESPACE)", "test"))
                  for word in arguments_of(container)[1:]]
         return self.execute(program, *words)
 
@@ -107,14 +108,14 @@ class PodTest(programs.ProgramTest):
 
     def create(self, number, publish=True, **environment):
         environment |= dict(re.findall(r"{name: ([A-Z_]+), value: (\w+)}", MANIFEST.read_text()))
-        pod = self.pods[number] = Pod(self, number, next(self.ips), environment | {"VIGIL_SECRET": "s" * 32})
+        pod = self.pods[number] = Pod(self, number, next(self.ips), environment | {"VIGIL_SECRET": "s" * 32, "NAMESPACE": "test"})
         if publish:
             self.publish(pod)
         return pod
 
     def publish(self, pod):
         self.dns[pod.name] = pod.ip
-        (self.directory / "hosts").write_text("".join(f"{ip} {name}.shop\n" for name, ip in self.dns.items()))
+        (self.directory / "hosts").write_text("".join(f"{ip} {name}.shop.test.svc.cluster.local.\n" for name, ip in self.dns.items()))
 
     def delete(self, *numbers):
         for number in numbers:

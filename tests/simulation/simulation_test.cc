@@ -231,6 +231,10 @@ TEST(Simulation, TheAutopilotSpreadsVotesOverZones) {
   RunSeeds(kSlow ? 2 : 6, {"zones", "kills", "partitions"}, [](const Outcome&) {});
 }
 
+TEST(Simulation, NodesBeyondMaxVotersAreSpares) {
+  RunSeeds(kSlow ? 2 : 4, {"spares", "kills", "partitions"}, [](const Outcome&) {});
+}
+
 TEST(Simulation, MembersMayHaveNoDisk) {
   uint64_t wipes = 0;
   RunSeeds(kSlow ? 20 : 100, {"memory_only"},
@@ -317,6 +321,10 @@ void PlayScript(const std::string& name) {
 }
 
 TEST(Simulation, WipedMembersElectNobodyWithOneThatMissedAChange) { PlayScript("missed_changes"); }
+
+TEST(Simulation, AFounderWithoutItsDirectoryRejoinsItsGroup) { PlayScript("founder_returns"); }
+
+TEST(Simulation, SixNodesWithThreeVotesScaleDownInOneStep) { PlayScript("scale_down"); }
 
 TEST(Simulation, NoMemberMissesAChangeWhileOthersVouchForTheOldList) {
   PlayScript("outdated_lists");

@@ -7,7 +7,7 @@ vigil_test(front_test unit
 # The edge for forwarded writes, over a Unix socket.
 vigil_test(front_grpc_test unit
   SOURCES */*.cc ONLY ${VIGIL_GRPC_FILES} TOGETHER rpc+forward
-  LINK vigil_node vigil_front_grpc)
+  LINK vigil_node vigil_front_grpc vigil_fakes)
 
 # vigil::testing. Without directories it starts neither gRPC nor RocksDB.
 vigil_test(testing_test unit PRIVATE_STORE SOURCES testing/*.cc

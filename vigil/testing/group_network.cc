@@ -105,10 +105,12 @@ class AdminCalls final : public admin::AdminTransport {
 
 class GroupNetwork::NodeEnd final : public NodeNetwork {
  public:
-  NodeEnd(GroupNetwork& network, const std::string& address, const Clock& clock)
+  NodeEnd(GroupNetwork& network, const std::string& address, const Clock& clock,
+          bool has_new_address)
       : network_(network),
         clock_(clock),
         address_(address),
+        has_new_address_(has_new_address),
         streams_(network.streams_.From(address)),
         to_master_(network.writes_, address),
         to_sentinels_(network.questions_, address) {}
@@ -119,6 +121,7 @@ class GroupNetwork::NodeEnd final : public NodeNetwork {
 
   absl::Status Bind(const std::string&) override { return absl::OkStatus(); }
   int port() const override { return 0; }
+  bool has_new_address() const override { return has_new_address_; }
   absl::Status Listen(const Handlers& handlers) override {
     listens_ = true;
     network_.streams_.Listen(address_, handlers.replicator);
@@ -139,6 +142,7 @@ class GroupNetwork::NodeEnd final : public NodeNetwork {
   GroupNetwork& network_;
   const Clock& clock_;
   const std::string address_;
+  const bool has_new_address_;
   const std::unique_ptr<replication::Transport> streams_;
   ForwardCalls to_master_;
   SentinelCalls to_sentinels_;
@@ -146,7 +150,8 @@ class GroupNetwork::NodeEnd final : public NodeNetwork {
 };
 
 std::unique_ptr<NodeNetwork> GroupNetwork::ForNode(const std::string& address, const Clock& clock) {
-  return std::make_unique<NodeEnd>(*this, address, clock);
+  const bool is_new = addresses_.insert(address).second || addresses_.size() == 1;
+  return std::make_unique<NodeEnd>(*this, address, clock, is_new);
 }
 
 ClientNetwork GroupNetwork::ForClient(const std::string& address) {

@@ -6,6 +6,7 @@
 #define VIGIL_TESTING_GROUP_NETWORK_H_
 
 #include <memory>
+#include <set>
 #include <string>
 
 #include "vigil/internal/client/client_network.h"
@@ -29,6 +30,7 @@ class GroupNetwork {
  private:
   class NodeEnd;
 
+  std::set<std::string> addresses_;  // The arguments of ForNode().
   replication::InProcessNetwork streams_;
   Switchboard writes_;  // Separate from `questions_`, so that a slow procedure cannot delay pings.
   Switchboard questions_;

@@ -38,7 +38,7 @@ def until(condition, what):
 
 
 def environment_in(manifest):
-    found = re.findall(r'([A-Z_]+)(?:, value)?: "(.*?)"', (EXAMPLE / manifest).read_text())
+    found = re.findall(r'([A-Z_]+)(?:, value)?: "(.*?)"', (EXAMPLE / manifest).read_text().replace("$(NAMESPACE)", "test"))
     return dict(found, VIGIL_SECRET="s" * 32)
 
 
@@ -136,7 +136,8 @@ class Fleet:
             question = query[12:query.index(0, 12) + 5]
             if (hosts := self.listed(int(asker[0].split(".")[3]))) is None:
                 continue
-            if question[1:-5].decode() != self.environment["PEERS"].split(":")[0]:
+            labels = self.environment["PEERS"].split(":")[0].rstrip(".").split(".")
+            if question[:-5] != b"".join(bytes([len(label)]) + label.encode() for label in labels):
                 hosts = []
             kind = 28 if self.lists_ipv6 else 1
             addresses = [socket.inet_pton(socket.AF_INET6, host.ipv6) if self.lists_ipv6 else socket.inet_aton(host.ip)

@@ -155,7 +155,9 @@ TEST(PrivateStore, GrowsIntoAGroupThatOutlivesIt) {
   const std::string data = dir.path() + "/a";
   OpenAndCount({.data_dir = data}, 1);
   OpenAndCount(Alone("a", data, "unix:" + dir.path() + "/socket"), 2);
-  auto a = Node::Open(Alone("a", data)).value();
+  Options growing = Alone("a", data);
+  growing.join = {"unix:" + dir.path() + "/b"};
+  auto a = Node::Open(growing).value();
   const std::string address = a->status().server.address;
   LiveNode b(Joining("b", "", *a));
   LiveNode c(Joining("c", "", *a));

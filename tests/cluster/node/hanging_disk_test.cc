@@ -140,7 +140,7 @@ TEST_F(NodeHangingDisk, TheDestructorUnblocksACallbackThatWaitsInACall) {
         return last;
       },
       [&](Node& node) { return node.admin().Backup("/unused", {}); },
-      [&](Node& node) { return node.admin().AddMember("b", absl::InfiniteDuration()); },
+      [&](Node& node) { return node.admin().AddReadReplica("b", absl::InfiniteDuration()); },
   };
   for (const auto& call : calls) {
     auto node = Open();

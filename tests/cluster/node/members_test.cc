@@ -1,5 +1,6 @@
 // Tests of members that are added, removed and replaced while the application writes. Every later
 // master has all writes that were acknowledged at kQuorum.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -36,8 +37,15 @@ void Joining(Options& o) {
   }
 }
 
+// A founder gives votes only once it has `join`.
+void LetGrow(Group& group) {
+  group.options(0).join = {group.options(1).members[0].address};
+  group.Restart(0);
+}
+
 // Makes the first nodes members, up to the first error.
 absl::Status GrowTo(Group& group, int members) {
+  if (group.options(0).join.empty()) LetGrow(group);
   absl::Status added;
   for (int i = 1; i < members && added.ok(); ++i)
     added = group[0].admin().AddMember(group.options(i).node_id);
@@ -126,12 +134,37 @@ TEST(NodeMembers, ANodeWithAGroupOfItsOwnSaysThatItJoinsNoOther) {
   }
   o.join = {absl::StrCat("127.0.0.1:", ports[1])};
   LiveNode node(o);
-  EXPECT_TRUE(node.AwaitLog("join is ignored")) << node.LogText();
+  EXPECT_TRUE(node.AwaitLog("the only member of a group of its own")) << node.LogText();
   EXPECT_TRUE(node.AwaitRole(NodeRole::kMaster)) << node.LogText();
+}
+
+TEST(NodeMembers, AFounderWithoutJoinGivesNoVoteAndNamesTheStep) {
+  Group group(2, OnDisk([](Options& o) {
+                Joining(o);
+                o.autopilot = AutopilotOptions{.stabilization_time = absl::ZeroDuration()};
+              }));
+  const absl::Status added = group.Connect().admin().AddMember("b");
+  EXPECT_TRUE(absl::IsFailedPrecondition(added)) << added;
+  EXPECT_THAT(added.ToString(), testing::HasSubstr("in the option join"));
+  EXPECT_TRUE(Logs(group, 0, "in the option join"));
+  EXPECT_EQ(MembersOf(group[0]), "a");
+}
+
+TEST(NodeMembers, AFounderThatHasLostItsDirectoryRejoinsItsGroup) {
+  Group group(3, OnDisk(Joining));
+  ASSERT_EQ(GrowTo(group, 3), absl::OkStatus());
+  ASSERT_TRUE(group[0].Set("k", "v", {.ack = Ack::kQuorum}).ok());
+  Wipe(group, 0);
+  group.options(0).join.clear();
+  group.Restart(0);
+  ASSERT_TRUE(Becomes(group[0], MemberKind::kMember) &&
+              group[0].WaitUntilReady(absl::Seconds(20)).ok());
+  EXPECT_EQ(group[0].Get("k", Freshness::Linearizable()).value().data, "v");
 }
 
 TEST(NodeMembers, AGroupGrowsFromOneToFiveAndLosesNoQuorumWrite) {
   Group group(5, OnDisk(Joining));
+  LetGrow(group);
   Writer writer(group[0]);
   ASSERT_EQ(GrowTo(group, 5), absl::OkStatus());
   EXPECT_EQ(MembersOf(group[0]), "a b c d e");
@@ -274,6 +307,7 @@ TEST(NodeMembers, ReadReplicasFollowEachOtherInAChain) {
 TEST(NodeMembers, OnlyTheMasterChangesTheMembersAndSaysWhatItWaitsFor) {
   Group group(2, OnDisk(Joining));
   group.Stop(1);
+  LetGrow(group);
   ASSERT_TRUE(Eventually([&] { return group[0].status().replicas.empty(); }));
   const absl::Status nobody = group[0].admin().AddMember("b", absl::Milliseconds(300));
   EXPECT_TRUE(absl::IsUnavailable(nobody)) << nobody;
@@ -309,7 +343,7 @@ TEST(NodeMembers, AJoiningNodeGetsManySmallValuesWhereLongOnesAreNotAccepted) {
   options.members = OptionsOfGroup(1, "")[0].members;
   options.data_dir += options.node_id = options.members[0].name = "b";
   LiveNode newcomer(options);
-  ASSERT_EQ(group.master().admin().AddMember("b"), absl::OkStatus());
+  ASSERT_EQ(group.master().admin().AddReadReplica("b"), absl::OkStatus());
   EXPECT_EQ(newcomer->status().full_syncs, 1u);
   EXPECT_EQ(newcomer->KeyCount().value(), static_cast<uint64_t>(kKeys));
 }

@@ -39,6 +39,7 @@ class Changing : public testing::Test {
     hello.id = id;
     hello.opened.autopilot = a->options().autopilot.has_value();
     hello.opened.policy = a->options().policy;
+    hello.opened.max_voters = a->options().opened_with().max_voters;
     place_(hello);
     Step(MessageReceived{id.value, hello, /*log_holds_from=*/1});
   }
@@ -400,6 +401,34 @@ TEST_F(OnAutopilot, AMemberWithoutTheOptionKeepsItsVote) {
     hello.opened.autopilot = hello.name > "c";
   };
   EXPECT_EQ(JoinTwelve(), "abcfgij");
+}
+
+class WithThreeVoters : public OnAutopilot {
+ protected:
+  WithThreeVoters() {
+    Options options = a->options();
+    options.autopilot->max_voters = 3;
+    Step(OptionsChanged{options});
+  }
+};
+
+TEST_F(WithThreeVoters, FurtherNodesAreSparesAndAVoteReturnsToTheEarlierName) {
+  ASSERT_EQ(JoinTwelve(), "abc");
+  ASSERT_EQ(RunUntil(ms_ + 3'000, {"c", "d"}), "adc");
+  Follow("b");
+  EXPECT_EQ(RunUntil(ms_ + 3'000, {"b", "c", "d"}), "abc");
+}
+
+// As in a rolling update from or to version 0.7.
+TEST_F(WithThreeVoters, TheLimitHoldsOnlyWhileAllNodesAskForIt) {
+  const std::vector<std::string> up = {"b", "c", "d"};
+  Follow("d");
+  ASSERT_EQ(RunUntil(2'000, up), "abcd") << "b and c have connected without the option";
+  for (const char* name : {"b", "c"}) {
+    Step(LinkClosed{IdOf(name).value, ""});
+    Follow(name);
+  }
+  EXPECT_EQ(RunUntil(3'000, up), "abc");
 }
 
 TEST_F(OnAutopilot, ANodeWithoutTheOptionGetsNoVote) {

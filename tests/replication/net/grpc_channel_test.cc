@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <chrono>
 #include <future>
 #include <memory>
 #include <string>
@@ -14,12 +15,13 @@
 #include "engine/concurrency/clock.h"
 #include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_service.h"
+#include "tests/support/fakes/slow_link.h"
 #include "tests/support/temp_dir.h"
 
 namespace vigil::replication {
 namespace {
 
-// The server echoes a request, except "refuse" and "keep".
+// The server echoes a request, except "refuse", "keep" and "large".
 class UnaryChannelTest : public testing::Test {
  protected:
   static constexpr char kEcho[] = "/test.Test/Echo";
@@ -34,6 +36,7 @@ class UnaryChannelTest : public testing::Test {
                          UnaryMethod::Respond respond) {
       ++answered_;
       if (request == "keep") return kept_.set_value(std::move(respond));
+      if (request == "large") return respond({std::string(500'000, 'x')});
       if (request != "refuse") return respond({request});
       respond({engine::WithReason(Reason::kLoading, absl::UnavailableError("no"))});
     };
@@ -42,18 +45,20 @@ class UnaryChannelTest : public testing::Test {
     ASSERT_TRUE(loop_.StartServer({authenticator_.get(), &service_}));
   }
 
-  std::future<UnaryResult> Begin(std::string request, const char* method = kEcho) {
+  std::future<UnaryResult> Begin(std::string request, const char* method = kEcho,
+                                 absl::Duration timeout = absl::Seconds(20)) {
     const auto result = std::make_shared<std::promise<UnaryResult>>();
     channel_.Call(
-        address_, method, std::move(request), absl::Seconds(20),
+        dialled_, method, std::move(request), timeout,
         [result](const GrpcConnection&, UnaryResult got) { result->set_value(std::move(got)); });
     return result->get_future();
   }
 
   const TempDir folder_;
   const std::string address_ = "unix:" + folder_.path() + "/b";
+  std::string dialled_ = address_;
   const SystemClock clock_{};
-  const Credentials callers_{{.secrets = {"one"}}};
+  Credentials callers_{{.secrets = {"one"}}};
   Credentials servers_{{.secrets = {"one"}}};
   std::atomic<int> answered_{0};
   std::promise<UnaryMethod::Respond> kept_;
@@ -91,6 +96,43 @@ TEST_F(UnaryChannelTest, AnUnknownMethodIsRefusedAndNotLeftToItsDeadline) {
     EXPECT_TRUE(absl::IsUnimplemented(result.reply.status())) << result.reply.status();
     EXPECT_FALSE(result.sent);
   }
+}
+
+class UnaryChannelThroughAProxy : public UnaryChannelTest {
+ protected:
+  void SetUp() override {
+    UnaryChannelTest::SetUp();
+    // A secret is proved for one address, which the proxy does not have.
+    servers_.Replace({});
+    callers_.Replace({});
+    dialled_ = "unix:" + folder_.path() + "/proxy";
+    ASSERT_EQ(Begin("first").get().reply.status(), absl::OkStatus());
+  }
+  void TearDown() override { channel_.Close(); }
+
+  // Makes short calls, as a sentinel or a client does, until `call` has ended.
+  UnaryResult PingUntil(std::future<UnaryResult> call) {
+    while (call.wait_for(std::chrono::milliseconds(100)) != std::future_status::ready)
+      Begin("ping", kEcho, absl::Milliseconds(200));
+    return call.get();
+  }
+
+  test::SlowLink proxy_{folder_.path() + "/proxy", folder_.path() + "/b"};
+};
+
+TEST_F(UnaryChannelThroughAProxy, AForgottenConnectionIsReplacedAndItsLongPollEnds) {
+  std::future<UnaryResult> poll = Begin("keep");
+  const UnaryMethod::Respond respond = kept_.get_future().get();
+  proxy_.Forget();
+  EXPECT_TRUE(PingUntil(std::move(poll)).cancelled);
+  EXPECT_EQ(Begin("second").get().reply.value(), "second");
+  EXPECT_EQ(proxy_.connections(), 2);
+  respond({std::string("too late")});
+}
+
+TEST_F(UnaryChannelThroughAProxy, ALargeReplyOnASlowLinkArrives) {
+  proxy_.Limit(100'000);
+  EXPECT_EQ(PingUntil(Begin("large")).reply.status(), absl::OkStatus());
 }
 
 TEST_F(UnaryChannelTest, CloseCancelsCallsInFlightAndRefusesNewCalls) {

@@ -97,7 +97,7 @@ TEST(Readiness, ASpareHasCaughtUpAndCannotExpectAVote) {
       if (!peer.own) topology.Learn(peer, Formed(peer.name, {kOne, 5}, each.members), At(0));
       peer.sdown = each.b_down && peer.name == "b";
     }
-    EXPECT_EQ(IsCaughtUpSpare(topology), each.is_spare) << each.what;
+    EXPECT_EQ(IsCaughtUpSpare(topology, replication::kMembersMax), each.is_spare) << each.what;
   }
 }
 

@@ -71,7 +71,7 @@ class CandidateTest : public testing::Test {
   Options options_ = OptionsFor("b");
   Outbox outbox_{options_};
   Topology topology_{options_, At(0)};
-  Election election_{options_, {}, topology_, outbox_};
+  Election election_{options_, {}, topology_, outbox_, MonoTime{}};
   MonoTime asked_at_;
 };
 

@@ -2,11 +2,14 @@
 #include "sentinel/rpc/grpc_sentinel.h"
 
 #include <grpcpp/grpcpp.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <chrono>
+#include <clocale>
 #include <cstdlib>
 #include <cstring>
 #include <future>
@@ -15,6 +18,8 @@
 #include <utility>
 #include <vector>
 
+#include "absl/cleanup/cleanup.h"
+#include "engine/base/listen.h"
 #include "engine/concurrency/clock.h"
 #include "engine/concurrency/mutex.h"
 #include "engine/concurrency/signal.h"
@@ -172,6 +177,36 @@ TEST_F(GrpcSentinelTest, ADeadSocketRefuses) {
   const AskResult result = Ask(Ping{});
   EXPECT_FALSE(result.answer.ok());
   EXPECT_EQ(result.failure, Failure::kRefused) << result.answer.status();
+}
+
+TEST_F(GrpcSentinelTest, ADeadSocketRefusesInEveryLanguage) {
+  LeaveDeadSocket();
+  for (const char* language : {"de", "ru", "ja"}) {
+    setenv("LANGUAGE", language, /*overwrite=*/1);
+    std::setlocale(LC_ALL, "C.UTF-8");
+    const absl::Cleanup restore = [] {
+      std::setlocale(LC_ALL, "C");
+      unsetenv("LANGUAGE");
+    };
+    if (std::strerror(ECONNREFUSED) == std::string("Connection refused"))
+      GTEST_SKIP() << "it needs the C library's translations";
+    transport_ = MakeGrpcTransport(loop_, anybody_);
+    const AskResult result = Ask(Ping{});
+    EXPECT_TRUE(result.failure == Failure::kRefused && result.no_listener)
+        << result.answer.status();
+  }
+}
+
+// The listener closes the first connection, and never answers another.
+TEST_F(GrpcSentinelTest, OneClosedConnectionIsOneRefusal) {
+  const auto listener = ListenOnUnixSocket(path_);
+  ASSERT_EQ(listener.status(), absl::OkStatus());
+  std::future<AskResult> first = BeginAsk(Ping{});
+  pollfd dialled{.fd = listener->get(), .events = POLLIN, .revents = 0};
+  ASSERT_EQ(poll(&dialled, 1, /*timeout=*/20'000), 1);
+  close(accept(listener->get(), nullptr, nullptr));
+  EXPECT_EQ(Await(std::move(first)).failure, Failure::kRefused);
+  EXPECT_NE(Ask(Ping{}, absl::Milliseconds(100)).failure, Failure::kRefused);
 }
 
 TEST_F(GrpcSentinelTest, AnUnreachableAddressIsNoDeath) {

@@ -15,9 +15,9 @@ namespace vigil::simulation {
 
 class Convergence {
  public:
-  // The first `members` processes are members or spares, the others read replicas.
-  Convergence(const std::vector<std::unique_ptr<Process>>& processes, int members)
-      : processes_(processes), members_(members) {}
+  // The first `profile.members` processes are members or spares, the others read replicas.
+  Convergence(const std::vector<std::unique_ptr<Process>>& processes, const FaultProfile& profile)
+      : processes_(processes), members_(profile.members), voters_(profile.voters()) {}
 
   bool IsLevel() const {
     Process* master = nullptr;
@@ -36,8 +36,7 @@ class Convergence {
       return false;
     // All members are back, and none, such as the master, is just being removed.
     const replication::Configuration& members = master->member().core().configuration();
-    if (members.joint() || members.size() != std::min(members_, replication::kMembersMax))
-      return false;
+    if (members.joint() || members.size() != voters_) return false;
     int spares = members_ - members.size();
     std::map<std::string, int> votes;  // by zone
     const Branch want = master->member().branch();
@@ -62,6 +61,7 @@ class Convergence {
  private:
   const std::vector<std::unique_ptr<Process>>& processes_;
   const int members_;
+  const int voters_;
 };
 
 }  // namespace vigil::simulation

@@ -40,7 +40,9 @@ Process::Process(World& world, Calls& calls, ForwardCalls& forward_calls,
       name_(1, static_cast<char>('a' + machine)),
       dir_(absl::StrCat(dir, "/", name_)),
       clock_(ClockOf(world)),
-      disk_(std::make_shared<engine::MemoryDisk>(world.random.Next())) {}
+      disk_(std::make_shared<engine::MemoryDisk>(world.random.Next())) {
+  grows_without_join = world.profile.script != Script::kFounderReturns;
+}
 
 Process::Process(const Process& original, int machine)
     : world_(original.world_),
@@ -292,13 +294,14 @@ replication::Options Process::MemberOptions() const {
   to.memory_only = profile.memory_only;
   if (profile.autopilot && !reader()) {
     to.autopilot = {profile.down_after / 2, 2 * profile.down_after,
-                    /*min_members=*/3};
+                    /*min_members=*/3, profile.max_voters};
     to.await_witness = profile.takeovers();
   }
   if (profile.zones) to.zone = std::string(1, "xxxxyyyzz"[number()]);
   if (placed) to.autopilot = {absl::Seconds(1), absl::Minutes(1), 3};
   if (AsksForTakeovers()) to.policy.mode = replication::Mode::kAvailable;
   to.listed = Listed().members;
+  to.founds_alone = FoundsAlone() && !grows_without_join;
   to.isolation_timeout = profile.down_after / 2;
   to.heartbeat = replication::HeartbeatFor(to.isolation_timeout);
   to.link_timeout = std::max(profile.down_after, 10 * to.heartbeat);
@@ -321,12 +324,14 @@ sentinel::Options Process::MonitorOptions() {
   to.name = name_;
   to.id = own.id;
   to.address = world_.network.AddressOf(machine_);
-  to.members = own.configuration.members;
+  to.members = FoundsAlone() ? Listed().members : own.configuration.members;
   if (joins()) {
     for (const auto& member : members_.members) to.join.push_back(member.address);
   }
   to.members_move = world_.profile.autopilot;
-  if (to.members_move) to.join = {kAllPeers};
+  to.awaits_claim = FoundsAlone();
+  if (to.members_move && !to.awaits_claim) to.join = {kAllPeers};
+  to.max_voters = world_.profile.max_voters.value_or(to.max_voters);
   to.quorum = joins() || to.members_move ? 0 : own.configuration.size() / 2 + 1;
   to.down_after = world_.profile.down_after;
   to.failover_timeout = absl::Seconds(1);

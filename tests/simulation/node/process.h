@@ -132,6 +132,12 @@ class Process final : public Host {
   // From its next start on it asks for the strict mode, whatever the profile says.
   bool asks_strict = false;
 
+  // From its next start on it is opened with `join`.
+  void Rejoin() { rejoins_ = true; }
+  // From its next start on, a sole founder gives votes without `join`, as version 0.7 does. The random
+  // runs need that, because no operator restarts their founder.
+  bool grows_without_join = false;
+
   // If it is the node of a vigil-server (servers/server.h): how the next start opens it.
   struct Placed {
     NodeRoute route;
@@ -145,6 +151,7 @@ class Process final : public Host {
 
  private:
   bool AsksForTakeovers() const;
+  bool FoundsAlone() const { return !placed && !inner_ && Listed().size() == 1; }
   void UpdateOffer();
 
   // Each part uses only those above it.

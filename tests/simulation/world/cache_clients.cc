@@ -528,7 +528,7 @@ void CacheClients::OnWarning(const Application& application, const std::string& 
 // --- The end
 
 void CacheClients::CheckAtEnd() {
-  const Convergence group(processes_, world_.profile.members);
+  const Convergence group(processes_, world_.profile);
   const auto has_delivered = [&](const std::unique_ptr<Process>& process) {
     const Application& application = ApplicationIn(*process);
     return fresh_.HasDeliveredAll(application.id) &&

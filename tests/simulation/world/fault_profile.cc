@@ -102,6 +102,19 @@ std::optional<FaultProfile> Scripted(std::string_view name, const FaultProfile& 
                         .witnesses = 3,
                         .autopilot = true};
   }
+  if (name == "founder_returns") {
+    return FaultProfile{.script = Script::kFounderReturns,
+                        .members = drawn.members == 3 ? 3 : 2,
+                        .one_founder = true,
+                        .autopilot = drawn.kills};
+  }
+  if (name == "scale_down") {
+    return FaultProfile{.script = Script::kScaleDown,
+                        .members = 6,
+                        .joiners = drawn.kills ? 3 : 0,
+                        .autopilot = true,
+                        .max_voters = 3};
+  }
   if (name == "master_returns") {
     return FaultProfile{.script = Script::kMasterReturns, .message_bytes = kSmallMessage};
   }
@@ -295,6 +308,12 @@ bool FaultProfile::Force(std::string_view kind) {
     Force("autopilot");
     zones = true;
     members = replication::kMembersMax + 2;
+    joiners = 2;
+    readers = 0;
+  } else if (kind == "spares") {
+    Force("autopilot");
+    max_voters = 3;
+    members = 5;
     joiners = 2;
     readers = 0;
   } else if (kind == "moves") {

@@ -6,8 +6,10 @@
 #ifndef VIGIL_TESTS_SIMULATION_WORLD_FAULT_PROFILE_H_
 #define VIGIL_TESTS_SIMULATION_WORLD_FAULT_PROFILE_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,6 +18,7 @@
 #include "engine/base/random.h"
 #include "engine/command/acks.h"
 #include "engine/options.h"
+#include "replication/protocol/configuration.h"
 
 namespace vigil::simulation {
 
@@ -47,6 +50,8 @@ enum class Script {
   kCachesBesideAFault,
   kReusedIndex,
   kDamage,
+  kFounderReturns,
+  kScaleDown,
   kCacheNodes,   // see cache_nodes/orchestrator.h
   kNarrowLinks,  // see cache_nodes/fill_load.h
   kSlowReplica   // likewise
@@ -81,6 +86,7 @@ struct FaultProfile {
   bool autopilot = false;
   // Nine nodes for seven votes, in zones of four, three and two. The last two join.
   bool zones = false;
+  std::optional<int> max_voters = {};
   // The third member asks for the available mode once the group has begun in the strict one.
   bool mixed_modes = false;
   bool initial_master = false;  // see World::initial_master
@@ -180,6 +186,7 @@ struct FaultProfile {
   Ack Promised(Ack ack) const { return internal::Settle(ack, promised_default()); }
   bool takeovers() const { return unclean_elections && autopilot && witnesses > 0; }
   // The members that the group begins with.
+  int voters() const { return std::min(members, max_voters.value_or(replication::kMembersMax)); }
   int founders() const { return one_founder ? 1 : members - joiners; }
 
   static FaultProfile Draw(Random& random);

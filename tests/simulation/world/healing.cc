@@ -29,7 +29,7 @@ void Healing::Run() {
     HealWithoutAMinority();
   }
   down_ = 0;
-  const Convergence group(processes_, world_.profile.members);
+  const Convergence group(processes_, world_.profile);
   const auto await_level = [&] {
     return Await("5: no settled master, or not all replicas level", [&] {
       Operate();

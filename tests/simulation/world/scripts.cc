@@ -73,6 +73,10 @@ void Scripts::Play() {
       return ReuseIndexOfEntry(*master);
     case Script::kDamage:
       return Damage(*master);
+    case Script::kFounderReturns:
+      return ReturnAsFounder(*master);
+    case Script::kScaleDown:
+      return ScaleDown();
   }
 }
 
@@ -469,7 +473,7 @@ Process* Scripts::Merge(const Position& kept) {
   Isolate({});
   for (Process* each : All()) each->Start();
   RunFor(4 * world_.profile.down_after);
-  const Convergence group(processes_, world_.profile.members);
+  const Convergence group(processes_, world_.profile);
   if (!Await("5: the sides do not merge", [&] { return group.IsLevel(); })) return nullptr;
   Process* const master = AwaitWrite(All());
   if (master == nullptr) return nullptr;

@@ -41,6 +41,9 @@ class Scripts {
   void TakeOverAstray(Process& master);
   void RestartInOrder();
   void CopyDirectory();
+  void ReturnAsFounder(Process& founder);
+  bool GrowFrom(Process& founder);
+  void ScaleDown();
   void CheckQuorum(Process& master);
   void MissEpochs(Process& master);
   void ChangeAlone(Process& master);

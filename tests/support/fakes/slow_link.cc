@@ -48,15 +48,17 @@ void SlowLink::Accept() {
 void SlowLink::Connect(process::UniqueFd client) {
   const process::UniqueFd server = NewSocket();
   if (!At(connect, server, to_)) return;
-  const std::jthread there([&] { Copy(client.get(), server.get(), /*back=*/false); });
-  Copy(server.get(), client.get(), /*back=*/true);
+  const int number = ++connections_;
+  const std::jthread there([&] { Copy(number, client.get(), server.get(), /*back=*/false); });
+  Copy(number, server.get(), client.get(), /*back=*/true);
 }
 
-void SlowLink::Copy(int from, int to, bool back) {
+void SlowLink::Copy(int connection, int from, int to, bool back) {
   char buffer[16 << 10];
   for (;;) {
     const ssize_t got = recv(from, buffer, sizeof(buffer), 0);
     if (got <= 0) break;
+    if (connection <= forgotten_) continue;
     if (back) bytes_ += got;
     if (const int64_t limit = limit_; back && limit != 0) {
       std::this_thread::sleep_for(std::chrono::microseconds(got * 1'000'000 / limit));

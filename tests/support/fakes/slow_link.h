@@ -24,17 +24,22 @@ class SlowLink {
   // 0: no limit, as at the beginning.
   void Limit(int64_t bytes_per_second) { limit_ = bytes_per_second; }
   int64_t bytes() const { return bytes_; }
+  // Discards all further bytes of the present connections, as a firewall beyond a proxy does.
+  void Forget() { forgotten_ = connections_.load(); }
+  int connections() const { return connections_; }
 
  private:
   void Accept();
   void Connect(process::UniqueFd client);
   // Copies until either end is closed.
-  void Copy(int from, int to, bool back);
+  void Copy(int connection, int from, int to, bool back);
 
   const std::string to_;
   const process::UniqueFd listener_;
   std::atomic<int64_t> limit_{0};
   std::atomic<int64_t> bytes_{0};
+  std::atomic<int> connections_{0};
+  std::atomic<int> forgotten_{0};
   std::jthread thread_;  // last: it uses the rest
 };
 

@@ -133,6 +133,16 @@ std::vector<Refusal> Refusals() {
        "127.0.0.1:7001", "empty, unless group, node_id and members are set"},
       {"PrivateStoreThatJoins", [](Options& o) { o = {.join = {"127.0.0.1:7001"}}; }, "join[]",
        "127.0.0.1:7001", "empty, unless group, node_id and members are set"},
+      {"FewerVotersThanMinMembers",
+       [](Options& o) { o.autopilot = AutopilotOptions{.max_voters = 2}; }, "autopilot.max_voters",
+       "2", "3 to 7"},
+      {"MaxVotersWithoutADirectory",
+       [](Options& o) {
+         o.data_dir.clear();
+         o.autopilot = AutopilotOptions{.max_voters = 3};
+       },
+       "autopilot.max_voters", "3",
+       "only with a data_dir. A node without one gives up its vote when it closes"},
       {"PortTooLarge", [](Options& o) { o.members[1].address = "127.0.0.1:65536"; },
        "members[].address", "127.0.0.1:65536", kAddress},
       {"PortNotANumber", [](Options& o) { o.members[1].address = "host:http"; },

@@ -6,8 +6,10 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <chrono>
 #include <deque>
 #include <functional>
+#include <future>
 #include <memory>
 #include <string>
 #include <vector>
@@ -18,6 +20,7 @@
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_loop.h"
 #include "replication/net/listening_sockets.h"
+#include "tests/support/fakes/slow_link.h"
 #include "tests/support/temp_dir.h"
 #include "vigil/internal/forward/wire.h"
 
@@ -92,7 +95,7 @@ class GrpcForwarding : public testing::Test, private ForwardHandler {
   // As soon as there is a connection.
   void Send(const ForwardBatch& batch) {
     do {
-      transport_->Send(address_, batch, sender_);
+      transport_->Send(dialled_, batch, sender_);
     } while (sender_.not_sent.exchange(false));
   }
   void Connect() {
@@ -103,6 +106,7 @@ class GrpcForwarding : public testing::Test, private ForwardHandler {
   std::atomic<size_t> padding_{0};  // of each outcome
   const TempDir folder_;
   const std::string address_ = "unix:" + folder_.path() + "/a";
+  std::string dialled_ = address_;
   const SystemClock clock_{};
   const replication::Credentials credentials_;
   const std::unique_ptr<replication::Authenticator> authenticator_ =
@@ -204,6 +208,42 @@ TEST_F(GrpcForwarding, ABrokenStreamTakesNothingUntilItsSenderKnows) {
 
 // The system accepts the connection, and nobody reads. If the batch waited, its sender could not
 // tell at the deadline that nothing was applied.
+class ForwardingThroughAProxy : public GrpcForwarding {
+ protected:
+  ForwardingThroughAProxy() {
+    dialled_ = "unix:" + folder_.path() + "/proxy";
+    Connect();
+  }
+  ~ForwardingThroughAProxy() override { transport_->Close(); }
+
+  // Sends keep-alives, as a Forwarder does, until the sender hears something.
+  absl::StatusOr<ForwardReply> Next() {
+    auto next = std::async(std::launch::async, [this] { return sender_.Next(); });
+    while (next.wait_for(std::chrono::milliseconds(100)) != std::future_status::ready)
+      transport_->KeepAlive(dialled_);
+    return next.get();
+  }
+
+  test::SlowLink proxy_{folder_.path() + "/proxy", folder_.path() + "/a"};
+};
+
+TEST_F(ForwardingThroughAProxy, AForgottenConnectionBreaksAndIsDialledAgain) {
+  proxy_.Forget();
+  Send({2, {ASet(2)}});
+  EXPECT_THAT(Next().status().ToString(), testing::HasSubstr("it does not answer"));
+  Send({3, {ASet(3)}});
+  EXPECT_EQ(Next()->call, 3u);
+  EXPECT_EQ(proxy_.connections(), 2);
+}
+
+TEST_F(ForwardingThroughAProxy, ALargeReplyOnASlowLinkCausesNoNewDial) {
+  padding_ = 400'000;
+  proxy_.Limit(100'000);
+  Send({2, {ASet(2)}});
+  EXPECT_EQ(Next().status(), absl::OkStatus());
+  EXPECT_EQ(proxy_.connections(), 1);
+}
+
 TEST_F(GrpcForwarding, ABatchDoesNotWaitForAConnection) {
   const std::string silent = address_ + "2";
   const auto master = *replication::ListeningSockets::Open(silent);

@@ -120,6 +120,7 @@ sentinel::Options MakeSentinelOptions(const Options& options,
   to.members = ToConfiguration(options).members;
   to.join = options.join;
   to.members_move = options.autopilot.has_value();
+  if (options.autopilot) to.max_voters = options.autopilot->max_voters.value_or(to.max_voters);
   to.quorum = options.sentinel.quorum.value_or(0);
   to.down_after = options.sentinel.down_after;
   to.failover_timeout = options.sentinel.failover_timeout;

@@ -121,12 +121,17 @@ void CheckJoin(const Options& options, OptionCheck& check) {
   for (const std::string& address : options.join) check.Address("join[]", address);
 }
 
-void CheckAutopilot(const AutopilotOptions& o, OptionCheck& check) {
+void CheckAutopilot(const AutopilotOptions& o, bool has_data_dir, OptionCheck& check) {
   check.Range(OptionRow("autopilot.stabilization_time", o.stabilization_time)
                   .In(absl::ZeroDuration(), absl::Hours(1)));
   check.Range(OptionRow("autopilot.remove_after", o.remove_after)
                   .In(absl::Milliseconds(100), absl::Hours(30 * 24)));
   check.Range(OptionRow("autopilot.min_members", o.min_members).In(2, kMembersMax));
+  if (!o.max_voters) return;
+  check.Range(OptionRow("autopilot.max_voters", *o.max_voters).In(o.min_members, kMembersMax));
+  // Without a data_dir, nodes that close together hand their votes to additional voters.
+  check.That(has_data_dir, "autopilot.max_voters", absl::StrCat(*o.max_voters),
+             "only with a data_dir. A node without one gives up its vote when it closes");
 }
 
 void CheckPrivate(const Options& options, OptionCheck& check) {
@@ -144,7 +149,7 @@ void CheckGroup(const Options& options, OptionCheck& check) {
   CheckMembers(options, check);
   if (!options.join.empty()) CheckJoin(options, check);
   if (!options.moved_from.empty()) check.Address("moved_from", options.moved_from);
-  if (options.autopilot) CheckAutopilot(*options.autopilot, check);
+  if (options.autopilot) CheckAutopilot(*options.autopilot, !options.data_dir.empty(), check);
   if (const std::string& from = options.replicate_from; !from.empty()) {
     check.Address("replicate_from", from);
     check.That(from != AddressOf(options, options.node_id), "replicate_from", from,
@@ -221,7 +226,8 @@ void CheckSecurity(const SecurityOptions& security, OptionCheck& check) {
 
 // Returns the largest number of members that the group can have without a manual membership change.
 int MembersMax(const Options& options, int present) {
-  if (!options.join.empty() || options.autopilot) return kMembersMax;
+  if (options.autopilot) return options.autopilot->max_voters.value_or(kMembersMax);
+  if (!options.join.empty()) return kMembersMax;
   return std::max(static_cast<int>(options.members.size()), present);
 }
 

@@ -394,8 +394,8 @@ void ForwardCore::Flush(MonoTime now) {
                           .route = *route_,
                           .copies = std::move(copies),
                           .round_trip = window_.RoundTripIfBusy(now)});
+  if (window_.size() == 0) sent_at_ = now;
   window_.OnSent(bytes, now, now + options_.repeat_after);
-  sent_at_ = now;
 }
 
 void ForwardCore::TakeSlots(MonoTime now) {

@@ -314,7 +314,8 @@ class ForwardCore {
   size_t bytes_ = 0;
   uint64_t numbers_ = 0;
   BatchWindow window_;
-  MonoTime sent_at_;  // The time of the last batch or keep-alive.
+  // The time of the last keep-alive, or of the last batch that was sent while none was in flight.
+  MonoTime sent_at_;
   std::vector<Action> actions_;
   ForwardingStatus counters_;
 };

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -27,6 +28,7 @@
 #include "replication/net/grpc_service.h"
 #include "replication/net/grpc_unary.h"
 #include "vigil/internal/forward/answer_coding.h"
+#include "vigil/internal/forward/silence_detector.h"
 #include "vigil/internal/forward/wire.h"
 
 namespace vigil {
@@ -47,8 +49,8 @@ constexpr size_t kAnswersMax = 4 * kSessionSlots;
 
 // A larger command is split into parts of this size, which every node accepts. A node's message
 // limit is low, because gRPC buffers even the message of an unauthenticated client before the node
-// can refuse it.
-constexpr size_t kCommandPartBytes = 1 << 20;
+// can refuse it. On a slow link, each part is also a sign of life (silence_detector.h).
+constexpr size_t kCommandPartBytes = 256 << 10;
 
 // A larger outcome is sent in a message of its own. A full batch of outcomes of this size makes a
 // message of 16 MiB.
@@ -63,12 +65,18 @@ absl::Status Broken(const std::string& why) {
   return absl::UnavailableError(absl::StrCat("the connection to the master broke: ", why));
 }
 
+uint64_t BytesOf(const v1::ForwardRequest& request) {
+  return request.command().size() + request.rest().size();
+}
+
 // --- The node's end
 
-// Sends keep-alives (grpc_unary.h) on the connection of a stream, and ignores their results.
+// Sends keep-alives (grpc_unary.h) on the connection of a stream.
 class KeepAlives {
  public:
-  explicit KeepAlives(GrpcLoop& loop) : loop_(loop) {}
+  // `on_result` is called on a thread of the loop, before idle() becomes true.
+  KeepAlives(GrpcLoop& loop, std::function<void(bool timed_out)> on_result)
+      : loop_(loop), on_result_(std::move(on_result)) {}
 
   // Does nothing after Stop(), or while the previous keep-alive is in flight.
   // REQUIRES: one call at a time. `connection` has a channel, and lives until idle() is true.
@@ -77,13 +85,15 @@ class KeepAlives {
     {
       MutexLock lock(mu_);
       if (stopped_ || in_flight_) return;
-      caller = &caller_.emplace(loop_, connection,
-                                SystemClock().Mono() + replication::kKeepAliveTimeout);
+      caller = &caller_.emplace(loop_, connection, SystemClock().Mono() + replication::kSilenceMax);
       in_flight_ = true;
     }
     absl::Cleanup if_out_of_memory = [this] { OnEnd(); };
     caller->Call(replication::kKeepAlivePath, /*request=*/{}, /*session_token=*/{},
-                 [this](const auto&) { OnEnd(); });
+                 [this](const replication::UnaryResult& result) {
+                   on_result_(absl::IsDeadlineExceeded(result.reply.status()));
+                   OnEnd();
+                 });
     std::move(if_out_of_memory).Cancel();
   }
 
@@ -109,6 +119,7 @@ class KeepAlives {
   }
 
   GrpcLoop& loop_;
+  const std::function<void(bool)> on_result_;
   mutable Mutex mu_;
   CondVar changed_;
   std::optional<replication::UnaryCaller> caller_ ABSL_GUARDED_BY(mu_);
@@ -125,7 +136,8 @@ class ClientStream final : private GrpcClientStream<v1::ForwardRequest, v1::Forw
         dials_until_(previous && previous->was_overdue_ ? MonoTime::InfiniteFuture()
                                                         : SystemClock().Mono() + kDialTimeout),
         failure_(previous ? previous->failure() : ""),
-        keep_alives_(loop),
+        silence_(previous ? previous->silence().Next() : SilenceDetector()),
+        keep_alives_(loop, [this](bool timed_out) { OnKeepAlive(timed_out); }),
         stream_(loop, std::move(connection), kForwardPath, *this) {}
 
   // Returns false if nothing was sent: the stream has not begun, or is ending. The queue stays
@@ -142,7 +154,12 @@ class ClientStream final : private GrpcClientStream<v1::ForwardRequest, v1::Forw
   }
 
   void KeepAlive() {
-    if (stream_.has_begun()) keep_alives_.Send(stream_.connection());
+    if (!stream_.has_begun() || !keep_alives_.idle()) return;
+    {
+      MutexLock lock(mu_);
+      silence_.OnKeepAliveSent(SystemClock().Mono());
+    }
+    keep_alives_.Send(stream_.connection());
   }
 
   void Close() { stream_.Cancel(); }
@@ -171,11 +188,29 @@ class ClientStream final : private GrpcClientStream<v1::ForwardRequest, v1::Forw
   }
 
  private:
+  SilenceDetector silence() const {
+    MutexLock lock(mu_);
+    return silence_;
+  }
+
+  void OnKeepAlive(bool timed_out) {
+    {
+      MutexLock lock(mu_);
+      if (!timed_out) return silence_.OnKeepAliveAnswered();
+      if (!silence_.GivesUp(SystemClock().Mono())) return;
+    }
+    Close();
+  }
+
   // Queues `batch`, and splits a large command into parts. Only one thread sends at a time, so no
   // other message can come between the parts.
   void Put(const ForwardBatch& batch) {
     v1::ForwardRequest out;
     ToProto(batch, &out);
+    {
+      MutexLock lock(mu_);
+      silence_.OnSent(BytesOf(out));
+    }
     std::string_view rest = out.command();
     if (rest.size() > kCommandPartBytes) {
       for (; rest.size() > kCommandPartBytes; rest.remove_prefix(kCommandPartBytes)) {
@@ -190,6 +225,14 @@ class ClientStream final : private GrpcClientStream<v1::ForwardRequest, v1::Forw
   }
 
   absl::Status OnMessage(v1::ForwardReply in) override {
+    {
+      MutexLock lock(mu_);
+      if (in.received_bytes() != 0 || in.announced_bytes() != 0) {
+        silence_.OnReport(in.received_bytes(), in.announced_bytes());
+        return absl::OkStatus();
+      }
+      silence_.OnReply(in.answer().size());
+    }
     std::optional<ForwardAnswer> answer = DecodeAnswer(in.answer());
     if (!answer) return absl::InvalidArgumentError("it sent something that is no answer");
     // End the stream if the peer is not the master and the master's host name now resolves to
@@ -203,14 +246,15 @@ class ClientStream final : private GrpcClientStream<v1::ForwardRequest, v1::Forw
 
   void OnEnd(const absl::Status& why) override {
     keep_alives_.Stop();
+    const std::string text(silence().has_given_up() ? "it does not answer" : why.message());
     uint64_t last_batch = 0;
     {
       MutexLock lock(mu_);
       ending_ = true;
-      failure_ = std::string(why.message());
+      failure_ = text;
       last_batch = last_batch_;
     }
-    if (last_batch != 0) listener_.OnBroken(last_batch, Broken(std::string(why.message())));
+    if (last_batch != 0) listener_.OnBroken(last_batch, Broken(text));
     MutexLock lock(mu_);
     ended_ = true;
   }
@@ -224,6 +268,7 @@ class ClientStream final : private GrpcClientStream<v1::ForwardRequest, v1::Forw
   // True once the stream has ended and the listener has been notified.
   bool ended_ ABSL_GUARDED_BY(mu_) = false;
   std::string failure_ ABSL_GUARDED_BY(mu_);
+  SilenceDetector silence_ ABSL_GUARDED_BY(mu_);
   KeepAlives keep_alives_;
   // Declared last, because its callbacks use the other members.
   GrpcClientStream<v1::ForwardRequest, v1::ForwardReply> stream_;
@@ -323,6 +368,9 @@ class ServerStream final : public GrpcServerStream<v1::ForwardRequest, v1::Forwa
   }
 
   absl::Status OnMessage(v1::ForwardRequest in) override {
+    received_bytes_ += BytesOf(in);
+    if (received_bytes_ - reported_bytes_ >= SilenceDetector::kReportBytes)
+      PutReport(reported_bytes_ = received_bytes_, /*announced_bytes=*/0);
     absl::Status refusal = denied_;
     if (in.more() || part_bytes_ != 0) {
       AddPart(in.command());
@@ -359,12 +407,23 @@ class ServerStream final : public GrpcServerStream<v1::ForwardRequest, v1::Forwa
     }
   }
 
+  // The empty answer makes a sender of version 0.7 ignore the report.
+  void PutReport(uint64_t received_bytes, uint64_t announced_bytes) {
+    v1::ForwardReply out;
+    out.set_answer(EncodeAnswer({}));
+    out.set_received_bytes(received_bytes);
+    out.set_announced_bytes(announced_bytes);
+    writer().Put(std::move(out));
+  }
+
   // Sends `answer`. Each large outcome gets its own message, because together the outcomes could
   // exceed the peer's message limit.
   void PutAnswer(ForwardAnswer answer) {
     const auto put = [this](const ForwardAnswer& part) {
       v1::ForwardReply out;
       out.set_answer(EncodeAnswer(part));
+      if (out.answer().size() >= SilenceDetector::kReportBytes)
+        PutReport(/*received_bytes=*/0, out.answer().size());
       writer().Put(std::move(out));
     };
     ForwardAnswer small{.batch = answer.batch};
@@ -382,6 +441,8 @@ class ServerStream final : public GrpcServerStream<v1::ForwardRequest, v1::Forwa
   const std::function<size_t()> command_bytes_max_;
   std::string parts_;      // The parts of a command received so far. Empty if it will be refused.
   size_t part_bytes_ = 0;  // The total size of the received parts, including discarded parts.
+  uint64_t received_bytes_ = 0;  // The size of all requests so far.
+  uint64_t reported_bytes_ = 0;
   // If not OK, the peer is a read-only client and each write gets this error.
   absl::Status denied_;
 };

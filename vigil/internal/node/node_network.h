@@ -52,6 +52,8 @@ class NodeNetwork {
   // REQUIRES: the users of both transports have stopped.
   virtual void Halt() = 0;
 
+  // True if no other node can know this node's address yet.
+  virtual bool has_new_address() const { return false; }
   // Returns kFailedPrecondition if SecurityOptions::protected_mode forbids `security` on the
   // address that this node has bound.
   virtual absl::Status CheckProtectedMode(const SecurityOptions& /*security*/) const {

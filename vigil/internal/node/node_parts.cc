@@ -167,10 +167,13 @@ absl::Status NodeParts::Start(const OpenStorage& open_storage, const Limit& limi
   if (promotion) {
     if (absl::Status s = AwaitMastership(limit); !s.ok()) return s;
   }
+  if (monitor) monitor->Start();
+  if (is_founding_) {
+    if (absl::Status s = AwaitMastership(limit, /*may_be_claimed=*/true); !s.ok()) return s;
+  }
   // From now on the storage waits for a shortage of disk space or file descriptors to end. During
   // Open a shortage is an error, because the caller needs an answer.
   if (shortage_ != nullptr) shortage_->BeginWaits();
-  if (monitor) monitor->Start();
   if (monitor) handovers.emplace(*replicator, *monitor, clock, callbacks.logger);
   return absl::OkStatus();
 }
@@ -387,6 +390,8 @@ absl::Status NodeParts::OpenNetwork() {
   MakeNetwork();
   if (absl::Status s = network->Bind(listen); !s.ok()) return s;
   if (absl::Status s = network->CheckProtectedMode(options.security); !s.ok()) return s;
+  // A group cannot call an empty node whose port is chosen at random.
+  awaits_claim_ = FoundsAlone() && !any_port && !network->has_new_address();
   // Replace port 0 with the bound port. members[0] is this node, because port 0 is allowed only if
   // this node is the only entry of `members`.
   if (any_port) options.members[0].address = WithPort(own, network->port());
@@ -419,9 +424,13 @@ absl::Status NodeParts::OpenReplicator() {
   const bool alone = replication::IsAlone(*state, engine->last_index());
   if (!options.join.empty() && alone && !shared_port) {
     LogMessage(callbacks.logger, LogSeverity::kWarning,
-               "join is ignored: this node has a group of its own, with no other members. To have "
-               "it join another group, give it an empty data_dir");
+               "this node is the only member of a group of its own. Add the other members to that "
+               "group. To have the node join another group instead, give it an empty data_dir");
   }
+  const bool is_empty_founder =
+      alone && awaits_claim_ && !restored_ && state->configurations.newest().version == 0;
+  // A founder that a group had claimed before this start waits for that group, but Open does not.
+  is_founding_ = is_empty_founder && (!state->promise || state->promise.leader == state->id);
   databases_in_use_ = engine->DatabasesInUse();
   rollback_until_ = replication::RollbackUntil(*state, options.rollback_window, clock);
   const replication::Options opened = ReplicationOptionsOf(options);
@@ -444,7 +453,7 @@ absl::Status NodeParts::OpenReplicator() {
           .done_again = [this](const auto& record) { return WasReexecuted(*engine, record); }},
       [this](std::string_view attachment) { commands->forwarder().OnAttachment(attachment); });
   policy.emplace(opened.policy, options, *engine, *replicator, callbacks.logger);
-  if (alone) promotion.emplace(*replicator);
+  if (alone && !is_empty_founder) promotion.emplace(*replicator);
   return absl::OkStatus();
 }
 
@@ -512,6 +521,7 @@ replication::Options NodeParts::ReplicationOptionsOf(const Options& from) const 
   // all_synced must agree with it.
   to.all_synced = MakeReplicationOptions(options).all_synced;
   to.rollback_until = rollback_until_;
+  to.founds_alone = FoundsAlone();
   to.nodes_max = replication::ConnectionLimits(DescriptorLimit()).nodes;
   to.policy = PolicyOf(from, options);
   to.inherits_spared = InheritsEviction(from, options);
@@ -527,6 +537,7 @@ sentinel::Options NodeParts::SentinelOptionsOf(const Options& from) const {
   sentinel::Options to = MakeSentinelOptions(from, *replicator);
   if (shared_port) ApplyRoute(shared_port->route(), to);
   to.caches_only = owner != nullptr;
+  to.awaits_claim = awaits_claim_;
   to.profile = {.version = VIGIL_VERSION, .labels = from.labels};
   to.clock_origin = {clock.Wall().ms - clock.Mono().ns / 1'000'000};
   const replication::Configuration first = replicator->view().configuration;
@@ -567,16 +578,24 @@ absl::Status NodeParts::OpenMonitor() {
   return absl::OkStatus();
 }
 
-absl::Status NodeParts::AwaitMastership(const Limit& limit) {
+// A CacheNode and a vigil-server have their own rules for founding a group.
+bool NodeParts::FoundsAlone() const {
+  return options.members.size() == 1 && options.join.empty() && !owner && !shared_port;
+}
+
+absl::Status NodeParts::AwaitMastership(const Limit& limit, bool may_be_claimed) {
+  // A claim does not change the role, so it does not wake this thread.
+  constexpr absl::Duration kPollInterval = absl::Milliseconds(50);
   const std::stop_callback wake(limit.stop, [this] { role_published_.Notify(); });
   for (;;) {
     const uint64_t seen = role_published_.Seen();
     if (callbacks.roles.latest().role == NodeRole::kMaster) return absl::OkStatus();
+    if (may_be_claimed && !monitor->status().peers.empty()) return absl::OkStatus();
     if (absl::Status s = engine->storage_health(); !s.ok()) return s;
     if (!replicator->status().view.healthy)
       return absl::InternalError("the disk failed; the log says how");
     if (absl::Status s = limit.Check(); !s.ok()) return s;
-    role_published_.WaitPast(seen, limit.deadline);
+    role_published_.WaitPast(seen, std::min(limit.deadline, clock.Mono() + kPollInterval));
   }
 }
 

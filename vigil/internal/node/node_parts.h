@@ -197,7 +197,7 @@ class NodeParts {
   std::optional<replication::Replicator> replicator;
   std::optional<DataPresence> presence;
   std::optional<StalenessLimit> staleness;
-  // Set if this node starts as the only member of its group.
+  // Set if this node starts as the only member of its group, unless another group may claim it.
   std::optional<replication::SelfPromotion> promotion;
   std::optional<GroupNow> now;
   std::optional<ChangeStream> changes;
@@ -234,7 +234,10 @@ class NodeParts {
   absl::Status OpenMonitor();
   replication::Options ReplicationOptionsOf(const Options& from) const;
   sentinel::Options SentinelOptionsOf(const Options& from) const;
-  absl::Status AwaitMastership(const Limit& limit);
+  // Returns true if this node's options make it found a group by itself when it has no data.
+  bool FoundsAlone() const;
+  // Waits until this node is master, or, if it `may_be_claimed`, has learnt of other members.
+  absl::Status AwaitMastership(const Limit& limit, bool may_be_claimed = false);
   void ApplyOptions(const Options& changed);
   void UpdateOffer();
   void Tick();
@@ -242,8 +245,10 @@ class NodeParts {
   void PublishRole();
   void Announce(LogSeverity severity, const std::string& name, const std::string& text);
 
-  const Store& node_;  // The node that consists of these parts.
-  Mutex offer_mu_;     // Serializes the updates of the offer, so that the newest facts win.
+  bool awaits_claim_ = false;  // See sentinel::Options::awaits_claim.
+  bool is_founding_ = false;   // True if the sentinel decides whether this node founds a group.
+  const Store& node_;          // The node that consists of these parts.
+  Mutex offer_mu_;             // Serializes the updates of the offer, so that the newest facts win.
   bool relies_on_disk_ ABSL_GUARDED_BY(offer_mu_) = ReliesOnDisk(options);
   // Tracks whether the engine's storage lacks disk space or file descriptors. May be null.
   engine::Shortage* shortage_ = nullptr;

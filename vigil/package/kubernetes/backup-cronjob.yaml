@@ -39,8 +39,10 @@ spec:
               args:
                 - |
                   mkdir -p /data/backups
-                  vigil-cli --address shop-0.shop:7001 backup /data/backups --keep 7 --node shop-0
+                  vigil-cli --address "shop-0.shop.$NAMESPACE.svc.cluster.local.:7001" \
+                    backup /data/backups --keep 7 --node shop-0
               env:
+                - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
                 - {name: VIGIL_SECRET, valueFrom: {secretKeyRef: {name: shop, key: secret}}}
               resources: {requests: {cpu: 100m, memory: 256Mi}, limits: {memory: 256Mi}}
               # The node and the job must see the backups under the same path.

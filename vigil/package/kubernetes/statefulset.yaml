@@ -4,7 +4,7 @@
 #     --from-literal=read-only-secret=$(openssl rand -hex 32)
 #   kubectl apply -f statefulset.yaml
 #
-# docs/installing.md says what to do after the first start, and how to scale.
+# docs/installing.md says what to do after the first start, and how to update and scale.
 
 # Discovery: this service gives the pods the names shop-0.shop, shop-1.shop and shop-2.shop.
 apiVersion: v1
@@ -30,10 +30,13 @@ kind: StatefulSet
 metadata: {name: shop}
 spec:
   serviceName: shop
-  # From 3 to 7. Remove at most two pods at a time: those that stay must be a majority.
+  # Three or more. The first three pods vote, and further pods are spares (max_voters in pod.cc).
   replicas: 3
-  # The first pod cannot become ready alone. Updates still replace one pod at a time.
+  # The first pod cannot become ready alone.
   podManagementPolicy: Parallel
+  # With Parallel, a rolling update would stop a pod although another is down, and lose the quorum.
+  # So a new template takes effect when you run restart-pods, which obeys the disruption budget.
+  updateStrategy: {type: OnDelete}
   selector: {matchLabels: {app: shop}}
   template:
     metadata:
@@ -59,14 +62,17 @@ spec:
           # No shell in between: the program itself must receive SIGTERM.
           command: [pod]
           args:
-            - $(POD_NAME)=$(POD_NAME).shop:7001
-            - 0.0.0.0:7001
+            # Keep the names' final dots: DNS would look for a shorter name outside the cluster, too.
+            # Change cluster.local if your cluster has another domain.
+            - $(POD_NAME)=$(POD_NAME).shop.$(NAMESPACE).svc.cluster.local.:7001
+            - "[::]:7001"  # IPv4 and IPv6
             # The founders. They stay the same when you scale.
-            - shop-0=shop-0.shop:7001
-            - shop-1=shop-1.shop:7001
-            - shop-2=shop-2.shop:7001
+            - shop-0=shop-0.shop.$(NAMESPACE).svc.cluster.local.:7001
+            - shop-1=shop-1.shop.$(NAMESPACE).svc.cluster.local.:7001
+            - shop-2=shop-2.shop.$(NAMESPACE).svc.cluster.local.:7001
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: VIGIL_SECRET, valueFrom: {secretKeyRef: {name: shop, key: secret}}}
             - name: READ_ONLY_SECRET
               valueFrom: {secretKeyRef: {name: shop, key: read-only-secret}}
@@ -96,10 +102,11 @@ spec:
             - metrics
             - --node=$(POD_NAME)
             - --serve
-            - --bind=0.0.0.0
+            - --bind=$(POD_IP)
             - --port=9121
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
             - {name: VIGIL_SECRET, valueFrom: {secretKeyRef: {name: shop, key: read-only-secret}}}
           resources: {requests: {cpu: 10m, memory: 128Mi}, limits: {memory: 128Mi}}
           ports: [{name: metrics, containerPort: 9121}]
