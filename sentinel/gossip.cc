@@ -92,7 +92,12 @@ void Gossip::OnPing(const Question& question, MonoTime now) {
   // The exceptions are a rival that has yielded and waits to rejoin, and one that has since taken
   // over. Its ping may be the only way for this group to learn of either.
   const bool has_taken_over = ping.introduction && topology_.HasNewerTakeover(*ping.introduction);
-  if (topology_.IsRival(question.leap) && !ping.awaited && !has_taken_over) return;
+  if (topology_.IsRival(question.leap) && !ping.awaited && !has_taken_over) {
+    // Nobody pings a rival that the group has removed, so only its own ping shows its epoch.
+    if (!getenv("NOFIX") && ping.introduction && topology_.IsRival(*ping.introduction))
+      OutbidRival(*ping.introduction, now);
+    return;
+  }
   // Adopt the caller's member list only if it concerns this node. Otherwise a group that was
   // restored from a backup might follow the original group, if that is still running.
   if (ping.introduction && topology_.IsMeantBy(*ping.introduction))
@@ -113,6 +118,14 @@ void Gossip::OnPing(const Question& question, MonoTime now) {
     if (peer->sdown) peer->ping.returning_until = now + options_.down_after;
     PingBack(*peer, now);
   }
+}
+
+// A rival follows only a master of a higher epoch than its own, so the group must elect one.
+void Gossip::OutbidRival(const MemberView& rival, MonoTime now) {
+  if (!topology_.IsOurs(rival) || rival.configuration.recovery > topology_.configuration().recovery)
+    return;
+  topology_.RecordJoinerPromise(rival.promise, now);
+  election_.Saw(rival.promise.number);
 }
 
 void Gossip::PingBack(Instance& peer, MonoTime now) {
@@ -228,11 +241,7 @@ void Gossip::LearnView(Instance& instance, const MemberView& view, MonoTime now)
         absl::StrCat(instance.name, " answers as ", vigil::ToString(view.id),
                      ", which the group's configuration does not name", OtherLineage(instance)));
   }
-  if (instance.rival && topology_.IsOurs(view) &&
-      view.configuration.recovery <= topology_.configuration().recovery) {
-    topology_.RecordJoinerPromise(view.promise, now);
-    election_.Saw(view.promise.number);
-  }
+  if (instance.rival) OutbidRival(view, now);
   if (!topology_.Counts(instance)) return;
   election_.Saw(std::max(view.promise.number, view.epoch.number));
   if (news.rebooted) {

@@ -70,6 +70,7 @@ class Gossip {
 
  private:
   void OnNewOpinion(MonoTime now);
+  void OutbidRival(const replication::MemberView& rival, MonoTime now);
   void PingBack(Instance& peer, MonoTime now);
   void GiveTurn(bool to_reader);
   void GiveTurns(MonoTime now);

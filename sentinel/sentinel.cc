@@ -188,7 +188,7 @@ void Sentinel::Evaluate(MonoTime now) {
   quorum_loss_.Update(now);
   const UncleanPlan* const plan = quorum_loss_.plan();
   gossip_.set_recovers(plan != nullptr && plan->consent == Consent::kOperator);
-  takeover_.Update(quorum_loss_.lost(), now);
+  takeover_.Update(quorum_loss_.lost(), now, arbitration_.AwaitsLastMaster());
   EvaluateStream(now);
   if (ReachesQuorum(topology_)) {
     no_quorum_since_.reset();
@@ -287,6 +287,10 @@ Election::Situation Sentinel::situation() const {
   // cannot commit.
   const UncleanPlan* unclean = takeover_.plan();
   if (unclean == nullptr && !health_.awaits_return()) unclean = quorum_loss_.plan();
+  const bool is_ordered =
+      takeover_.plan() != nullptr || (unclean != nullptr && unclean->consent == Consent::kOperator);
+  if (arbitration_.AwaitsLastMaster() && !is_ordered)
+    return {.trusted = !tilt_.active(), .leads = failover_.running()};
   return {.master_down = health_.down() || unclean != nullptr,
           .odown = (health_.odown() && !arbitration_.VetoesFailover()) || unclean != nullptr,
           .trusted = !tilt_.active(),

@@ -11,12 +11,14 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "engine/concurrency/clock.h"
 #include "engine/concurrency/mutex.h"
 #include "engine/concurrency/scheduler.h"
+#include "replication/dns/address.h"
 #include "sentinel/event_queue.h"
 #include "sentinel/protocol/transport.h"
 #include "sentinel/witness/witness_core.h"
@@ -54,11 +56,19 @@ class WitnessLoop {
   }
 
  private:
+  bool IsVacant(const std::string& address) {
+    const std::vector<std::string> literal = replication::LiteralEndpoints(address);
+    return replication::AreVacantOnThisHost(literal.empty() ? transport_.List(address) : literal);
+  }
+
   // Handles only one event, so that witnesses that share a scheduler take turns.
   MonoTime Step() {
     const MonoTime now = clock_.Mono();
-    const std::optional<Event> event = queue_->Take(/*deadline=*/now);
+    std::optional<Event> event = queue_->Take(/*deadline=*/now);
     if (!event) return Scheduler::kIdle;
+    if (auto* failed = std::get_if<AskFailed>(&*event);
+        failed && failed->failure == Failure::kRefused)
+      failed->is_vacant = IsVacant(failed->to);
     std::vector<Ask> asks;
     WitnessReport report;
     MonoTime wake;

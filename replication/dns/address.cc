@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <iterator>
 #include <system_error>
 #include <utility>
 
@@ -41,6 +42,27 @@ absl::StatusOr<std::vector<std::string>> GetAddrInfo(const std::string& address,
   }
   freeaddrinfo(found);
   return endpoints;
+}
+
+// Asks for the route, because a host with ip_nonlocal_bind can bind any address.
+bool IsOfThisHost(const std::string& endpoint) {
+  if (endpoint.starts_with("unix:")) return false;
+  const std::string source = SourceEndpointTowards(endpoint);
+  return !source.empty() && (IsLocalOnly(endpoint) || HostIn(source) == HostIn(endpoint));
+}
+
+// With SO_REUSEADDR only a listener prevents the bind, and the socket hinders no server that starts.
+bool CanBind(const std::string& endpoint) {
+  const addrinfo hints{.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM};
+  addrinfo* at = nullptr;
+  if (getaddrinfo(HostIn(endpoint).c_str(), PortIn(endpoint).c_str(), &hints, &at) != 0)
+    return false;
+  const Descriptor tcp(socket(at->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  const int on = 1;
+  const bool is_bound = setsockopt(tcp.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) == 0 &&
+                        bind(tcp.get(), at->ai_addr, at->ai_addrlen) == 0;
+  freeaddrinfo(at);
+  return is_bound;
 }
 
 }  // namespace
@@ -106,6 +128,12 @@ std::string SourceEndpointTowards(const std::string& endpoint) {
                          getsockname(udp.get(), source, &source_bytes) == 0;
   freeaddrinfo(to);
   return has_route ? EndpointOf(*source) : "";
+}
+
+bool AreVacantOnThisHost(const std::vector<std::string>& endpoints) {
+  std::vector<std::string> own;
+  std::ranges::copy_if(endpoints, std::back_inserter(own), IsOfThisHost);
+  return !own.empty() && std::ranges::all_of(own, CanBind);
 }
 
 bool IsLocalOnly(const std::string& address) {

@@ -41,6 +41,10 @@ absl::StatusOr<std::vector<std::string>> LookUpEndpoints(const std::string& addr
 // an empty string if there is no route. Sends nothing.
 std::string SourceEndpointTowards(const std::string& endpoint);
 
+// True if some of `endpoints` belong to this host, and no program listens on any of those. Unlike a
+// refused connection, the answer does not depend on a firewall. Sends nothing.
+bool AreVacantOnThisHost(const std::vector<std::string>& endpoints);
+
 // True if `address` is a loopback address or a Unix socket. Makes no DNS look-up.
 bool IsLocalOnly(const std::string& address);
 

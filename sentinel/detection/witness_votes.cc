@@ -65,6 +65,11 @@ bool WitnessVotes::Oust(NodeId master) const {
   return master && Any([&](const WitnessVote& each) { return each.ousted == master; });
 }
 
+bool WitnessVotes::HasExited(NodeId master) const {
+  return master && Any([&](const WitnessVote& each) { return each.exited == master; }) &&
+         !Any([&](const WitnessVote& each) { return each.master && each.supported == master; });
+}
+
 bool WitnessVotes::Any(Test says) const {
   return std::ranges::any_of(heard_, [&](const auto& each) { return says(each.second); });
 }
@@ -80,7 +85,8 @@ bool WitnessVotes::AgreeToAct(Test says) const {
   return std::ranges::any_of(heard_, [&](const auto& newest) {
     const MonoTime moment = newest.second.first;
     return IsEnough([&](const Heard& each) {
-      return each.first <= moment && moment <= each.last && says(each);
+      const bool is_premature = each.refusing && !HasExited(each.refusing);
+      return each.first <= moment && moment <= each.last && !is_premature && says(each);
     });
   });
 }

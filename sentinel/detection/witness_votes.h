@@ -39,6 +39,9 @@ class WitnessVotes {
   bool GiveUp(NodeId master) const;
   // True if an operator has asked any witness to replace `master`. That needs no agreement.
   bool Oust(NodeId master) const;
+  // True if a witness on the host of `master` has seen its process end, and no witness reaches it.
+  // Until then, Support() and GiveUp() ignore the votes that rest only on refused connections.
+  bool HasExited(NodeId master) const;
 
   using Test = absl::FunctionRef<bool(const WitnessVote&)>;
   bool Any(Test says) const;

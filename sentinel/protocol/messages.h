@@ -52,6 +52,11 @@ struct WitnessVote {
   Epoch recovery = {};
   NodeId addressee = {};  // Any other node ignores this vote.
   NodeId ousted = {};     // the master that an operator wants replaced
+  // The master of a group in the available mode, if the witness has given it up before down_after,
+  // only because it refuses connections. A firewall may be the cause.
+  NodeId refusing = {};
+  // The master, if it ran on the witness's host, and nothing listens on its port any more.
+  NodeId exited = {};
 };
 
 struct Ping {

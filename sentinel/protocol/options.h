@@ -85,6 +85,10 @@ struct Options {
   // provisional master, see takeover.h). Empty if there is none.
   std::string initial_master = {};
 
+  // The name of the node that was master when this node stopped, or empty. After a stop of all
+  // nodes, this node neither votes nor takes over until that node answers, or an operator decides.
+  std::string awaited_master = {};
+
   // Seed of the core's randomness: delays and jitter only.
   uint64_t seed = 1;
 

@@ -46,7 +46,7 @@ struct Answered {
 };
 
 enum class Failure {
-  kRefused,  // the host answers, but the process does not exist: it has died
+  kRefused,  // the process has died, or a firewall rejects the connection
   kTimeout,
   kRejected,  // one node rejects the other: certificate, secret, group, ...
   kOther,     // any other failure, including a peer that declined to answer
@@ -60,6 +60,8 @@ struct AskFailed {
   Failure failure = Failure::kOther;
   std::string why;
   Reason reason = {};
+  // True if the address is one of this host, and nothing listens there. Set only for a witness.
+  bool is_vacant = false;
 };
 
 // A SaveState failed. The actions after it were not executed.

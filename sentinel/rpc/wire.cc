@@ -164,7 +164,7 @@ VIGIL_PROTO_FIELDS(v1::Opinion, F(master_down), F(epoch), F(master, ReadMasterNa
 VIGIL_PROTO_FIELDS(v1::HandoverRequest, F(epoch), F(target))
 VIGIL_PROTO_FIELDS(v1::WitnessVote, F(quorum),
                    AS(valid_ms, valid_for, ReadValidity, WriteMs<uint32_t>), F(supported),
-                   F(master), F(recovery), F(addressee), F(ousted))
+                   F(master), F(recovery), F(addressee), F(ousted), F(refusing), F(exited))
 VIGIL_PROTO_FIELDS(v1::Ping, F(epoch), F(opinion), F(introduction), F(awaited), F(handover),
                    F(reported), F(founders, ReadFounders, WriteFounders),
                    F(address, replication::ReadWord), F(witness_vote),

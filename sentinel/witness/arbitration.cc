@@ -82,7 +82,10 @@ bool Arbitration::IsNamedMaster(const Instance& node) const {
 
 void Arbitration::NoticeDeath(MonoTime now) {
   const Instance* const last = topology_.Find(topology_.newest_master());
-  if (last == nullptr || !last->detector.refused_twice()) {
+  const bool refuses = last != nullptr && last->detector.refused_twice();
+  awaits_down_after_ = refuses && now < last->detector.deadline() && !witness_votes_.watched() &&
+                       !options_.initial_master.empty();
+  if (!refuses) {
     died_in_reach_.reset();
   } else if (!died_in_reach_.has_value()) {
     died_in_reach_ = now - last->detector.quiet_since() <= 2 * options_.ping_period();
@@ -132,9 +135,10 @@ bool Arbitration::Suspects(const Instance& peer, MonoTime now) const {
 
 // Returns true if a failover must wait until the witnesses agree to replace the master, because
 // clients may still be writing to it. There is no wait if this node saw the master's process die,
-// unless the witnesses still reach the master.
+// unless the witnesses still reach the master. In the available mode a witness must confirm the
+// death, because no quorum protects the writes of a master that is only behind a firewall.
 bool Arbitration::VetoesFailover() const {
-  if (!topology_.prefers_availability() || !witness_votes_.watched()) return false;
+  if (!topology_.prefers_availability() || !witness_votes_.watched()) return awaits_down_after_;
   const Instance* const master = topology_.Find(topology_.newest_master());
   // This node has just started, and knows no master. Veto if it cannot reach the master that the
   // witnesses name, or if a member is unreachable and the witnesses support no node yet.
@@ -149,9 +153,23 @@ bool Arbitration::VetoesFailover() const {
            witness_votes_.Agree([](const WitnessVote& each) { return !each.supported; });
   }
   const replication::Member* const member = topology_.configuration().Find(master->name);
-  return member != nullptr && master->sdown &&
-         (!died_in_reach_.value_or(false) || IsNamedMaster(*master)) &&
-         !witness_votes_.GiveUp(member->id);
+  if (member == nullptr || !master->sdown) return false;
+  const bool may_live =
+      topology_.allows_takeovers() ? !witness_votes_.HasExited(member->id) : IsNamedMaster(*master);
+  return (!died_in_reach_.value_or(false) || may_live) && !witness_votes_.GiveUp(member->id);
+}
+
+bool Arbitration::AwaitsLastMaster() const {
+  const Instance* const last = topology_.Find(options_.awaited_master);
+  if (last == nullptr || last->reachable()) return false;
+  // Wait only after a stop of all nodes. A node that has kept running names the newest master, and
+  // that master's absence is then an ordinary failure.
+  if (!topology_.newest_master().empty()) return false;
+  const auto knows_later_master = [&](const Instance& node) {
+    return node.reachable() && topology_.Counts(node) && node.view->history_epoch > own().promise;
+  };
+  return std::ranges::none_of(topology_.instances(), knows_later_master) &&
+         !witness_votes_.Any([](const WitnessVote& each) { return bool{each.ousted}; });
 }
 
 std::optional<HandoverRequest> Arbitration::Handover(MonoTime now) const {

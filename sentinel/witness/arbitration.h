@@ -36,6 +36,9 @@ class Arbitration {
   // counts as down before this node's own down_after has passed.
   bool Suspects(const Instance& peer, MonoTime now) const;
   bool VetoesFailover() const;
+  // True while this node must help nobody to become master, because Options::awaited_master may
+  // have the only copy of some writes.
+  bool AwaitsLastMaster() const;
   // True if the witnesses agree that this node is the master or should be. On a replica, also true
   // if they support another node of its group.
   bool IsWitnessed() const;
@@ -70,6 +73,9 @@ class Arbitration {
   // Set while the master refuses connections. True if it answered this node until the refusals
   // began, which indicates that its process has died.
   std::optional<bool> died_in_reach_;
+  // True on a vigil-server that no witness has pinged, while the master refuses connections and
+  // down_after has not passed.
+  bool awaits_down_after_ = false;
   std::optional<MonoTime> linked_at_;  // When this node was last master, or following a master.
   // The last epoch in which the local member was notified that witnesses watch it.
   Epoch notified_watched_;

@@ -56,14 +56,14 @@ bool Takeover::IsAsked(MonoTime now) const {
   return now < asked_until_ && own().configuration.recovery == asked_in_;
 }
 
-void Takeover::Update(bool lost, MonoTime now) {
+void Takeover::Update(bool lost, MonoTime now, bool waits) {
   plan_.reset();
   if (!options_.asks_for_takeovers() || own().configuration.Is(replication::Mode::kStrict) ||
       own().configuration.Is(replication::Mode::kChanging))
     return;
   const bool able =
       own().healthy && own().exact && !own().old_copy && own().configuration.version > 0;
-  const Consent approval = able ? Approval(lost) : Consent::kNone;
+  const Consent approval = able && !waits ? Approval(lost) : Consent::kNone;
   if (std::exchange(approval_, approval) != approval) approved_since_ = now;
   // Wait at least as long as a witness's vote is valid. A vote from a witness that has since lost
   // contact with this node then expires before it can cause a takeover.

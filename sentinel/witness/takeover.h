@@ -35,8 +35,9 @@ class Takeover {
       : options_(options), topology_(topology), witness_votes_(witness_votes), outbox_(outbox) {}
 
   void OnAsked(const TakeoverAsked& asked);
-  // `lost` is true if the group has lost its quorum (QuorumLoss::lost()).
-  void Update(bool lost, MonoTime now);
+  // `lost` is true if the group has lost its quorum (QuorumLoss::lost()). While `waits` is true,
+  // only the operator can start a takeover.
+  void Update(bool lost, MonoTime now, bool waits = false);
 
   // Returns the promotion that is due, or nullptr. Valid until the next Update().
   const UncleanPlan* plan() const { return plan_ ? &*plan_ : nullptr; }

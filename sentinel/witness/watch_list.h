@@ -30,7 +30,8 @@ struct Watched {
   // The name of the group's node at this address, or nullopt if the witness knows only the address.
   // Empty if the address belongs to a group that is no longer watched, which ClaimOn() ignores.
   std::optional<std::string> expected = {};
-  bool ours = false;  // True if `view` shows data of the watched group.
+  bool ours = false;        // True if `view` shows data of the watched group.
+  bool has_exited = false;  // True from AskFailed::is_vacant until the node's next answer.
   std::string failure = "no answer yet";
 
   bool IsUp(MonoTime now) const { return view && !detector.Down(now); }

@@ -69,6 +69,7 @@ void WitnessCore::Handle(const Answered& answered) {
   if (answered.round < node.answered) return;
   const Pong& pong = std::get<Pong>(answered.answer);
   node.answered = answered.round;
+  node.has_exited = false;
   const MemberView& view = node.view.emplace(pong.view);
   if (pong.link_down) {
     node.current_at = now_ + -*pong.link_down;
@@ -92,6 +93,7 @@ void WitnessCore::Handle(const AskFailed& failed) {
   if (!list_.nodes().contains(failed.to)) return;
   Watched& node = list_.nodes().at(failed.to);
   node.failure = failed.why;
+  node.has_exited |= failed.is_vacant && failed.round > node.answered;
   if (failed.failure != Failure::kRefused) return node.detector.Failed();
   node.detector.Refused(failed.round, round_);
   if (node.detector.refused_once() && node.IsUp(now_))
@@ -216,9 +218,26 @@ NodeId WitnessCore::ChooseSuccessor() const {
   return waits ? NodeId{} : best->view->id;
 }
 
+// Adds to the vote how much this witness knows about a master that it no longer supports.
+void WitnessCore::ReportRefusals() {
+  witness_vote_.refusing = witness_vote_.exited = {};
+  if (witness_vote_.master) return;
+  for (const auto& [address, node] : list_.nodes()) {
+    if (!node.view || node.view->id != last_master_.id || node.IsUp(now_)) continue;
+    if (now_ < node.detector.deadline() && list_.configuration().Is(replication::Mode::kAvailable))
+      witness_vote_.refusing = last_master_.id;
+    // An address from which the master has moved away is vacant, too.
+    if (node.has_exited && address == last_master_.address) witness_vote_.exited = last_master_.id;
+  }
+}
+
 void WitnessCore::Judge() {
   if (now_ >= ousted_until_) witness_vote_.ousted = {};
-  const std::pair before(witness_vote_.supported, witness_vote_.master.has_value());
+  const auto verdict = [this] {
+    return std::tuple(witness_vote_.supported, witness_vote_.master.has_value(),
+                      witness_vote_.refusing, witness_vote_.exited);
+  };
+  const auto before = verdict();
   if (const Watched* const master = ChooseMaster()) {
     if (master->view->id != last_master_.id) master_since_ = master_seen_at_ = now_;
     witness_vote_.master = last_master_ = *master->view;
@@ -230,8 +249,8 @@ void WitnessCore::Judge() {
     witness_vote_.master.reset();
     witness_vote_.supported = ChooseSuccessor();
   }
-  if (before != std::pair(witness_vote_.supported, witness_vote_.master.has_value()))
-    Handle(PingsAsked{});
+  ReportRefusals();
+  if (before != verdict()) Handle(PingsAsked{});
 }
 
 // --- Pings
@@ -266,7 +285,8 @@ std::vector<Ask> WitnessCore::SendPings() {
                       options_.ping_timeout()});
     }
     wake_ = std::min(wake_, node.due);
-    if (node.IsUp(now_)) wake_ = std::min(wake_, node.detector.deadline());
+    if (node.view && now_ < node.detector.deadline())
+      wake_ = std::min(wake_, node.detector.deadline());
   }
   return asks;
 }

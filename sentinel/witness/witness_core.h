@@ -52,6 +52,7 @@ class WitnessCore {
   NodeId AbsentMaster() const;
   MonoTime FirstAttemptWith(const Watched& node) const;
   NodeId ChooseSuccessor() const;
+  void ReportRefusals();
   void Judge();
   void PingSoon(Watched& node);
   std::vector<Ask> SendPings();

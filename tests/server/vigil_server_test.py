@@ -829,6 +829,24 @@ class WhoseDataWin(WithFiles):
         until(lambda: f" {copy.port}\n" not in (sentinel.folder / "sentinel.conf").read_text())
         self.assertEqual(copy.redis.role()[0], "master")
 
+    def test_a_reset_forgets_a_stopped_voter_so_that_its_address_can_be_reused(self):
+        master, _, reused = servers = [server.start() for server in self.hosts(3)]
+        sentinel = self.sentinel(master, "sentinel quorum m 1").start()
+        until(lambda: all(map(votes, servers)) and len(sentinel.redis.sentinel_slaves("m")) == 2)
+        until(lambda: "members_change" not in master.redis.info())
+        reused.stop()
+        sentinel.redis.execute_command("SENTINEL", "RESET", "m")
+        until(lambda: f":{reused.port}" not in cli(master, "status").stdout)
+
+    def test_a_killed_master_is_replaced_long_before_down_after(self):
+        master, *replicas = servers = [server.start() for server in self.hosts(3)]
+        sentinel = self.sentinel(master, "sentinel quorum m 1",
+                                 "sentinel down-after-milliseconds m 600000").start()
+        until(lambda: all(map(votes, servers)) and len(sentinel.redis.sentinel_slaves("m")) == 2)
+        until(lambda: "members_change" not in master.redis.info())
+        master.stop()
+        self.become_one_group(replicas, "after")
+
     def test_the_append_only_file_of_a_master_outranks_the_dump_of_its_replica(self):
         master, replica, _ = servers = strict(self.hosts(3, "--appendonly", "yes"))
         (master.folder / "appendonly.aof").write_bytes(b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$3\r\nnew\r\n")
@@ -1071,6 +1089,22 @@ class Starting(Test):
         until(lambda: other.redis.exists("key", "later") == 2)
         for each in master, replica, other:
             self.assertEqual([file.suffix for file in each.folder.iterdir()], [".log"])
+
+    def test_a_cache_keeps_its_data_until_it_has_those_of_its_new_master(self):
+        moving = self.server("--save", "").start().ready()
+        moving.redis.hset("key", "field", "value")
+        moving.redis.execute_command("QUEUE.PUSH", "mail", "job")
+        # This server refuses replicas, so the sync never ends.
+        target, = strict([self.server()])
+        target.start().ready()
+        until(lambda: target.redis.set("other", "value"))
+        moving.redis.execute_command("REPLICAOF", "127.0.0.1", target.port)
+        self.assertRaises(redis.BusyLoadingError, moving.redis.get, "key")
+        moving.redis.execute_command("REPLICAOF", "NO", "ONE")
+        until(lambda: moving.redis.hget("key", "field") == "value")
+        self.assertIn("job", moving.redis.execute_command("QUEUE.POP", "mail"))
+        replica = self.replica(moving, "--save", "").start()
+        until(lambda: replica.redis.exists("key"))
 
     def test_a_server_that_has_data_does_not_start_to_store_nothing(self):
         server = self.server().start().ready()

@@ -5,9 +5,14 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
+
+namespace vigil::replication {
+class MemoryBackup;
+}  // namespace vigil::replication
 
 #pragma GCC visibility push(default)
 namespace vigil {
@@ -95,6 +100,11 @@ struct NodeRoute {
   // The address of the member that is to be master if the group restarts and no majority appears
   // (sentinel/witness/takeover.h).
   std::string initial_master = {};
+  // The name of the master that the node waits for after a stop of all servers, or empty
+  // (sentinel::Options::awaited_master).
+  std::string awaited_master = {};
+  // If not null, the node founds its group with these data. REQUIRES: `seeds` is empty.
+  std::shared_ptr<const replication::MemoryBackup> backup = {};
   // The origin to record if the node founds a group.
   Origin origin = Origin::kEmpty;
   // Whether other nodes can connect to this node. If they cannot, this node must not get a vote.

@@ -88,6 +88,10 @@ bool MayHaveWrites(const Node& node);
 // close and remove. Runs on the caller's thread.
 absl::Status MakeFinalBackup(Node& node, const std::string& dir, const TaskOptions& work);
 
+// Closes `node`, and returns a copy of its data for NodeRoute::backup. Returns kResourceExhausted if
+// memory runs out.
+absl::StatusOr<std::shared_ptr<const replication::MemoryBackup>> CloseAndBackUp(Node& node);
+
 // Says whether a data directory holds writes that a given node does not have on its own disk.
 enum class ExtraWrites {
   kNoLog,    // The directory has no log record at all.

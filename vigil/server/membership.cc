@@ -132,7 +132,7 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
   std::string dump;
   if (!options.data_dir.empty()) {
     if (auto s = AdoptRedisFiles(options, placement_state, loading); !s.ok()) return s;
-  } else if (options.join.empty() && placement_state.master.empty()) {
+  } else if (options.join.empty() && placement_state.master.empty() && !backup_) {
     dump = config.Text("dbfilename");
   }
   auto node = OpenWith(options, dump, loading);
@@ -149,6 +149,12 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::OpenWith(Options options, cons
     options.security = access_.Prepare(driver_->placement().state(), folder_.secret_file());
   NodeRoute route = driver_->placement().route();
   route.accepts_calls = !access_.has_open_master();
+  if (route.seeds.empty() && driver_->placement().state().master.empty())
+    route.backup = std::move(backup_);
+  if (route.backup) {
+    has_moved_ = false;
+    process_.Notice("This server goes on with the data that it had before its move");
+  }
   port_->Set(route, ServerFacts{.loading = true}.ToNote());
   // Discard the requests and events that concerned the previous node.
   wants_reopen_ = false;
@@ -171,6 +177,14 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::OpenWith(Options options, cons
 
 void Membership::BeforeClose(Node& node) {
   if (!is_private()) access_.BeforeClose(node);
+  const MutexLock lock(mutex_);
+  if (!driver_->abandons_data() || !folder_.data_dir().empty() ||
+      process_.stopping().stop_requested())
+    return;
+  auto backup = CloseAndBackUp(node);
+  WarnOnce("Cannot keep the old data until the new data are here", backup.status()).IgnoreError();
+  backup_ = std::move(backup).value_or(nullptr);
+  has_moved_ = backup_ != nullptr;
 }
 
 void Membership::BeforeExit() {
@@ -196,8 +210,17 @@ void Membership::Tick() {
   const NodeStatus status = node.status();
   FollowRenewal(status);
   if (access_.Tick(node, status)) wants_reopen_ = true;
-  if (has_moved_ && node.WaitUntilReady(absl::ZeroDuration()).ok() &&
-      node.admin().SyncLog({.timeout = kStepTimeout}).ok()) {
+  if (has_moved_ && node.WaitUntilReady(absl::ZeroDuration()).ok()) FinishMove(node);
+}
+
+void Membership::FinishMove(Node& node) {
+  if (folder_.data_dir().empty()) {
+    const MutexLock lock(mutex_);
+    // A REPLICAOF NO ONE may just have decided to go back to the old data.
+    if (driver_->wants_reopen()) return;
+    has_moved_ = false;
+    backup_.reset();
+  } else if (node.admin().SyncLog({.timeout = kStepTimeout}).ok()) {
     has_moved_ = false;
     for (const std::string& removed : RemoveReplaced(folder_.path(), &node))
       process_.Notice("The former data in " + removed + " are outdated, and have been removed");
@@ -297,7 +320,8 @@ ServerFacts Membership::ReadFacts() {
   Node& node = *service_->node();
   ServerFacts facts{FactsOf(node)};
   const RedisFollowerStatus following = service_->follower->status();
-  facts.is_moving = has_moved_;
+  facts.is_moving = has_moved_ && !node.WaitUntilReady(absl::ZeroDuration()).ok();
+  facts.has_backup = facts.is_moving && folder_.data_dir().empty();
   facts.source = following.source;
   facts.source_lost = !following.linked;
   // Count the keys only while a REPLICAOF is pending, and otherwise assume that there are some.

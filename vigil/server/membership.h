@@ -53,7 +53,7 @@ class Membership final : private PlacementDriver::Host {
   // Publishes replica-announce-ip and replica-announce-port from `changed` as labels of the node.
   absl::Status Announce(Node& node, const Config& changed) const;
   bool wants_reopen() const { return wants_reopen_; }
-  // REQUIRES: the port is closed, so that no client writes any more.
+  // May close the node itself. REQUIRES: the port is closed, so that no client writes any more.
   void BeforeClose(Node& node);
   // Call this after the last node has closed. If the node handed over to another master, saves that
   // master as `replicaof`.
@@ -77,6 +77,7 @@ class Membership final : private PlacementDriver::Host {
                                                  const LoadContext& loading)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Review();
+  void FinishMove(Node& node);
   void FollowRenewal(const NodeStatus& status);
   // Gets a server's facts by logging in to its Redis port. This is needed if the server is a real
   // Redis, or has a secret that this node lacks.
@@ -103,11 +104,13 @@ class Membership final : private PlacementDriver::Host {
   std::atomic<bool> wants_reopen_ = false;
   Certificate certificate_;     // The certificate that the Redis port has loaded.
   Service* service_ = nullptr;  // Set by Attach().
-  // True from SetDataAside() until the new node is ready and RemoveReplaced() runs.
+  // True from when the old data are set aside, on disk or in backup_, until the new node is ready.
   std::atomic<bool> has_moved_ = false;
 
   Mutex mutex_;
   std::optional<PlacementDriver> driver_ ABSL_GUARDED_BY(mutex_);
+  // The old data of a server without a disk.
+  std::shared_ptr<const replication::MemoryBackup> backup_ ABSL_GUARDED_BY(mutex_);
 
   Mutex events_mutex_;  // Never held while blocking.
   std::set<std::string> claimers_ ABSL_GUARDED_BY(events_mutex_);

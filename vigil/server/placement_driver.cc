@@ -63,6 +63,8 @@ absl::Status PlacementDriver::BeforeOpen() {
 ServerFacts PlacementDriver::Refresh(MonoTime now) {
   ServerFacts own = host_.ReadFacts();
   own.has_writes = has_writes_ = has_writes_ || (own.has_group() && host_.HasWrites());
+  // The log names the node only after all older records, so a listed node has arrived.
+  own.is_moving = is_moving_ = own.is_moving && !own.listed;
   own.follows_redis = own.is_master() && !own.source.empty();
   own = placement_.Observe(std::move(own), now);
   host_.Publish(placement_, own);

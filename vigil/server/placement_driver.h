@@ -82,6 +82,9 @@ class PlacementDriver {
   void OnHandedOver(const std::string& successor);
 
   bool wants_reopen() const { return wants_reopen_; }
+  // True if the node is about to be replaced, and its data must be kept until the next node has its
+  // group's data. False in the middle of a move, because the data from before that move are kept.
+  bool abandons_data() const { return replaces_ && has_writes_ && !is_moving_; }
   // Returns the address of the running server of which this server has turned out to be a copy, or
   // an empty string. A copy must exit instead of reopening its node.
   const std::string& original() const { return original_; }
@@ -101,6 +104,7 @@ class PlacementDriver {
   MonoTime next_probe_{INT64_MIN};
   uint64_t requests_ = 0;
   bool has_writes_ = false;  // Caches Host::HasWrites(), to avoid reading the log again.
+  bool is_moving_ = false;
   bool wants_reopen_ = false;
   bool replaces_ = false;
 };

@@ -3,16 +3,28 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/socket.h>
 
 #include <cstdint>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "engine/base/listen.h"
 #include "replication/dns/address.h"
 
 namespace vigil::replication {
 namespace {
+
+TEST(Address, APortIsVacantOnlyOnceItsListenerHasClosed) {
+  auto listeners = ListenOnTcp("127.0.0.1", "0", AF_INET, [](int) {}).value();
+  const std::vector<std::string> endpoints =
+      LiteralEndpoints("localhost:" + std::to_string(BoundPort(listeners[0].get())));
+  EXPECT_FALSE(AreVacantOnThisHost(endpoints));
+  listeners.clear();
+  EXPECT_TRUE(AreVacantOnThisHost(endpoints));
+  EXPECT_FALSE(AreVacantOnThisHost({"unix:/a"}));
+}
 
 TEST(Address, LiteralsAndLocalhostNeedNoLookUp) {
   using testing::Contains;

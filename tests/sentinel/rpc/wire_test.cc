@@ -57,11 +57,14 @@ TEST(Wire, EveryQuestionRoundTrips) {
 }
 
 TEST(Wire, AWitnessVoteKeepsEveryField) {
-  const WitnessVote sent{
-      2, absl::Milliseconds(1250), IdOf("b"), Master("b", kTwo), kOne, IdOf("c"), IdOf("a")};
+  const WitnessVote sent{2,         absl::Milliseconds(1250),
+                         IdOf("b"), Master("b", kTwo),
+                         kOne,      IdOf("c"),
+                         IdOf("a"), IdOf("d"),
+                         IdOf("e")};
   v1::Question proto;
   ToProto(From("w", Ping{.witness_vote = sent}), &proto);
-  const auto [quorum, valid_for, supported, master, recovery, addressee, ousted] =
+  const auto [quorum, valid_for, supported, master, recovery, addressee, ousted, refusing, exited] =
       std::get<Ping>(FromProto(proto).value().body).witness_vote.value();
   EXPECT_EQ(quorum, sent.quorum);
   EXPECT_EQ(valid_for, sent.valid_for);
@@ -70,6 +73,8 @@ TEST(Wire, AWitnessVoteKeepsEveryField) {
   EXPECT_EQ(recovery, sent.recovery);
   EXPECT_EQ(addressee, sent.addressee);
   EXPECT_EQ(ousted, sent.ousted);
+  EXPECT_EQ(refusing, sent.refusing);
+  EXPECT_EQ(exited, sent.exited);
 }
 
 TEST(Wire, EveryAnswerRoundTrips) {

@@ -89,6 +89,22 @@ TEST(Witnesses, AWitnessThatRestartsUnderANewIdentityCountsOnce) {
   EXPECT_TRUE(heard.Support({7}) && heard.GiveUp({8}));
 }
 
+TEST(Witnesses, RefusalsCountOnlyIfOneHasSeenTheExitAndNoneReachesTheMaster) {
+  const MemberView master = Master("a", kOne);
+  const WitnessVote refused{.quorum = 2, .supported = {7}, .refusing = master.id};
+  WitnessVote on_its_host = refused;
+  on_its_host.exited = master.id;
+  WitnessVotes heard;
+  const auto hear = [&](const std::vector<WitnessVote>& votes) {
+    for (size_t i = 0; i < votes.size(); ++i) heard.Hear({i + 1}, votes[i], At(0));
+    return std::pair(heard.GiveUp(master.id), heard.Support({7}));
+  };
+  EXPECT_THAT(hear({refused, refused, refused}), Pair(false, false));
+  EXPECT_THAT(hear({on_its_host, refused, {.supported = master.id, .master = master}}),
+              Pair(false, false));
+  EXPECT_THAT(hear({on_its_host, refused, refused}), Pair(true, true));
+}
+
 TEST(Witnesses, ARestartedNodeThatPrefersAMasterIsNotOutdated) {
   Options options = OptionsFor("a");
   Topology topology(options, At(0));

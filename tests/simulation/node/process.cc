@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "replication/dropped/dropped_reader.h"
 #include "replication/identity.h"
+#include "replication/memory_backup.h"
 #include "vigil/internal/config/layer_options.h"
 #include "vigil/internal/config/server_route.h"
 #include "vigil/internal/watch/dropped_feed.h"
@@ -160,6 +161,11 @@ replication::MemberState Process::OpenState() {
   const replication::Configuration members = Listed();
   const std::string boot =
       world_.profile.fsync == Fsync::kAlways ? "-" : absl::StrCat("boot-", boots_);
+  if (placed && placed->route.backup) {
+    const NodeId id{world_.random.Next() | 1};
+    if (const absl::Status s = placed->route.backup->Restore(engine, name_, id); !s.ok())
+      world_.checks.Fail(absl::StrCat(name_, ": ", s.ToString()));
+  }
   if (engine.ReadMeta(kMemberMeta).empty()) {
     // As OpenMemberState does, but with an identity that depends on the seed.
     replication::MemberState first{.group = "g",

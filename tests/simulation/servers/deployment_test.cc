@@ -2,6 +2,7 @@
 // VIGIL_SEED=N traces one.
 
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 
 #include "absl/strings/match.h"
@@ -127,6 +128,26 @@ class Deployment : public testing::TestWithParam<int>, private Seed, protected S
       if (i < 3 && absl::StrContains(done.message(), "replicas first")) turns.push_back(server);
       RunUpTo(1);
     }
+  }
+  // Stops a, and then each new master. Each of those has a write that the servers before it lack.
+  // All files are then as at first. Returns the servers in that order.
+  std::vector<Server*> StopMastersInTurn() {
+    DrawFiles();
+    Deploy();
+    std::vector<Server*> stopped;
+    for (const char* key : {"first", "second", "third"}) {
+      Server* const master = Master();
+      EXPECT_TRUE(master != nullptr && master->Set(key));
+      if (master == nullptr) return all();
+      Run(0.5);
+      master->Terminate();
+      stopped.push_back(master);
+      Run(2);
+    }
+    a().file = {};
+    b().file = c().file = {"a"};
+    for (VirtualWitness& sentinel : sentinels_) sentinel.RestartWith({"a"});
+    return stopped;
   }
   // The server `stale` misses the key "new". All stop, and `stale` restarts long before the others.
   void RestartTheStaleServerFirst(Server& stale) {
@@ -483,13 +504,9 @@ TEST_P(Deployment, AWipedMasterWithoutWritesFollowsASingleOldReplicaThatNoSentin
   EXPECT_TRUE(BecomesOneGroupWith("old"));
 }
 
-TEST_P(Deployment, AFormerMasterWaitsForItsVotersButNotForEver) {
+TEST_P(Deployment, AMasterThatWasKilledWaitsForItsVotersButNotForEver) {
   Deploy();
-  if (Toss()) {
-    a().Terminate();
-  } else {
-    a().Kill();
-  }
+  a().Kill();
   Run(3);
   ASSERT_TRUE(b().Set("new") || c().Set("new"));
   b().Terminate();
@@ -506,6 +523,87 @@ TEST_P(Deployment, AFormerMasterWaitsForItsVotersButNotForEver) {
     world_.network.Mend();
     EXPECT_TRUE(BecomesOneGroupWith("new"));
   }
+}
+
+TEST_P(Deployment, ServersThatStartInTheOrderOfTheirStopsWaitForTheLastMaster) {
+  for (Server* server : StopMastersInTurn()) {
+    server->Start();
+    Run(40);
+  }
+  EXPECT_TRUE(BecomesOneGroupWith("third"));
+}
+
+TEST_P(Deployment, AServerWhoseLastMasterStaysAwaySaysHowToGoOn) {
+  StopMastersInTurn();
+  for (int start = 0; start < 2; ++start) {
+    a().Kill(), a().Start();
+    Run(40);
+    ASSERT_FALSE(a().Set("stale"));
+    EXPECT_THAT(a().Explanation(), testing::HasSubstr("REPLICAOF NO ONE"));
+  }
+  ASSERT_EQ(a().ReplicaOf(""), absl::OkStatus());
+  EXPECT_TRUE(BecomesOneGroupWith("first"));
+}
+
+TEST_P(Deployment, ARestartedServerHelpsToReplaceASuccessorThatHasDied) {
+  Deploy();
+  a().Terminate();
+  Run(2);
+  ASSERT_NE(Master(), nullptr);
+  Master()->Kill();
+  a().Start();
+  Run(3);
+  EXPECT_NE(Master(), nullptr);
+}
+
+TEST_P(Deployment, AFirewallThatRejectsForLessThanDownAfterCausesNoFailover) {
+  Deploy();
+  // The master keeps the sentinel on its host, or none, or all of them.
+  const size_t kept = std::array<size_t, 4>{1, 0, 3, 1}[static_cast<size_t>(GetParam())];
+  std::vector<int> inside = {a().machine()}, outside = {b().machine(), c().machine()};
+  for (size_t i = 0; i < sentinels_.size(); ++i)
+    (i < kept ? inside : outside).push_back(sentinels_[i].machine());
+  for (const int one : inside) {
+    for (const int other : outside) world_.network.Reject(one, other);
+  }
+  for (int i = 0; i < 100; ++i, Run(0.1))
+    ASSERT_TRUE(a().Set("new") && !b().Set("split") && !c().Set("split")) << i;
+  world_.network.Mend();
+  EXPECT_TRUE(BecomesOneGroupWith("new"));
+}
+
+TEST_P(Deployment, AKilledMasterIsReplacedAtOnceIfASentinelRunsOnItsHost) {
+  Deploy();
+  a().Kill();
+  Run(1.5);  // A simulated sentinel learns of the death only by its next ping.
+  EXPECT_TRUE(b().Set("new") || c().Set("new"));
+}
+
+TEST_P(Deployment, ABackupThatIsPutOnEveryServerAfterAFailoverIsRestored) {
+  for (Server* server : all()) server->rewrites = true;
+  Deploy();
+  a().Failover(b());
+  Run(3);
+  for (Server* server : all()) server->Wipe(), server->GiveDump("backup");
+  b().Start();
+  Run(8);
+  StartAll();
+  EXPECT_TRUE(BecomesOneGroupWith("backup"));
+}
+
+TEST_P(Deployment, AReusedServerThatTheSentinelsHaveForgottenKeepsItsWrites) {
+  Deploy();
+  b().Wipe(), c().Wipe();
+  Run(30);  // The master takes over, and remembers the two.
+  for (VirtualWitness& sentinel : sentinels_) sentinel.RestartWith({"a"});  // SENTINEL RESET
+  world_.network.Cut(a().machine(), c().machine());
+  c().file = {};
+  c().Start();
+  Run(1);
+  ASSERT_TRUE(c().Set("own"));
+  world_.network.Mend();
+  Run(30);
+  EXPECT_TRUE(c().Has("own") && a().Has("old"));
 }
 
 TEST_P(Deployment, AFirewallThatRefusesTheReplicasCausesNoFailover) {
@@ -688,6 +786,19 @@ TEST_P(Caches, FailOverByHand) {
   for (Server* other : {&a(), &c()}) RunUpTo(15), other->ReplicaOf("b").IgnoreError();
   EXPECT_TRUE(BecomesOneGroupWith("old"));
   EXPECT_EQ(Master(), &b());
+}
+
+TEST_P(Caches, KeepTheirDataIfTheNewMasterDiesDuringASwitchByHand) {
+  Deploy(/*watched=*/false);
+  ASSERT_EQ(b().ReplicaOf(""), absl::OkStatus());
+  Run(0.5);
+  for (Server* other : {&a(), &c()}) ASSERT_EQ(other->ReplicaOf("b"), absl::OkStatus());
+  Run(0.05 * GetParam());
+  b().Kill();
+  Run(3);
+  ASSERT_EQ(a().ReplicaOf(""), absl::OkStatus());
+  ASSERT_EQ(c().ReplicaOf("a"), absl::OkStatus());
+  EXPECT_TRUE(BecomesOneGroupWith("old"));
 }
 
 TEST_P(Caches, SentinelsTakeBackADetachedReplica) { DetachUnderSentinels(); }

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/storage/log_search.h"
+#include "replication/memory_backup.h"
 #include "sentinel/failover/rejoin.h"
 #include "vigil/internal/config/server_route.h"
 
@@ -50,7 +51,9 @@ void Server::Open() {
   disk_.has_node = true;
   if (disk_.dump && !world_.profile.memory_only) disk_.dump->origin = Origin::kOwnDump;
   node_.placed = {driver_->placement().route()};
-  if (node_.placed->route.origin != Origin::kEmpty) phase_ = Phase::kLoading;
+  NodeRoute& route = node_.placed->route;
+  if (route.seeds.empty()) route.backup = std::move(backup_);
+  if (route.origin != Origin::kEmpty && !route.backup) phase_ = Phase::kLoading;
   node_.Start();
   node_.Post(world_.random.Between({}, absl::Milliseconds(100)), [this] { Tick(); });
 }
@@ -82,9 +85,12 @@ void Server::Tick() {
   if (phase_ == Phase::kClosing) return;
   const auto again = [this] { node_.Post(absl::Milliseconds(200), [this] { Tick(); }); };
   if (driver_->wants_reopen()) {
+    if (world_.profile.memory_only && driver_->abandons_data())
+      backup_ = replication::MemoryBackup::Of(node_.engine()).value();
     node_.Kill("reopen");
     return Open();
   }
+  if (node_.member().view().caught_up) backup_.reset();
   if ((phase_ != Phase::kServing && !FinishOpening()) || !TakesCommands()) return again();
   if (std::string& claimer = node_.placed->claimed_by; !claimer.empty())
     driver_->OnClaimed(std::exchange(claimer, ""), world_.scheduler.now());
@@ -100,6 +106,7 @@ void Server::Tick() {
 
 void Server::Kill() {
   node_.Kill("kill");
+  backup_.reset();
   if (std::exchange(phase_, Phase::kDead) == Phase::kLoading) node_.Wipe();
 }
 
@@ -206,7 +213,9 @@ const Server* Server::YieldsTo() const {
 // The real Detach waits for the node, so nobody sees the old group after it.
 ServerFacts Server::ReadFacts() {
   if (!serves() || node_.member().core().state().id == detaching_) return {};
-  return {ToNodeFacts(node_.member().status(), node_.monitor().status())};
+  ServerFacts facts{ToNodeFacts(node_.member().status(), node_.monitor().status())};
+  facts.is_moving = facts.has_backup = backup_ && !node_.member().view().caught_up;
+  return facts;
 }
 
 bool Server::HasWrites() {

@@ -7,6 +7,7 @@
 #define VIGIL_TESTS_SIMULATION_SERVERS_SERVER_H_
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -117,6 +118,7 @@ class Server final : private redis::PlacementDriver::Host {
     std::string refusal;
     std::string alarm;
   } shown_;
+  std::shared_ptr<const replication::MemoryBackup> backup_;  // from before a move
   NodeId detaching_;  // the identity that the node is giving up
   int steps_to_crash_ = 0;
 };

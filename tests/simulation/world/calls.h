@@ -31,6 +31,7 @@ class Calls {
 
   // `callee`: the process on this machine; nullptr: none runs.
   void Listen(int machine, Callee* callee) { callees_[machine] = callee; }
+  bool Listens(int machine) const { return callees_.contains(machine) && callees_.at(machine); }
   // `done` is called once, even if the caller has died by then.
   void Ask(int from, int to, const sentinel::Question& question, absl::Duration timeout, Done done);
 

@@ -260,7 +260,30 @@ void Scripts::RestartInOrder() {
   restart_first_alone();
   processes_[1 + world_.random.Uniform(2)]->Start();
   RunFor(6 * world_.profile.down_after);
-  Merge(later);
+  if (Merge(later) != nullptr) RestartRemoved(first);
+}
+
+// The group removes the initial master, which then starts out of reach and promotes itself. Nobody
+// monitors it any more, and yet it must yield.
+void Scripts::RestartRemoved(Process& first) {
+  first.Kill("kill");
+  Process* const master = AwaitWrite(All());
+  if (master == nullptr) return;
+  const bool is_removed = Await("5: a member that is down is not removed", [&] {
+    const replication::Configuration& members = master->member().core().configuration();
+    if (members.Find(first.name()) == nullptr) return !members.joint();
+    master->member().ChangeMembers({replication::ChangeRequest::Kind::kRemove, first.name()},
+                                   master->clock().Mono() + kScriptStepMax,
+                                   [](const absl::Status&) {});
+    return false;
+  });
+  if (!is_removed) return;
+  Isolate({&first});
+  for (VirtualWitness& witness : witnesses_) witness.Lose(first.machine());
+  RunFor(2 * world_.profile.down_after);
+  first.Start();
+  AwaitWeakWrite(first);
+  Merge(AwaitWeakWrite(*master));
 }
 
 // The master is cut off, and the others go through two epochs. One of them restarts empty, and

@@ -40,6 +40,7 @@ class Scripts {
   void LoseTwoInTurn(Process& master);
   void TakeOverAstray(Process& master);
   void RestartInOrder();
+  void RestartRemoved(Process& first);
   void CopyDirectory();
   void ReturnAsFounder(Process& founder);
   bool GrowFrom(Process& founder);

@@ -55,7 +55,11 @@ void VirtualWitness::Step(const sentinel::Event& event) {
           if (life != starts_) return;
           if (result.answer.ok())
             return Step(sentinel::Answered{to, round, *std::move(result.answer)});
-          Step(sentinel::AskFailed{to, sentinel::Topic::kPing, round, result.failure, "no answer"});
+          const int host = machine_ - kFirstMachine;
+          const bool is_vacant = result.failure == sentinel::Failure::kRefused &&
+                                 world_.network.MachineAt(to) == host && !calls_.Listens(host);
+          Step(sentinel::AskFailed{
+              to, sentinel::Topic::kPing, round, result.failure, "no answer", {}, is_vacant});
         });
   }
   if (std::exchange(wake_, core_->wake()) == core_->wake()) return;

@@ -69,6 +69,13 @@ TEST(GoldenBytes, OfAPlacementState) {
   EXPECT_EQ(PlacementState::Decode({"placement", state.Encode()}).value(), state);
 }
 
+TEST(GoldenBytes, TheAwaitedMasterIsInALineThatVersion07Ignores) {
+  PlacementState state = State();
+  state.awaited_master = "d-4";
+  EXPECT_NE(state.Encode().find("\nsuccessor-to-await \"d-4\"\n"), std::string::npos);
+  EXPECT_EQ(PlacementState::Decode({"placement", state.Encode()}).value(), state);
+}
+
 TEST(GoldenBytes, OfTheNoteOfAServer) {
   const std::string note =
       "dump=4 replicaof= loading=1 writes=1 witnessed=1 pending=1 "

@@ -115,8 +115,9 @@ TEST(Survey, SaysWhetherAFailoverNeedsTheMissingSentinels) {
 
   survey.topology.nodes.push_back({{"c"}});
   a.peers.emplace_back().name = "c";
-  EXPECT_THAT(survey.SentinelWarning(), HasSubstr("not if its machine fell silent"));
-  a.peers.back().sdown = true;
+  a.failover_mode = FailoverMode::kStrict;
+  EXPECT_FALSE(survey.FailoverLacksSentinels());
+  a.failover_mode = FailoverMode::kAvailable;
   EXPECT_TRUE(survey.FailoverLacksSentinels());
 
   for (int i : {1, 2}) survey.topology.nodes[i].kind = MemberKind::kReadReplica;

@@ -69,7 +69,9 @@ void ApplyRoute(const NodeRoute& route, replication::Options& options) {
 void ApplyRoute(const NodeRoute& route, sentinel::Options& options) {
   options.join = route.seeds;
   if (route.may_chain) options.upstream = route.operators_seed;
-  if (options.asks_for_takeovers()) options.initial_master = route.initial_master;
+  if (!options.asks_for_takeovers()) return;
+  options.initial_master = route.initial_master;
+  options.awaited_master = route.awaited_master;
 }
 
 uint64_t LineageTagOf(const NodeRoute& route, bool restored) {

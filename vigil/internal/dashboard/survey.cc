@@ -254,12 +254,7 @@ bool Survey::FailoverLacksSentinels() const {
   const auto voters = std::ranges::count_if(topology.nodes, IsVoter);
   // In the strict mode, a group of more than two voters fails over only by a majority of its
   // members, so missing sentinels make no difference.
-  if (voters > 2 && master->failover_mode == FailoverMode::kStrict) return false;
-  const auto survivors = std::ranges::count_if(master->peers, [&](const PeerStatus& peer) {
-    const TopologyNode* const node = topology.Find(peer.name);
-    return node != nullptr && IsVoter(*node) && !peer.sdown;
-  });
-  return 2 * survivors <= voters;
+  return voters <= 2 || master->failover_mode != FailoverMode::kStrict;
 }
 
 bool Survey::VotesAwaitSentinels() const {
@@ -274,10 +269,7 @@ std::string Survey::SentinelWarning() const {
                          : absl::StrCat("The master hears only ", master->witnesses, " of the ",
                                         master->witnesses_needed, " sentinels that must agree");
   text += FailoverLacksSentinels() ? ", so the master would not be replaced if it failed."
-          : master->failover_mode == FailoverMode::kStrict
-              ? ", so clients may not find the next master."
-              : ", so the master would be replaced if its process "
-                "died, but not if its machine fell silent.";
+                                   : ", so clients may not find the next master.";
   text +=
       " Start the sentinels. If the servers have new addresses, send each sentinel `SENTINEL "
       "REMOVE`, and `SENTINEL MONITOR` with the master's address.";

@@ -4,6 +4,7 @@
 #include "engine/rocksdb/storage.h"
 #include "engine/storage/log_search.h"
 #include "replication/identity.h"
+#include "replication/memory_backup.h"
 #include "vigil/internal/config/option_files.h"
 #include "vigil/internal/config/server_route.h"
 #include "vigil/internal/control/group_probe.h"
@@ -58,6 +59,12 @@ bool MayHaveWrites(const Node& node) {
   return engine::MayHaveWritesAfter(0, [&](uint64_t from, size_t bytes_max) {
     return PartsOf(node).engine->ReadLog(from, bytes_max);
   });
+}
+
+absl::StatusOr<std::shared_ptr<const replication::MemoryBackup>> CloseAndBackUp(Node& node) {
+  // After any other result the node has stopped, so its data no longer change.
+  if (absl::Status s = node.Close(); absl::IsDeadlineExceeded(s)) return s;
+  return replication::MemoryBackup::Of(*PartsOf(node).engine);
 }
 
 ExtraWrites ExtraWritesIn(const std::string& data_dir, const Node* node) {

@@ -15,6 +15,7 @@
 #include "engine/storage/shortage.h"
 #include "replication/core/autopilot.h"
 #include "replication/identity.h"
+#include "replication/memory_backup.h"
 #include "replication/net/connection_table.h"
 #include "sentinel/protocol/event_names.h"
 #include "vigil/internal/config/headroom.h"
@@ -399,6 +400,10 @@ absl::Status NodeParts::OpenNetwork() {
 }
 
 absl::Status NodeParts::OpenReplicator() {
+  if (const auto backup = shared_port ? shared_port->route().backup : nullptr) {
+    const NodeId id{RandomFromSystem()};
+    if (absl::Status s = backup->Restore(*engine, options.node_id, id); !s.ok()) return s;
+  }
   const uint64_t lineage_tag =
       shared_port && !options.is_private()
           ? LineageTagOf(shared_port->route(), replication::WasRestored(*engine))

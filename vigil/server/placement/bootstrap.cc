@@ -60,8 +60,10 @@ struct Bootstrap {
   bool BackupConflictsWith(const ServerFacts& server) const {
     // A group that still lists this server syncs its node in any case, as Redis' sentinels would.
     if (server.Find(state.name)) return false;
-    // The initial members may all have been given the backup, and the group needs each of them.
-    if (IsInitial(state.address) && server.origin == Origin::kBackup) return false;
+    // The operator may have given the backup to all servers. Initial members and replicas then join
+    // the one that has restored it.
+    if ((IsInitial(state.address) || !state.master.empty()) && server.origin == Origin::kBackup)
+      return false;
     return state.backup_ms != 0 && settings.dump == Origin::kBackup && !state.follows_operator() &&
            server.has_writes;
   }

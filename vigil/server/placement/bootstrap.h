@@ -14,7 +14,8 @@
 //   a replicaof set by an operator  never
 //
 // A server with a disk and a new backup does not join a group that has writes, unless an operator
-// has set its `replicaof` or the group still lists it. It waits for the operator's choice.
+// has set its `replicaof`, the group still lists it, or it is a replica and the group has begun with
+// a backup, too. It waits for the operator's choice.
 //
 // Two servers that can reach each other never both found a group. A server publishes `may_found`
 // before its last probe, and founds a group only if no other server publishes that flag. It clears

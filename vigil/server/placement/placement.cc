@@ -59,6 +59,12 @@ Placement::Placement(PlacementState state, PlacementSettings settings, bool is_n
     : state_(std::move(state)), settings_(std::move(settings)) {
   state_.is_copy = false;  // A copy exits before it has a Placement.
   const std::string& line = settings_.replicaof;
+  // A file without `replicaof` may just have been regenerated. So the saved master stays in force,
+  // unless an operator had named that master in the line that is now gone.
+  const bool is_released = state_.follows_operator() && state_.file_master == state_.master;
+  first_master_ = line.empty() && !is_released && !is_new ? state_.master : line;
+  if (line.empty()) AwaitMaster(first_master_);
+  if (is_new) state_.awaited_master.clear();
   // Adopt a changed `replicaof` line. Ignore the removal of a line that Vigil itself added, because
   // that happens whenever a Helm chart regenerates redis.conf.
   if (std::exchange(state_.file_master, line) != line &&
@@ -91,6 +97,15 @@ void Placement::OnClaimed(const std::string& claimer, MonoTime now) {
 
 void Placement::OnHandedOver(const std::string& successor) {
   if (state_.master.empty()) state_.master = successor;
+  AwaitMaster(successor);
+}
+
+// A strict group needs no such wait, because any majority has all its writes.
+void Placement::AwaitMaster(const std::string& address) {
+  if (settings_.strict || address.empty() || !state_.awaited_master.empty()) return;
+  for (const auto& [name, at] : state_.peers) {
+    if (at == address) state_.awaited_master = name;
+  }
 }
 
 ServerFacts Placement::Observe(ServerFacts own, MonoTime now) {
@@ -98,9 +113,10 @@ ServerFacts Placement::Observe(ServerFacts own, MonoTime now) {
     // Helm charts regenerate redis.conf at each start. A voter therefore treats `replicaof` only as
     // a hint for finding its group, not as a request.
     state_.requested = false;
-    if (own.shares_votes()) state_.master = settings_.replicaof;
+    if (own.shares_votes()) state_.master = first_master_;
   }
   if (!node_.last || own.has_master() || own.syncing) node_.waiting_since = now;
+  node_.has_waited = now - node_.waiting_since >= kGracePeriod;
   std::erase_if(node_.claims, [&](const auto& each) { return now >= each.second.until; });
   if (own.has_group()) TrackGroup(own);
   own.pending = (state_.requested && !state_.master.empty()) || !state_.superseded_by.empty();
@@ -116,6 +132,7 @@ void Placement::TrackGroup(const ServerFacts& own) {
   // Once the server has a group, its dump file no longer counts as a backup to restore.
   settings_.dump = std::min(settings_.dump, Origin::kOwnDump);
   state_.backup_ms = 0;
+  if (own.has_master()) state_.awaited_master.clear();
   if (!state_.requested) std::erase(state_.left, own.lineage);
   // Cancel a pending REPLICAOF if a failover has just promoted this server, as happens in Redis.
   if (own.is_master() && node_.last && node_.last->shares_votes() && !node_.last->has_master())
@@ -181,11 +198,11 @@ std::string Placement::Alarm(const ServerFacts& own) const {
 }
 
 NodeRoute Placement::route() const {
-  NodeRoute route{
-      .operators_seed = state_.operators_master,
-      .may_chain = state_.follows_operator() &&
-                   !absl::c_linear_search(settings_.initial_members, state_.address),
-      .initial_master = settings_.replicaof.empty() ? state_.address : settings_.replicaof};
+  NodeRoute route{.operators_seed = state_.operators_master,
+                  .may_chain = state_.follows_operator() &&
+                               !absl::c_linear_search(settings_.initial_members, state_.address),
+                  .initial_master = first_master_.empty() ? state_.address : first_master_,
+                  .awaited_master = state_.awaited_master};
   if (IsSoleFounder()) {
     route.refusal_when_alone =
         state_.address +
@@ -225,6 +242,12 @@ std::string Placement::Refusal(const ServerFacts& own) const {
            ". If this lasts, send it REPLICAOF with another address, or REPLICAOF NO ONE";
   }
   if (!own.has_group()) return bootstrap_.kind < BootstrapPlan::kJoin ? bootstrap_.text : "";
+  if (const auto last = state_.peers.find(state_.awaited_master);
+      !state_.awaited_master.empty() && last != state_.peers.end() && node_.has_waited) {
+    return "this server's last master, " + last->second +
+           ", may have newer data. Start all servers of the group. To go on without those data, "
+           "send REPLICAOF NO ONE to the server that stopped last";
+  }
   if (!own.strict || !own.is_master() || own.follows_redis) return {};
   const auto founders = std::ssize(settings_.initial_members);
   if (!own.has_writes && own.voters() < founders)
@@ -273,6 +296,7 @@ Step Placement::Join(std::string master) {
   if (state_.requested) LeaveGroup();
   state_.master = std::move(master);
   state_.superseded_by.clear();
+  state_.awaited_master.clear();
   bootstrap_ = {BootstrapPlan::kJoin};
   node_ = {};
   return {Step::kReplace};
@@ -339,7 +363,8 @@ Step Placement::Promote(const Turn& turn) {
   state_.requested = false;
   if (own.follows_redis) return {Step::kLeaveRedis};
   if (own.is_master() || (own.votes && !own.shares_votes())) return {};
-  if (own.is_moving && !own.listed && !own.has_master()) {
+  if (own.is_moving) {
+    if (own.has_backup) return Found();
     return Reject(
         turn,
         "this server has set its data aside, and has not copied its master's yet. To go on with "
@@ -465,8 +490,10 @@ std::optional<Step> Placement::ResolveSplitBrain(const Turn& turn) {
     // The other server may be neither a known peer nor a current claimer. It is then considered
     // only because its address was saved as the winner of an earlier split brain, and an unrelated
     // server may have that address by now. A master must not abandon its writes for such a server,
-    // so it at most refuses new writes.
-    if (own.is_master() && own.has_writes && !known && !node_.claims.contains(address))
+    // so it at most refuses new writes. The same holds if no sentinel knows this master: it may have
+    // been emptied and reused, while its former group still remembers the address.
+    if (own.is_master() && own.has_writes && !known &&
+        (!node_.claims.contains(address) || !own.watched))
       next = std::min(next, Resolution::kRefuseWrites);
     // On a tie, prefer the rival that is a master, because it is accepting writes that would be
     // lost.

@@ -108,6 +108,7 @@ class Placement {
   struct Observations {
     std::optional<ServerFacts> last = {};
     MonoTime waiting_since = {};  // When the node began to wait for a master or a group.
+    bool has_waited = false;      // True once that wait has lasted for kGracePeriod.
     std::optional<MonoTime> outranked_since = {};
     // The name of the master that was found at the `replicaof` address.
     std::string confirmed_master = {};
@@ -115,6 +116,7 @@ class Placement {
   };
 
   bool IsSoleFounder() const;
+  void AwaitMaster(const std::string& address);
   void TrackGroup(const ServerFacts& own);
   void LeaveGroup();
   Step Join(std::string master);
@@ -134,6 +136,9 @@ class Placement {
 
   PlacementState state_;
   PlacementSettings settings_;
+  // The master at the start: the file's `replicaof`, or else the saved master. Empty if this server
+  // was master.
+  std::string first_master_;
   BootstrapPlan bootstrap_;  // Says how the node was opened, or why it is waiting.
   // When a client sent REPLICAOF. nullopt if the request comes from a file or from before a
   // restart.

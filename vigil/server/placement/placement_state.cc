@@ -20,6 +20,9 @@ constexpr std::string_view kObsolete[] = {"undecided", "follows-redis", "detache
                                           "voted",     "replicated",    "young",
                                           "loaded",    "restored",      "established"};
 
+// Version 0.7 rejects an unknown line unless its name begins with "successor".
+constexpr char kAwaitedMasterLine[] = "successor-to-await";
+
 }  // namespace
 
 std::string PlacementState::Encode() const {
@@ -27,6 +30,8 @@ std::string PlacementState::Encode() const {
                                   Quoted(address), "\nmaster ", Quoted(master), "\nfile-master ",
                                   Quoted(file_master), "\nsuperseded-by ", Quoted(superseded_by),
                                   "\noperators-master ", Quoted(operators_master));
+  if (!awaited_master.empty())
+    absl::StrAppend(&text, "\n", kAwaitedMasterLine, " ", Quoted(awaited_master));
   if (backup_ms != 0) absl::StrAppend(&text, "\nbackup-ms ", backup_ms);
   for (const uint64_t lineage : left) absl::StrAppend(&text, "\nleft ", lineage);
   for (const auto& [peer, at] : peers)
@@ -41,6 +46,7 @@ absl::StatusOr<PlacementState> PlacementState::Decode(const ConfigFile& file) {
   PlacementState state;
   const std::map<std::string, std::string*> texts = {{"name", &state.name},
                                                      {"address", &state.address},
+                                                     {kAwaitedMasterLine, &state.awaited_master},
                                                      {"file-master", &state.file_master},
                                                      {"operators-master", &state.operators_master},
                                                      {"superseded-by", &state.superseded_by}};

@@ -54,6 +54,9 @@ struct PlacementState {
   // The address of a server whose group has won a split brain against this server's group. While it
   // is set, this server refuses writes.
   std::string superseded_by = {};
+  // The name of a master that may have taken writes while this server was down, and that the
+  // server's file may not name. Cleared when the server has a master again.
+  std::string awaited_master = {};
   // A copy of PlacementSettings::backup_ms, kept until the server has a group. It must be saved,
   // because only the first start recognizes a backup file as new. Decisions only ask whether it is
   // 0. It is a time because the files of version 0.6 hold one.

@@ -35,6 +35,7 @@ struct ServerFacts : NodeFacts {
   // True if this process has moved its old data away to join another group, and does not have that
   // group's data yet.
   bool is_moving = false;
+  bool has_backup = false;   // True if those old data are in memory, for a server without a disk.
   std::string source = {};   // The address of the Redis that the server follows.
   bool source_lost = false;  // True if the link to `source` is down.
 

@@ -117,11 +117,16 @@ void MasterMonitor::Reset() {
 }
 
 // Removes unreachable servers from the group. Sentinels that do this concurrently choose the same
-// servers, so at least min_members voters remain.
+// servers, so at least min_members voters remain. In the available mode two are enough, because the
+// sentinels fail a pair over. A listed voter would be taken back if its address were reused.
 void MasterMonitor::RemoveDeadServers(const MasterView& seen) {
   const std::shared_ptr<Client> client = link_.client();
   if (!client || !seen.master()) return;
-  int spare_voters = seen.voters() - AutopilotOptions().min_members;
+  const bool is_available = std::ranges::any_of(seen.servers(), [&](const auto& each) {
+    return each.second.address == seen.master() &&
+           each.second.info.Text("failover_mode") == "available";
+  });
+  int spare_voters = seen.voters() - (is_available ? 2 : AutopilotOptions().min_members);
   for (const auto& [name, server] : seen.servers()) {
     if (stopping_ || server.kind == MemberKind::kNewcomer || server.address == seen.master() ||
         Answers(server.address, seen.config()))
