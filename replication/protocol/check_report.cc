@@ -5,9 +5,9 @@
 #include <set>
 #include <tuple>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "engine/base/escaping.h"
 #include "engine/base/tuple.h"
 
 namespace vigil {
@@ -41,8 +41,7 @@ std::string ToString(const CheckReport& report) {
                    report.majority ? " from the majority" : ", and there is no majority,",
                    " at index ", report.index);
   for (const DifferingKey& each : report.keys) {
-    absl::StrAppend(&text, &each == &report.keys[0] ? ", in '" : ", '",
-                    absl::Utf8SafeCHexEscape(each.key), "'");
+    absl::StrAppend(&text, &each == &report.keys[0] ? ", in '" : ", '", Printable(each.key), "'");
     if (each.database != 0) absl::StrAppend(&text, " (database ", each.database, ")");
   }
   return text;

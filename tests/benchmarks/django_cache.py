@@ -25,7 +25,8 @@ import vigil.django  # pylint: disable=wrong-import-position
 from django.core.cache.backends.redis import RedisCache  # pylint: disable=wrong-import-position
 
 PAGE = os.urandom(20_000)
-PAGES = 2000  # They take more than twice the memory of a worker's local copy.
+COPY_BYTES = 16 << 20
+PAGES = 2000  # They take more than twice COPY_BYTES.
 BATCH = {f"small{number}": "v" * 100 for number in range(50)}
 
 
@@ -63,8 +64,8 @@ def processor_seconds(workload, cache, servers):
 def compare(folder, names, peer, server):
     group = {"group": "g", "members": dict(zip(names, programs.free_addresses(len(names)))), "host_timeout": 60}
     with contextlib.ExitStack() as cleanup:
-        caches = [vigil.django.Cache("", {"OPTIONS": {**group, "node_id": name, "socket_dir": f"{folder}/{name}"}})
-                  for name in names]
+        options = [{**group, "node_id": name, "socket_dir": f"{folder}/{name}"} for name in names]
+        caches = [vigil.django.Cache("", {"OPTIONS": each}) for each in options]
         for name, cache in zip(names, caches):
             cleanup.callback(vigil.stop_host, f"{folder}/{name}")
             cleanup.enter_context(cache.node)
@@ -72,11 +73,15 @@ def compare(folder, names, peer, server):
             cache.node.wait_until_ready()
         hosts = [cache.node.redis().info()["process_id"] for cache in caches]
         ours = min(caches, key=lambda cache: cache.node.redis().role()[0] == b"master")  # a replica, if there is one
+        with_copy = vigil.django.Cache("", {"OPTIONS": {**options[caches.index(ours)], "local_cache_bytes": COPY_BYTES}})
+        cleanup.enter_context(with_copy.node)
         for workload in hot_hit, page_mix, set_many:
-            ratios = [processor_seconds(workload, ours, hosts) / processor_seconds(workload, peer, [server])
+            rounds = [[processor_seconds(workload, *each) for each in ((ours, hosts), (with_copy, hosts), (peer, [server]))]
                       for _ in range(3)]
-            print(f"django_{workload.__name__}, group of {len(names)}: {statistics.median(ratios):.2f} of RedisCache's "
-                  f"processor time ({min(ratios):.2f} to {max(ratios):.2f})")
+            default, copied, saving = (statistics.median(each[a] / each[b] for each in rounds)
+                                       for a, b in ((0, 2), (1, 2), (0, 1)))
+            print(f"django_{workload.__name__}, group of {len(names)}: {default:.2f} of RedisCache's processor time; "
+                  f"with a local copy {copied:.2f}, which is 1 in {saving:.1f}")
 
 
 def main(program="redis-server"):

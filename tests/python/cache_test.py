@@ -13,6 +13,7 @@ import pathlib
 import re
 import shutil
 import signal
+import socket
 import sys
 import threading
 import time
@@ -141,6 +142,18 @@ class Loads(CacheTest):
 
 
 class LocalCopy(CacheTest):
+    def setUp(self):
+        super().setUp()
+        self.options["local_cache_bytes"] = 16 << 20
+        self.node = self.open()
+
+    def test_by_default_each_hit_asks_the_host(self):
+        del self.options["local_cache_bytes"]
+        cache, django = vigil.Cache(self.open(), "c"), self.backend()
+        cache.set("k", "v"), django.set("k", "v")
+        self.assertEqual([(cache.get("k", None), django.get("k")) for _ in range(3)], [(b"v", "v")] * 3)
+        self.assertEqual(self.calls_of("cache.peek"), 6)
+
     def test_a_hot_hit_sends_nothing_and_is_counted(self):
         cache = vigil.Cache(self.node, "c")
         cache.set("k", "v")
@@ -184,7 +197,7 @@ class LocalCopy(CacheTest):
         self.assertEqual(self.calls_of("cache.peek"), 31)
 
     def test_it_ends_with_its_host(self):
-        with vigil.Node(socket_dir=self.directory / "socket", shared=True, host_timeout=60) as node:
+        with vigil.Node(socket_dir=self.directory / "socket", shared=True, host_timeout=60, local_cache_bytes=1 << 20) as node:
             cache = vigil.Cache(node, "c")
             cache.set("k", "v"), cache.get("k", None)
             programs.kill_hosts_in(self.directory / "socket")
@@ -206,6 +219,13 @@ class Outages(CacheTest):
         programs.kill_hosts_in(self.directory)
         until(lambda: self.assertIsNone(django.get("set")) or django.get("kept"))
         until(lambda: patient.get_if_present("k") is None and not patient_django.get_many(["set", "deleted"]))
+
+    def test_add_and_touch_raise_if_they_may_have_been_applied(self):
+        first, second = self.backend(host_timeout=0.1), self.backend(host_timeout=0.11)
+        first.get("k"), second.get("k"), programs.pause_host_in(self.directory)
+        with unittest.mock.patch("vigil.django._FAILOVER_SECONDS", 0):
+            self.assertRaises(vigil.OutcomeUnknownError, first.add, "k", 1)
+            self.assertRaises(vigil.OutcomeUnknownError, second.touch, "k")
 
     def test_a_worker_of_another_group_gets_misses_and_keeps_its_deletes_for_its_own_group(self):
         self.backend().set("k", "v")
@@ -398,31 +418,67 @@ except vigil.UnavailableError:
         vigil.stop_host(self.directory / "socket"), self.open(peers="")
         self.assertTrue(file.exists())
 
-    def test_a_job_with_a_new_cache_node_delivers_its_delete_or_fails(self):
+    def test_a_job_with_a_new_cache_node_delivers_its_writes_or_fails(self):
         site_address, job_address = programs.free_addresses(2)
         self.options = {"group": "g", "peers": site_address, "secret": "s" * 32, "open_timeout": 200}
         site = self.backend(socket_dir=self.directory / "site", listen=site_address, host_timeout=60)
-        until(lambda: not site.set_many({"first": 1, "second": 1, "kept": 1}))
+        until(lambda: not site.set_many(dict.fromkeys(["early", "late", "kept"], "old")))
 
-        def run_job(key, seconds):
-            status = self.start_python(f"""
+        def start_job(call, join_seconds, delivery_seconds):
+            job = self.start_python(f"""
 import logging, vigil.django
 logging.disable()
-vigil._cache_client._JOIN_SECONDS = {seconds}
-try:
-    vigil.django.Cache("site", dict(OPTIONS=dict({self.options}, socket_dir="job", listen="{job_address}"))).delete("{key}")
-except vigil.OutcomeUnknownError:
-    os._exit(3)
-os._exit(0)
-""").wait()
-            programs.kill_hosts_in(self.directory / "job")
-            return status, self.start(sys.executable, "-m", "vigil", "stop", "job").wait()
+vigil._cache_client._JOIN_SECONDS, vigil._job._DELIVERY_SECONDS = {join_seconds}, {delivery_seconds}
+vigil.django._FAILOVER_SECONDS = min({join_seconds}, 2)
+vigil.django.Cache("site", dict(OPTIONS=dict({self.options}, socket_dir="job", listen="{job_address}"))).{call}
+print("returned", flush=True)
+unflushed = open("output", "w")
+unflushed.write("complete")
+""")
+            self.assertEqual(job.stdout.readline(), "returned\n")
+            return job
+
+        def end_container(job):
+            status = job.wait()
+            self.assertEqual((self.directory / "output").read_text(), "complete")
+            if status != 0:  # Otherwise the node may have a vote to give up.
+                programs.kill_hosts_in(self.directory / "job")
+            stopped = self.start(sys.executable, "-m", "vigil", "stop", "job").wait()
+            shutil.rmtree(self.directory / "job")
+            return status, stopped
 
         host = programs.pause_host_in(self.directory / "site")
-        self.assertEqual(run_job("first", 0), (3, 1))
+        for call in 'set("lost", "new")', 'delete("lost")':
+            self.assertEqual(end_container(start_job(call, 0, 0)), (1, 1))
+        job = start_job('set("late", "new"), vigil.django._nodes.popitem()[1].close()', 0, 200)
         os.kill(host, signal.SIGCONT)
-        self.assertEqual(run_job("second", 200)[0], 0)
-        self.assertEqual(site.get_many(["second", "kept"]), {"kept": 1})
+        self.assertEqual(end_container(job), (0, 0))
+        self.assertEqual(end_container(start_job('set("early", "new")', 200, 200)), (0, 0))
+        self.assertEqual(site.get_many(["late", "early", "kept"]), {"early": "new", "kept": "old"})
+
+    def test_no_page_fails_or_waits_while_the_group_is_being_founded(self):
+        own, silent = programs.free_addresses(1)[0], self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        self.assertEqual(self.run_python(f"""
+import logging, time, django.conf, django.core.wsgi, django.http, django.test, django.urls
+from django.core.cache import cache
+from django.views.decorators.cache import cache_page
+logging.disable()
+options = dict(group="g", peers="{own},127.0.0.1:{silent.getsockname()[1]}", listen="{own}", secret="s" * 32,
+               socket_dir="s", host_timeout=60, open_timeout=200)
+django.conf.settings.configure(ALLOWED_HOSTS=["*"], ROOT_URLCONF="__main__", DEBUG_PROPAGATE_EXCEPTIONS=True, SECRET_KEY="s",
+                               CACHES=dict(default=dict(BACKEND="vigil.django.Cache", OPTIONS=options)))
+
+@cache_page(60)
+def page(_):
+    cache.set("k", 1), cache.delete("k"), cache.delete_many("k"), cache.clear()
+    return django.http.HttpResponse(repr([cache.get("k"), cache.get_or_set("k", 2), cache.add("l", 1), cache.touch("l")]))
+
+urlpatterns = [django.urls.path("", page)]
+response = django.core.wsgi.get_wsgi_application()(django.test.RequestFactory().get("/").environ, lambda *_: None)
+response.close()
+print(response.content, os.path.exists("s/JOINING"), time.time() - os.stat("s/JOINING").st_mtime < 60)
+vigil._job._DELIVERY_SECONDS = 1000  # A worker does not wait at its end, and does not fail.
+"""), "b'[None, 2, False, False]' True True\n")
 
     def test_a_cache_node_that_has_been_in_its_group_keeps_a_delete(self):
         [address] = programs.free_addresses(1)
@@ -532,8 +588,39 @@ class Django(CacheTest):
         self.assertEqual((writer.add("n", 1), reader.get("n"), writer.incr("n")), (True, 1, 2))
         self.assertEqual(writer.node.redis().ping() and reader.get("n"), 2)
 
+    def test_get_or_set_does_not_store_a_value_from_before_a_delete(self):
+        cache = self.backend()
+
+        def read_before_a_change():
+            cache.delete("k")
+            return "old"
+
+        self.assertEqual((cache.get_or_set("k", read_before_a_change), cache.get("k")), ("old", None))
+        self.assertEqual((asyncio.run(cache.aget_or_set("k", read_before_a_change)), cache.get("k")), ("old", None))
+
+    def test_get_or_set_keeps_its_contract(self):
+        cache = self.backend()
+        self.assertEqual((cache.get_or_set("none", None), cache.get_or_set("none", 1), cache.get("none", 1)), (None,) * 3)
+        self.assertEqual((cache.get_or_set("n", 0, None), cache.incr("n"), cache.add("n", 5)), (0, 1, False))
+        self.assertEqual((cache.get_or_set("brief", 1, 0), cache.get("brief")), (1, None))
+        self.assertEqual(cache.get_or_set("nested", lambda: cache.get_or_set("nested", 1) + 1), 2)
+        self.assertEqual(len(set(self.threads.map(lambda _: cache.get_or_set("token", object().__repr__), range(20)))), 1)
+        vigil.Cache(self.node, "site").set(":1:unreadable", "?")
+        self.assertEqual((cache.get_or_set("unreadable", 1), cache.get("unreadable")), (1, 1))
+
+    def test_the_error_of_a_default_reaches_only_its_own_caller(self):
+        cache, waiters = self.backend(), []
+
+        def fail():
+            waiters.append(self.threads.submit(cache.get_or_set, "k", "own"))
+            until(lambda: self.calls_of("cache.mget") == 2)
+            raise vigil.UnavailableError("of the default")
+
+        self.assertRaisesRegex(vigil.UnavailableError, "of the default", cache.get_or_set, "k", fail)
+        self.assertEqual([each.result() for each in waiters], ["own"])
+
     def test_a_batch_is_one_request(self):
-        cache, data = self.backend(), {str(number): number for number in range(100)}
+        cache, data = self.backend(local_cache_bytes=1 << 20), {str(number): number for number in range(100)}
         self.assertEqual((cache.set_many(data), cache.get("7"), cache.get_many([*data, "none"])), ([], 7, data))
         self.assertEqual(cache.get_many(data), data)  # from the local copy
         cache.delete_many(data)
@@ -543,6 +630,7 @@ class Django(CacheTest):
     def test_max_staleness_bounds_the_local_copy_beside_a_hung_host(self):
         self.assertRaisesRegex(vigil.InvalidArgumentError, "MAX_STALENESS", self.backend, max_staleness=2)
         self.backend().set("k", "v")
+        self.options["local_cache_bytes"] = 1 << 20
         lax, strict = self.backend(host_timeout=0.2), self.backend(host_timeout=0.1, max_staleness=3)
         with unittest.mock.patch("vigil._local_copy.now", return_value=0) as now:
             until(lambda: lax.get("k") and strict.get_many("kl"))

@@ -118,7 +118,7 @@ print(listener.accept()[0].recv(1000))
     def test_a_foreground_host_replaces_the_running_host(self):
         node = self.open()
         node.set("k", "v")
-        (self.directory / "options").write_text("data_dir data\n")
+        (self.directory / "options").write_text("data_dir data\r\n", encoding="utf-8-sig")  # as Windows saves it
         host = self.start(sys.executable, "-m", "vigil", "run", "options")
         until(lambda: not hosts_in(self.directory))
         self.assertEqual((node.get("k", timeout=60), node.redis().info()["process_id"]), (b"v", host.pid))

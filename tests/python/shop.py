@@ -34,7 +34,7 @@ def count(_, name):
     """Counts as django-ratelimit does."""
     try:
         return HttpResponse(1 if cache.add(name, 1) else cache.incr(name))
-    except ValueError:
+    except (ValueError, vigil.OutcomeUnknownError):
         return HttpResponse("unknown")
 
 

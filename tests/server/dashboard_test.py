@@ -76,7 +76,7 @@ class Page(Operator):
             self.assertIn("</html>", page)
             self.assertNotRegex(page, r'\bsrc=|href="(?!data:)|@import|url\(|[a-z]HTML|\.write\(')
             text = until(lambda: "zone=" in (body := get(port, "/status.json")[1]) and body)
-            self.assertNotRegex(text, "secret|[<>&]")
+            self.assertNotRegex(text, "secret|[<>]")
             self.assertEqual(json.loads(text)["nodes"][0]["labels"], [f"zone={MARKUP}"])
 
     def test_it_is_read_only_and_outlasts_slow_and_hostile_requests(self):

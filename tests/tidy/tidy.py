@@ -194,8 +194,8 @@ def strip(text):
 
 
 def layer_of_include(include):
-    """The layer of "engine/log/log.h"; proto for a generated header; None for others."""
-    if re.search(r"\.pb\.h.$", include):
+    """The layer of "engine/log/log.h"; proto for a generated header of ours; None for others."""
+    if re.search(r"\.pb\.h.$", include) and "google/protobuf/" not in include:
         return "proto"
     folder = include.strip('"').split("/")[0]
     return folder if include[0] == '"' and folder in LAYERS + USERS else None

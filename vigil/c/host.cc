@@ -12,15 +12,14 @@
 #include <csignal>
 #include <cstdio>
 #include <filesystem>
-#include <fstream>
 #include <functional>
-#include <iterator>
 #include <stop_token>
 #include <tuple>
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "engine/base/owner_files.h"
+#include "engine/base/text_file.h"
 #include "vigil/c/host_process.h"
 #include "vigil/c/owner.h"
 #include "vigil/c/owner_connection.h"
@@ -192,10 +191,9 @@ absl::Status RunSpawned() {
 }
 
 absl::Status RunInForeground(const std::string& path) {
-  std::ifstream file(path);
-  if (!file) return absl::InvalidArgumentError(path + " cannot be read");
-  const auto config =
-      NodeConfig::Of(std::string(std::istreambuf_iterator<char>(file), {}) + "\nshared yes");
+  const absl::StatusOr<std::string> lines = ReadTextFile(path);
+  if (!lines.ok()) return absl::InvalidArgumentError(lines.status().message());
+  const auto config = NodeConfig::Of(*lines + "\nshared yes");
   if (!config.ok()) return config.status();
   const absl::StatusOr<Descriptor> start_lock = OpenHostLog(config->dir);
   if (!start_lock.ok()) return start_lock.status();
@@ -206,11 +204,11 @@ absl::Status RunInForeground(const std::string& path) {
   return ServeAndClose(**owner, *config, /*foreground=*/true);
 }
 
-// A container takes the journal with it, so its last command must not succeed if deletes remain.
+// A container takes the journal with it, so its last command must not succeed if writes remain.
 absl::Status StopAndCheckJournal(const std::string& dir) {
-  if (absl::Status s = StopHost(dir); !s.ok() || !HasUndeliveredDeletes(dir)) return s;
+  if (absl::Status s = StopHost(dir); !s.ok() || !HasUndeliveredWrites(dir)) return s;
   return absl::UnavailableError(absl::StrCat(
-      "the host has closed, but the group has not confirmed the deletes in ", dir, "/",
+      "the host has closed, but the group has not confirmed the writes in ", dir, "/",
       kJournalFolder, ". Start a host there again, or clear the cache on another machine"));
 }
 

@@ -67,14 +67,14 @@ std::optional<KeptInvalidation> ParseJournalLine(const std::string& line) {
   return kept;
 }
 
-bool HasUndeliveredDeletes(const std::string& dir) {
+bool HasUndeliveredWrites(const std::string& dir) {
   std::error_code ignored;
   for (const auto& each :
        std::filesystem::recursive_directory_iterator(dir + "/" + kJournalFolder, ignored)) {
     if (!is_regular_file(each.symlink_status(ignored))) continue;
     std::ifstream file(each.path());
     for (std::string line; std::getline(file, line);) {
-      if (const auto kept = ParseJournalLine(line); kept && !kept->is_set) return true;
+      if (ParseJournalLine(line)) return true;
     }
   }
   return false;

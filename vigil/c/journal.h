@@ -41,8 +41,8 @@ namespace vigil::c {
 std::string FormatJournalLine(const KeptInvalidation& kept);
 // `line` lacks its line break. A truncated line is harmless: at worst it invalidates other entries.
 std::optional<KeptInvalidation> ParseJournalLine(const std::string& line);
-// Whether the journal in `dir` has any other invalidations than failed sets.
-bool HasUndeliveredDeletes(const std::string& dir);
+// Whether the journal in `dir` has any invalidation, even that of a failed set.
+bool HasUndeliveredWrites(const std::string& dir);
 
 class Journal {
  public:

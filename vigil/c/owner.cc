@@ -36,8 +36,8 @@ namespace {
 constexpr absl::Duration kLastRepliesTime = absl::Seconds(1);
 constexpr absl::Duration kJournalPeriod = absl::Milliseconds(20);
 // A host with peers has this file from before it listens until its node is first in a group. Such a
-// host may be that of a job, whose container takes the journal with it. So meanwhile, the Python
-// package does not count a delete in the journal as kept.
+// host may be that of a job, whose container takes the journal with it. So a Python job that
+// has written meanwhile waits for the journal's delivery before it ends.
 constexpr char kJoiningFile[] = "/JOINING";
 
 redis::WriteReply ReplyOf(const absl::Status& status, std::optional<std::string> result = {}) {

@@ -73,6 +73,10 @@ Answer GetConfig(Client& client, const Arguments& arguments) {
   for (const NodeStatus& node : nodes->reachable) {
     absl::StatusOr<OptionTexts> options = client.admin(node.server.node_id).ConfigGet();
     if (!options.ok()) return options.status();
+    if (!options->contains("max_memory")) {
+      return absl::PermissionDeniedError(absl::StrCat(
+          "rename-command has taken CONFIG from the clients of '", node.server.node_id, "'"));
+    }
     rows[0].push_back(node.server.node_id);
     for (size_t i = 1; i < rows.size(); ++i) rows[i].push_back((*options)[rows[i][0]]);
   }

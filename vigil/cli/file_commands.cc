@@ -333,7 +333,8 @@ Answer Import(Client& client, const Arguments& arguments) {
 
 Answer Export(Client& client, const Arguments& arguments) {
   return WithRdbProgress("exported", [&](const OnRdbProgress& show) {
-    return ExportRdb(client, arguments.path, {arguments.rdb_version, arguments.other, show});
+    return ExportRdb(client, arguments.path,
+                     {arguments.rdb_version, arguments.other, show, arguments.skip_unsupported});
   });
 }
 

@@ -23,6 +23,7 @@
 #include "vigil/internal/dashboard/remedies.h"
 #include "vigil/internal/dashboard/status_page.h"
 #include "vigil/internal/dashboard/survey.h"
+#include "vigil/internal/dashboard/wire.h"
 #include "vigil/metrics.h"
 
 namespace vigil::cli {
@@ -96,7 +97,8 @@ std::string LabelsTable(const Topology& topology) {
   return "\n" + Table(rows);
 }
 
-std::string Paragraph(const std::vector<std::string>& lines) {
+std::string Paragraph(std::vector<std::string> lines) {
+  for (std::string& line : lines) line = EscapeControls(line);
   const std::string text = absl::StrJoin(lines, "\n");
   return text.empty() ? text : "\n" + text + "\n";
 }
@@ -205,7 +207,7 @@ bool IsShown(const Event& event, const Arguments& arguments) {
 
 std::string LineOf(const std::string& node, const Event& event) {
   return absl::StrCat(
-      Clock(event.time), " ", node, " ", event.name, " ", event.text,
+      Clock(event.time), " ", node, " ", event.name, " ", EscapeControls(event.text),
       event.missed == 0 ? "" : absl::StrCat(" (after ", event.missed, " that were missed)"), "\n");
 }
 

@@ -11,7 +11,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "engine/base/input_file.h"
+#include "engine/base/text_file.h"
 #include "vigil/cli/commands.h"
 #include "vigil/cli/terminal.h"
 
@@ -36,7 +36,8 @@ Exit status:
 
 Exit Fail(const absl::Status& error) {
   const auto say = [&](Exit exit, const char* advice = "") {
-    std::cerr << "vigil-cli: " << absl::StrReplaceAll(error.message(), {{"\n", " "}}) << advice
+    std::cerr << "vigil-cli: "
+              << EscapeControls(absl::StrReplaceAll(error.message(), {{"\n", " "}})) << advice
               << "\n";
     return exit;
   };
@@ -60,17 +61,25 @@ Exit Fail(const absl::Status& error) {
   }
 }
 
+absl::StatusOr<std::string> ReadSecretFile(const std::string& path) {
+  absl::StatusOr<std::string> secret = ReadTextFile(path);
+  if (!secret.ok())
+    return absl::InvalidArgumentError(absl::StrCat("--secret-file ", secret.status().message()));
+  while (secret->ends_with('\n'))
+    secret->resize(secret->size() - (secret->ends_with("\r\n") ? 2 : 1));
+  if (secret->empty()) return absl::InvalidArgumentError("--secret-file " + path + " is empty");
+  return secret;
+}
+
 absl::StatusOr<std::unique_ptr<Client>> Connect(const Arguments& arguments) {
   ClientOptions options = arguments.client;
   if (options.addresses.empty())
     return absl::InvalidArgumentError("give --address HOST:PORT of any node, or set VIGIL_ADDRESS");
   if (const char* secret = std::getenv("VIGIL_SECRET")) options.secret = secret;
   if (!arguments.secret_file.empty()) {
-    options.secret = ReadWholeFile(arguments.secret_file).value_or("");
-    if (options.secret.empty())
-      return absl::InvalidArgumentError(
-          absl::StrCat("--secret-file '", arguments.secret_file, "' cannot be read"));
-    if (options.secret.ends_with('\n')) options.secret.pop_back();
+    const absl::StatusOr<std::string> secret = ReadSecretFile(arguments.secret_file);
+    if (!secret.ok()) return secret.status();
+    options.secret = *secret;
   }
   if (!arguments.tls.ca_file.empty()) options.tls = arguments.tls;
   // With --serve, do not wait for an answer, because a metrics exporter may start before its node.
@@ -203,7 +212,7 @@ class CommandLine {
         ->envname("VIGIL_ADDRESS");
     app_.add_option("--group", a_.client.group, "Refuse nodes of any other group");
     app_.add_option("--secret-file", a_.secret_file,
-                    "Holds a client's secret; a last newline is dropped")
+                    "Holds a client's secret; line breaks at its end are dropped")
         ->type_name("FILE");
     CLI::Option* const authority =
         app_.add_option("--tls-ca", a_.tls.ca_file, "Use TLS, and trust this authority")
@@ -391,6 +400,8 @@ class CommandLine {
     in.add_flag("--skip-unsupported", a_.skip_unsupported,
                 "Leave such keys out; default: import nothing");
     CLI::App& out = Add(app_, "export", "Write all data to an RDB file, which Redis loads", Export);
+    out.add_flag("--skip-unsupported", a_.skip_unsupported,
+                 "Leave out queues, and the keys of database 126; default: export nothing");
     out.add_option("--via-backup", a_.other,
                    "Needed while the group is written: a new scratch "
                    "directory. Run it on the master's machine, as its user")

@@ -13,8 +13,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
@@ -40,19 +38,26 @@ size_t EditDistance(const std::string& from, const std::string& to) {
   return row.back();
 }
 
+bool ContinuesCharacter(char byte) { return (byte & 0xC0) == 0x80; }
+
+// Counts each character of the UTF-8 `text` as one column.
+size_t WidthOf(const std::string& text) {
+  return text.size() - std::ranges::count_if(text, ContinuesCharacter);
+}
+
 }  // namespace
 
 std::string Table(const std::vector<Row>& rows) {
   std::vector<size_t> widths;
   for (const Row& row : rows) {
     widths.resize(std::max(widths.size(), row.size()));
-    for (size_t i = 0; i + 1 < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
+    for (size_t i = 0; i + 1 < row.size(); ++i) widths[i] = std::max(widths[i], WidthOf(row[i]));
   }
   std::string text;
   for (const Row& row : rows) {
     for (size_t i = 0; i < row.size(); ++i) {
       text += row[i];
-      if (i + 1 < row.size()) text.append(widths[i] - row[i].size() + 2, ' ');
+      if (i + 1 < row.size()) text.append(widths[i] - WidthOf(row[i]) + 2, ' ');
     }
     text.erase(text.find_last_not_of(' ') + 1);
     text += '\n';
@@ -63,8 +68,6 @@ std::string Table(const std::vector<Row>& rows) {
 std::string Clock(absl::Time time) {
   return absl::FormatTime("%Y-%m-%d %H:%M:%E3S", time, absl::LocalTimeZone());
 }
-
-std::string Printable(const std::string& bytes) { return absl::Utf8SafeCHexEscape(bytes); }
 
 bool OutputIsTerminal() { return isatty(STDOUT_FILENO) == 1; }
 
@@ -151,10 +154,12 @@ void Screen::Draw(const std::string& picture) const {
   std::vector<std::string> lines = absl::StrSplit(absl::StripSuffix(picture, "\n"), '\n');
   lines.resize(std::min(lines.size(), bounds.rows));
   for (std::string& line : lines) {
-    // Replace unprintable bytes, so that each byte takes one column.
-    std::ranges::replace_if(
-        line, [](char c) { return !absl::ascii_isprint(c); }, '?');
-    if (line.size() > bounds.columns) line = line.substr(0, bounds.columns - 1) + ">";
+    line = EscapeControls(line);
+    // No character takes more columns than bytes, so a line that is cut by its bytes fits.
+    if (line.size() <= bounds.columns) continue;
+    size_t end = bounds.columns - 1;
+    while (ContinuesCharacter(line[end])) --end;
+    line = line.substr(0, end) + ">";
   }
   std::cout << "\033[H\033[J" + absl::StrJoin(lines, "\n") << std::flush;
 }

@@ -12,6 +12,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "engine/base/escaping.h"
 #include "engine/concurrency/clock.h"
 #include "vigil/internal/dashboard/survey.h"
 #include "vigil/status.h"
@@ -25,9 +26,6 @@ std::string Table(const std::vector<Row>& rows);
 
 using dashboard::Bytes;
 std::string Clock(absl::Time time);  // Formats the local date and time, with milliseconds.
-// Returns `bytes` with C escapes, so that a key stays on one line and cannot send control sequences
-// to the terminal.
-std::string Printable(const std::string& bytes);
 bool OutputIsTerminal();
 
 // Returns the entry of `names` that is most similar to `typed`, or an empty string if none is

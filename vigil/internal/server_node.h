@@ -7,6 +7,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -42,6 +43,9 @@ class SharedPort {
   // Returns up to 512 bytes of printable text, which the node includes in each answer to
   // ProbeNodes.
   virtual std::string note() const = 0;
+  // Returns true if clients of the group protocol must not do the job of the Redis command
+  // `command`, whose name is in upper case.
+  virtual bool IsRemoved(std::string_view command) const = 0;
   // Called when the closing node has handed the master role over to the member at `address`.
   virtual void OnHandedOver(const std::string& address) = 0;
 };

@@ -4,7 +4,7 @@
 //   auto imported = vigil::ImportRdb(*node, "/var/lib/redis/dump.rdb");
 //   auto exported = vigil::ExportRdb(*client, "dump.rdb");
 //
-// Vigil reads what Redis up to version 8 and Valkey up to version 9 write: strings, lists, sets,
+// Vigil reads what Redis up to version 8.8 and Valkey up to version 9 write: strings, lists, sets,
 // sorted sets, hashes and streams, with their expiries and consumer groups; and libraries of
 // functions.
 //
@@ -103,14 +103,18 @@ struct ExportOptions {
   // the node needs a data_dir.
   std::string via_backup = {};
   OnRdbProgress on_progress = {};
+  // An RDB file cannot hold queues, or your own keys in kProtectedDatabase. If true, the export
+  // leaves them out. If false, they make it fail. Caches, locks and rate limits are always left out.
+  bool skip_unsupported = false;
 };
 
 // Writes all databases, as they were at one moment, to the file `path`. The file is replaced
 // atomically, and synced. Only its owner can read it.
-//   kAborted        the store was written meanwhile; see ExportOptions::via_backup
-//   kUnimplemented  the chosen RdbVersion cannot store an expiring hash field or a function
-//                   library that the data contains
-//   kInternal       the file cannot be written
+//   kAborted             the store was written meanwhile; see ExportOptions::via_backup
+//   kFailedPrecondition  the file would lack data; see ExportOptions::skip_unsupported
+//   kUnimplemented       the chosen RdbVersion cannot store an expiring hash field or a function
+//                        library that the data contains
+//   kInternal            the file cannot be written
 absl::StatusOr<RdbProgress> ExportRdb(Node& node, const std::string& path,
                                       const ExportOptions& options = {});
 absl::StatusOr<RdbProgress> ExportRdb(Client& client, const std::string& path,

@@ -74,6 +74,7 @@ void NodeAccess::Refresh(const std::vector<MemberStatus>& members) {
   common_secret_ = common;
   const bool is_protected =
       Addresses(config_).is_protected() || (is_exposed && config_.Flag("protected-mode"));
+  port_.SetRemovedCommands(RemovedCommandsOf(config_));
   using enum PortSwitch::Hosts;
   port_.Admit(open_master_ ? kNone : is_protected ? kLocal : kAll);
 }

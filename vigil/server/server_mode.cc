@@ -223,6 +223,7 @@ absl::Status CloseAndSave(std::unique_ptr<Node> node, const Served& served, Memb
     saved = WriteSnapshot(*node, path, close, [] { return false; });
     if (saved.ok()) saved = SeenFiles(config).ReplaceDump(path);
     if (saved.ok()) process.Notice("DB saved on disk");
+    if (saved.ok() && !status.queues.empty()) process.Warn(WarningOfUnsavedJobs(status));
     std::remove(path.c_str());
   }
   close();

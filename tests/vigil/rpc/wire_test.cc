@@ -157,7 +157,7 @@ TEST(InfoJson, HasPlainNumbersNamesAndSeconds) {
   status.big_keys = {{.key = "\xff"}, {}};
   const std::string json = InfoJson(status);
   EXPECT_THAT(json, testing::StartsWith(R"({"role":{"role":"master","epoch":3,"master":"",)"));
-  for (const char* part : {R"("reason":"\"a\"\u000a")", R"("age":1.5})", R"("health":null)",
+  for (const char* part : {R"("reason":"\"a\"\n")", R"("age":1.5})", R"("health":null)",
                            R"("replicas":[])", R"([{"database":0,"key":"\\xff","bytes":0},{)"}) {
     EXPECT_THAT(json, HasSubstr(part));
   }

@@ -2,6 +2,9 @@
 #include "vigil/internal/dashboard/survey.h"
 
 #include <gmock/gmock.h>
+#include <google/protobuf/struct.pb.h>
+#include <google/protobuf/util/json_util.h>
+#include <google/protobuf/util/message_differencer.h>
 #include <gtest/gtest.h>
 
 #include "vigil/internal/dashboard/remedies.h"
@@ -141,6 +144,18 @@ TEST(Survey, NamesTheNodeAndTheCacheOfUndeliveredInvalidations) {
               ElementsAre(HasSubstr("b: the cache 'pages' has undelivered invalidations (2)")));
 }
 
+// Matches a JSON object that has `fields`. The order of an object's fields does not matter.
+MATCHER_P(HasFields, fields, "") {
+  namespace util = google::protobuf::util;
+  google::protobuf::Struct all, expected;
+  return util::JsonStringToMessage(arg, &all).ok() &&
+         util::JsonStringToMessage(std::string("{") + fields + "}", &expected).ok() &&
+         std::all_of(expected.fields().begin(), expected.fields().end(), [&](const auto& field) {
+           return util::MessageDifferencer::Equals((*all.mutable_fields())[field.first],
+                                                   field.second);
+         });
+}
+
 TEST(StatusPage, HasARowForEachCacheWithTheSumsOfTheNodesThatAnswer) {
   Survey survey = GroupOfTwo();
   CacheStatus users{.name = "users",
@@ -159,7 +174,7 @@ TEST(StatusPage, HasARowForEachCacheWithTheSumsOfTheNodesThatAnswer) {
   survey.nodes["c"] = absl::UnavailableError("down");
   StatusPage page([&] { return survey; });
   EXPECT_THAT(page.Answer({.path = "/status.json"}).body,
-              HasSubstr(R"("caches":[{"name":"pages","entries":0,"memory":"0 B","evictions":0,)"
+              HasFields(R"("caches":[{"name":"pages","entries":0,"memory":"0 B","evictions":0,)"
                         R"("hit ratio":"-","hits":0,"stale hits":0,"misses":0,)"
                         R"("causes of misses":"-","loads":0,"mean load time":"-",)"
                         R"("load errors":0,"dropped fills":0},)"

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/input_file.h"
+#include "engine/base/text_file.h"
 #include "replication/auth/openssl_certificate.h"
 
 namespace vigil {
@@ -26,10 +26,12 @@ absl::StatusOr<replication::TlsMaterial> ReadTlsFiles(const TlsOptions& tls,
         {"client_certificate_file", tls.client_certificate_file, &material.client_certificate},
         {"client_key_file", tls.client_key_file, &material.client_key}}) {
     if (file.empty()) continue;
-    *pem = ReadWholeFile(file).value_or("");
+    const absl::StatusOr<std::string> text = ReadTextFile(file);
+    *pem = text.value_or("");
     if (pem->empty())
       return absl::InvalidArgumentError(
-          absl::StrCat(prefix, option, " is '", file, "', which cannot be read"));
+          absl::StrCat(prefix, option, " is '", file, "', which cannot be read",
+                       text.ok() ? "" : ": ", text.status().message()));
   }
   // Append the CA certificates in ca_directory, which have the names that `openssl rehash` gives
   // them. As in OpenSSL, a missing directory counts as empty.
@@ -37,7 +39,7 @@ absl::StatusOr<replication::TlsMaterial> ReadTlsFiles(const TlsOptions& tls,
   for (std::filesystem::directory_iterator each(tls.ca_directory, error), end; each != end;
        each.increment(error)) {
     if (fnmatch("????????.[0-9]", each->path().filename().c_str(), 0) == 0)
-      material.authority += "\n" + ReadWholeFile(each->path()).value_or("");
+      material.authority += "\n" + ReadTextFile(each->path()).value_or("");
   }
   return material;
 }

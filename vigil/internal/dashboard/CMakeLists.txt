@@ -9,5 +9,6 @@ extern const char kPageHtml[] = R"html(@page@)html";
 }
 ]])
 
-vigil_library(vigil_dashboard SOURCES *.cc EXCEPT "/http[a-z_]*\\.cc$" LINK vigil_http)
+vigil_library(vigil_dashboard SOURCES *.cc EXCEPT "/http[a-z_]*\\.cc$"
+  LINK vigil_http protobuf::libprotobuf)
 target_sources(vigil_dashboard PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/page.cc)

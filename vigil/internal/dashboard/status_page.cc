@@ -1,11 +1,10 @@
 #include "vigil/internal/dashboard/status_page.h"
 
-#include <concepts>
-#include <initializer_list>
+#include <functional>
 
-#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "vigil/internal/dashboard/survey.h"
+#include "vigil/internal/dashboard/wire.h"
 
 namespace vigil::dashboard {
 namespace {
@@ -19,34 +18,6 @@ constexpr char kPagePolicy[] =
     "Content-Security-Policy: default-src 'none'; connect-src 'self'; "
     "img-src data:; style-src 'unsafe-inline'; script-src 'unsafe-inline'; "
     "require-trusted-types-for 'script'\r\n";
-
-// An encoded JSON value. Strings are always escaped on construction.
-class Json {
- public:
-  Json() : text_("null") {}
-  Json(const std::string& text) : text_(JsonString(text)) {}
-  Json(std::integral auto number) : text_(std::to_string(number)) {}
-
-  static Json Object(std::initializer_list<std::pair<const char*, Json>> fields) {
-    return Join("{", fields, "}", [](const auto& field) {
-      return JsonString(field.first) + ":" + field.second.text();
-    });
-  }
-  static Json Array(const auto& items, const auto& convert) {
-    return Join("[", items, "]", [&](const auto& item) { return Json(convert(item)).text(); });
-  }
-  const std::string& text() const { return text_; }
-
- private:
-  static Json Join(const char* open, const auto& items, const char* close, const auto& encode) {
-    const auto append = [&](std::string* to, const auto& item) { *to += encode(item); };
-    Json json;
-    json.text_ = absl::StrCat(open, absl::StrJoin(items, ",", append), close);
-    return json;
-  }
-
-  std::string text_;
-};
 
 Json FiguresJson(const NodeStatus& status) {
   return Json::Object({{"master", status.role.role == NodeRole::kMaster},
@@ -142,6 +113,9 @@ void StatusPage::Refresh() {
   const NodeStatus none{};
   const NodeStatus* master = survey.Find(group.master);
   if (master == nullptr) master = &none;
+  const Json columns = Json::Object({{"caches", CacheJson({}).FieldNames()},
+                                     {"queues", QueueJson({}).FieldNames()},
+                                     {"locks", LockJson({}).FieldNames()}});
   const Json json = Json::Object({{"time_ms", absl::ToUnixMillis(survey.time)},
                                   {"group", group.group},
                                   {"master", group.master},
@@ -152,6 +126,7 @@ void StatusPage::Refresh() {
                                   {"advice", survey.Advice()},
                                   {"refused", survey.Refused()},
                                   {"remarks", Json::Array(survey.Remarks(), std::identity())},
+                                  {"columns", columns},
                                   {"nodes", Json::Array(group.nodes, node)},
                                   {"caches", Json::Array(survey.Caches(), CacheJson)},
                                   {"queues", Json::Array(master->queues, QueueJson)},

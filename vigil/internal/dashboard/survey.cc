@@ -1,13 +1,12 @@
 #include "vigil/internal/dashboard/survey.h"
 
 #include <algorithm>
-#include <cstring>
 #include <set>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "engine/base/escaping.h"
 #include "engine/base/sprintf.h"
 
 namespace vigil::dashboard {
@@ -334,7 +333,7 @@ std::vector<std::string> Survey::Remarks() const {
       remark(status->dropped_writes, " writes were dropped; see `vigil-cli dropped`");
     for (const CacheStatus& cache : status->caches) {
       if (cache.undelivered_invalidations == 0) continue;
-      remark("the cache '", cache.name, "' has undelivered invalidations (",
+      remark("the cache '", Printable(cache.name), "' has undelivered invalidations (",
              cache.undelivered_invalidations, "), so other nodes may serve old values");
     }
     if (status->repairs != 0) remark("had damaged data, and copied its group's data");
@@ -391,15 +390,6 @@ std::string HitRatioOf(const CacheStatus& cache) {
   const uint64_t requests = hits + cache.misses;
   if (requests == 0) return "-";
   return Sprintf("%.1f", 100 * static_cast<double>(hits) / static_cast<double>(requests)) + " %";
-}
-
-std::string JsonString(const std::string& text) {
-  std::string json = "\"";
-  for (const unsigned char c : text) {
-    const bool plain = absl::ascii_isprint(c) && std::strchr("\"\\<>&", c) == nullptr;
-    json += plain ? std::string(1, static_cast<char>(c)) : Sprintf("\\u%04x", c);
-  }
-  return json + '"';
 }
 
 }  // namespace vigil::dashboard

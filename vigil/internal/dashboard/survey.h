@@ -74,7 +74,7 @@ struct Survey {
   Topology topology;
 };
 
-// Formatting functions for human-readable and JSON output.
+// Formatting functions for human-readable output.
 std::string Bytes(uint64_t bytes);    // For example, "12.3 MiB".
 std::string Age(absl::Duration age);  // For example, "1m3s".
 // Returns the holder's name, as in "b" or "b (silent for 12s)". Returns "-" if the lock is free.
@@ -84,9 +84,6 @@ std::string HolderOf(const LockStatus& lock);
 std::string HitRatioOf(const CacheStatus& cache);
 // Returns the most frequent causes of the cache's misses, as in "expired 60 %, cleared 5 %", or "-".
 std::string MissCausesOf(const CacheStatus& cache);
-// Returns `text` as a quoted JSON string. The result is ASCII, with HTML's special characters
-// escaped.
-std::string JsonString(const std::string& text);
 
 }  // namespace vigil::dashboard
 

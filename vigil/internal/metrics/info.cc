@@ -4,11 +4,11 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
+#include "engine/base/escaping.h"
 #include "engine/base/sprintf.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/internal/metrics/status_table.h"
@@ -20,9 +20,7 @@ namespace {
 
 absl::string_view View(std::string_view text) { return {text.data(), text.size()}; }
 
-std::string Quoted(const std::string& key) {
-  return absl::StrCat("\"", absl::CHexEscape(key), "\"");
-}
+std::string Quoted(const std::string& key) { return absl::StrCat("\"", Printable(key), "\""); }
 
 // Formats a size like Redis' bytesToHuman: "512B", "1.50M".
 std::string Human(uint64_t bytes) {
@@ -58,7 +56,7 @@ class Lines {
   }
   // Adds arbitrary text, escaped so that it stays on one line. Adds nothing if `words` is empty.
   void AddWords(std::string name, absl::string_view words) {
-    if (!words.empty()) Add(std::move(name), absl::CHexEscape(words));
+    if (!words.empty()) Add(std::move(name), Printable({words.data(), words.size()}));
   }
   // Adds the rows that status_table.h defines for `section`.
   void AddRows(const NodeStatus& status, metrics::Section section) {

@@ -11,11 +11,11 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/time/time.h"
+#include "engine/base/escaping.h"
 #include "engine/base/sprintf.h"
 #include "sentinel/protocol/event_names.h"
 #include "vigil/internal/metrics/status_table.h"
@@ -149,7 +149,7 @@ void ExposeOperations(const NodeStatus& s, Exposition& out) {
 
 // Escapes `name` for use as a label value. Prometheus rejects the whole scrape if a label is not
 // valid UTF-8.
-std::string LabelOf(const std::string& name) { return absl::CHexEscape(name); }
+std::string LabelOf(const std::string& name) { return Printable(name); }
 
 void ExposeRecipes(const NodeStatus& s, Exposition& out) {
   const Metric jobs = Gauge("queue_jobs", "Jobs of a queue that has any.");

@@ -20,6 +20,7 @@
 #include "vigil/internal/forward/grpc_forwarding.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/internal/rpc/grpc_admin.h"
+#include "vigil/internal/rpc/removed_commands.h"
 
 namespace vigil {
 namespace {
@@ -81,13 +82,15 @@ class GrpcNetwork final : public NodeNetwork {
   absl::Status Listen(const Handlers& handlers) override {
     const std::string own = AddressOf(options_, options_.node_id);
     authenticator_ = replication::MakeAuthenticator(credentials_, own, clock_, logger_);
+    if (shared_port_)
+      removed_ = std::make_unique<admin::RemovedCommands>(*shared_port_, handlers.forwarding);
     services_ = {replication::MakeLinkService(handlers.replicator, *authenticator_,
                                               options_.compress_replication),
                  sentinel::MakeSentinelService(handlers.monitor, *authenticator_),
                  MakeForwardService(
-                     handlers.forwarding, *authenticator_,
+                     removed_ ? *removed_ : handlers.forwarding, *authenticator_,
                      [&engine = handlers.engine] { return CommandBytesMax(engine.limits()); }),
-                 admin::MakeAdminService(handlers.admin, *authenticator_)};
+                 admin::MakeAdminService(handlers.admin, *authenticator_, removed_.get())};
     std::vector<replication::GrpcService*> all = {authenticator_.get()};
     for (const auto& service : services_) all.push_back(service.get());
     // gRPC cannot change the maximum message size later. The size must therefore cover the group's
@@ -130,6 +133,7 @@ class GrpcNetwork final : public NodeNetwork {
   const std::unique_ptr<ForwardTransport> to_master_;
   std::unique_ptr<sentinel::Transport> to_sentinels_;
   std::unique_ptr<replication::Authenticator> authenticator_;
+  std::unique_ptr<admin::RemovedCommands> removed_;  // Null except in a vigil-server.
   std::array<std::unique_ptr<replication::GrpcService>, 4> services_;
 };
 

@@ -21,6 +21,7 @@
 #include "replication/net/grpc_service.h"
 #include "replication/net/grpc_unary.h"
 #include "vigil/internal/rpc/admin_server.h"
+#include "vigil/internal/rpc/removed_commands.h"
 #include "vigil/internal/rpc/wire.h"
 
 namespace vigil::admin {
@@ -126,11 +127,8 @@ absl::Duration TimeoutOf(const grpc::ServerContext& context) {
 // do what a Redis Sentinel can do. It may not read the status, because the status contains key
 // names.
 bool IsForWitnesses(const Request& request) {
-  if (const auto* const set = std::get_if<SetOptionsRequest>(&request)) {
-    return std::ranges::all_of(set->options, [](const auto& each) {
-      return each.first == "down_after" || each.first == "failover_timeout";
-    });
-  }
+  if (const auto* const set = std::get_if<SetOptionsRequest>(&request))
+    return SetsOnlyTimeouts(*set);
   if (const auto* const change = std::get_if<ChangeMembersRequest>(&request))
     return change->kind == ChangeMembersRequest::Kind::kRemove;
   return std::holds_alternative<PollRequest>(request) ||
@@ -181,7 +179,8 @@ absl::Status AdmitCaller(Authenticator& authenticator, const grpc::ServerContext
 }
 
 // Returns the handler for requests of the same type as `like`.
-UnaryMethod MakeMethod(const Request& like, AdminServer& server, Authenticator& authenticator) {
+UnaryMethod MakeMethod(const Request& like, AdminServer& server, Authenticator& authenticator,
+                       const RemovedCommands* removed) {
   const std::optional<Access> access = MethodOf(like).access;
   // For a method that needs admin access, admit witnesses at first, and check again once the
   // request is decoded. Whether a witness may make the request depends on its contents.
@@ -204,6 +203,9 @@ UnaryMethod MakeMethod(const Request& like, AdminServer& server, Authenticator& 
           AdmitCaller(authenticator, context, Access::kAdmin, IsForWitnesses(*request));
       if (!admitted.ok()) return respond({admitted});
     }
+    if (removed != nullptr) {
+      if (absl::Status s = removed->Check(*request); !s.ok()) return respond({s});
+    }
     // The caller's credentials may be revoked while a long poll for changes waits. Keep the grant
     // and check it again before replying, so that the caller gets no data written after the
     // revocation.
@@ -214,8 +216,9 @@ UnaryMethod MakeMethod(const Request& like, AdminServer& server, Authenticator& 
       grant = *granted;
     }
     const AdminServer::SharedReservation reservation = server.NewReservation();
-    const auto answer = [like, respond, grant, reservation](const absl::StatusOr<Reply>& reply) {
+    const auto answer = [like, respond, grant, reservation, removed](absl::StatusOr<Reply> reply) {
       if (grant && grant->is_revoked()) return respond({replication::RevokedError()});
+      if (removed != nullptr && reply.ok()) removed->Redact(*reply);
       respond({EncodeWithinBudget(like, reply, *reservation), reservation});
     };
     server.Serve(*std::move(request), TimeoutOf(context), answer, reservation);
@@ -225,10 +228,11 @@ UnaryMethod MakeMethod(const Request& like, AdminServer& server, Authenticator& 
 
 }  // namespace
 
-std::unique_ptr<GrpcService> MakeAdminService(AdminServer& server, Authenticator& authenticator) {
+std::unique_ptr<GrpcService> MakeAdminService(AdminServer& server, Authenticator& authenticator,
+                                              const RemovedCommands* removed) {
   auto service = std::make_unique<GrpcService>();
   for (const Request& like : AllRequests())
-    service->AddUnary(PathOf(like), MakeMethod(like, server, authenticator));
+    service->AddUnary(PathOf(like), MakeMethod(like, server, authenticator, removed));
   for (const char* version : {"v1", "v1alpha"}) {
     service->AddStream(
         absl::StrCat("/grpc.reflection.", version, ".ServerReflection/ServerReflectionInfo"),

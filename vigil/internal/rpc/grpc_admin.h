@@ -20,15 +20,16 @@ class GrpcService;
 namespace vigil::admin {
 
 class AdminServer;
+class RemovedCommands;
 
 // Returns the client's side. `loop` and `credentials` must outlive the result.
 std::unique_ptr<AdminTransport> MakeGrpcAdminTransport(replication::GrpcLoop& loop,
                                                        const replication::Credentials& credentials,
                                                        size_t message_bytes_max);
 
-// Returns the node's side. Both arguments must outlive the result.
+// Returns the node's side. The arguments must outlive the result. `removed` may be null.
 std::unique_ptr<replication::GrpcService> MakeAdminService(
-    AdminServer& server, replication::Authenticator& authenticator);
+    AdminServer& server, replication::Authenticator& authenticator, const RemovedCommands* removed);
 
 }  // namespace vigil::admin
 

@@ -10,13 +10,15 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "engine/base/escaping.h"
 #include "engine/base/sprintf.h"
 #include "google/protobuf/descriptor.h"
 #include "google/protobuf/descriptor.pb.h"
 #include "google/protobuf/dynamic_message.h"
+#include "google/protobuf/util/json_util.h"
+#include "google/protobuf/wrappers.pb.h"
 #include "vigil/internal/option_text.h"
 #include "vigil/internal/rpc/fields.h"
 #include "vigil/internal/write/command.h"
@@ -67,25 +69,6 @@ const pb::MethodDescriptor& DescriptorOf(const Request& request) {
   const Method method = MethodOf(request);
   return *TheSchema().pool.FindMethodByName(absl::StrCat(method.service, ".", method.name));
 }
-
-// Returns true if `text` is well-formed UTF-8, as defined by Table 3-7 of the Unicode standard.
-bool IsUtf8(std::string_view text) {
-  for (size_t i = 0; i < text.size();) {
-    const auto first = static_cast<unsigned char>(text[i++]);
-    if (first < 0x80) continue;
-    if (first < 0xC2 || first > 0xF4) return false;
-    int low = first == 0xE0 ? 0xA0 : first == 0xF0 ? 0x90 : 0x80;
-    int high = first == 0xED ? 0x9F : first == 0xF4 ? 0x8F : 0xBF;
-    for (int more = first < 0xE0 ? 1 : first < 0xF0 ? 2 : 3; more > 0; --more) {
-      const int next = i < text.size() ? static_cast<unsigned char>(text[i++]) : 0;
-      if (next < low || next > high) return false;
-      low = 0x80, high = 0xBF;
-    }
-  }
-  return true;
-}
-
-std::string AsUtf8(const std::string& text) { return IsUtf8(text) ? text : absl::CHexEscape(text); }
 
 // Fills a message with the fields of a struct.
 class Encoder {
@@ -293,16 +276,13 @@ absl::StatusOr<Variant> Decode(const pb::Descriptor* type, std::string_view byte
       absl::StrCat("not a valid ", type->full_name(), " (is it from another version of Vigil?)"));
 }
 
-// --- JSON. Protobuf's JSON printer is not used, because it quotes every 64-bit number.
+// --- JSON. Protobuf's JSON printer writes only the strings, because it quotes every 64-bit number.
 
 std::string JsonOf(const std::string& text) {
-  std::string json = "\"";
-  for (const char c : AsUtf8(text)) {
-    if (c == '"' || c == '\\') json += '\\';
-    json += absl::ascii_iscntrl(static_cast<unsigned char>(c)) ? Sprintf("\\u%04x", c)
-                                                               : std::string(1, c);
-  }
-  return json + '"';
+  pb::StringValue value;
+  value.set_value(AsUtf8(text));
+  std::string json;
+  return pb::util::MessageToJsonString(value, &json).ok() ? json : "null";
 }
 
 std::string JsonOf(const pb::Message& message);

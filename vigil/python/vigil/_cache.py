@@ -177,8 +177,7 @@ class Cache:
     def _write(self, verb, *item, options=(), pipeline=None):
         if pipeline is not None:
             return self._node._caches.write_in(pipeline, (verb, self._name, *item))
-        if verb != b"CACHE.SET":
-            self._node._caches.await_group(self._timeout)
+        self._node._caches.await_group(self._timeout)
         [reply] = self._node._caches.write(verb, self._name, [item], self._timeout, options, self._ack)
         if isinstance(reply, Error):
             raise OutcomeUnknownError(f"{reply}; it is kept as an invalidation") if is_transient(reply) else reply

@@ -36,13 +36,13 @@ class CacheClient:
         # Weak references to the redis-py pipelines that contain invalidations, and may be executed at any time.
         self._pipelines: list[typing.Callable[[], typing.Any]] = []
         self._mutex = threading.RLock()  # Guards the journal, and the changes of _is_host_down.
-        self._journal, self._is_host_down = journal, False
+        self.journal, self._is_host_down = journal, False
         self._joining_since: float | None = None  # Set while a host that was starting counts as down.
 
     def close(self) -> None:
         self.port.close()
         with self._mutex:
-            self._journal.release()
+            self.journal.release()
         with self._copy.mutex:
             if not self._is_reading:
                 self._copy.disconnect()
@@ -97,9 +97,9 @@ class CacheClient:
     def await_group(self, seconds: float = math.inf) -> bool:
         """Waits for a new node with peers to join its group, and returns whether the node was new. Its journal keeps
         nothing safely, because it may be that of a job whose container is about to end."""
-        if (since := self._joining_since or self._journal.joining_since()) is None:
+        if (since := self._joining_since or self.journal.joining_since()) is None:
             return False
-        has_joined = When(lambda: self.may_ask() and self._journal.joining_since() is None)
+        has_joined = When(lambda: self.may_ask() and self.journal.joining_since() is None)
         has_joined.wait(min(seconds, _JOIN_SECONDS - max(time.time() - since, 0)))
         return True
 
@@ -187,21 +187,21 @@ class CacheClient:
                 with contextlib.suppress(RuntimeError):  # The interpreter is exiting, or cannot start a thread now.
                     threading.Thread(target=self._reconnect, args=[str(error)], name="vigil-reconnect",
                                      daemon=True).start()
-                    self._is_host_down, self._joining_since = True, self._journal.joining_since()
+                    self._is_host_down, self._joining_since = True, self.journal.joining_since()
 
     def _keep(self, invalidations, are_sets, error):
         with self._mutex:
             self.note_host_down(error)
             try:
-                self._journal.append(invalidations, are_sets)
+                self.journal.append(invalidations, are_sets)
             except OSError as failure:
                 if not are_sets or not isinstance(failure, FileNotFoundError):
                     raise error_of(error.code, f"{error}; the write cannot be kept for later either: {failure}",
                                    error.may_have_been_applied) from None
                 # The directory has vanished under a running site, whose cached pages must not fail.
-                self._journal.forgotten_sets += len(invalidations)
+                self.journal.forgotten_sets += len(invalidations)
             if self.port.is_closed or not self._is_host_down:  # No thread will release the file.
-                self._journal.release()
+                self.journal.release()
         return [error] * len(invalidations)
 
     def _reconnect(self, reason):
@@ -211,9 +211,9 @@ class CacheClient:
         while not is_back and not self.port.is_closed:
             with contextlib.suppress(Error), contextlib.closing(self.port.take(1)) as connection:
                 connection.call("PING", seconds=REPLY_SECONDS)
-                is_back = self._journal.is_replayed() and self._hand_over()
+                is_back = self.journal.is_replayed() and self._hand_over()
             with self._mutex:
-                forgotten, self._journal.forgotten_sets = self._journal.forgotten_sets, 0
+                forgotten, self.journal.forgotten_sets = self.journal.forgotten_sets, 0
             if forgotten:
                 _log.warning("%d failed sets are forgotten, because the journal is full or its directory is gone", forgotten)
             time.sleep(0 if is_back else BACK_OFF_SECONDS)
@@ -221,7 +221,7 @@ class CacheClient:
     def _hand_over(self):
         """Lets the host replay the journal. Writers wait briefly, because otherwise there might always be more lines."""
         with self._mutex:
-            self._journal.release()
-            if When(self._journal.is_replayed).wait(self.host_seconds / 2):
+            self.journal.release()
+            if When(self.journal.is_replayed).wait(self.host_seconds / 2):
                 self._is_host_down, self._joining_since = False, None
             return not self._is_host_down

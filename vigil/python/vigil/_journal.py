@@ -57,6 +57,13 @@ class Journal:
         self._released = list(filter(os.path.exists, self._released))
         return not self._released
 
+    def is_delivered(self) -> bool:
+        """Whether no process' write waits for the group. The host removes the files when the group has them all."""
+        try:
+            return not os.listdir(f"{self._directory}/invalidations/{self._subfolder}")
+        except FileNotFoundError:
+            return True
+
     def joining_since(self) -> float | None:
         """Returns the time since which a node with peers has been starting, or None once it has been in its group."""
         if self.kind != "peers" or self._directory is None:

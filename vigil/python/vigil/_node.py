@@ -71,7 +71,7 @@ class Node:
         self,
         *,
         shared: bool = False,
-        local_cache_bytes: int = 16 << 20,
+        local_cache_bytes: int = 0,
         host_timeout: Time = 0.5,
         data_dir: Path = _DEFAULT,
         socket_dir: Path = _DEFAULT,
@@ -134,9 +134,9 @@ class Node:
         slow_log_length: int = _DEFAULT,
         max_async_operations: int = _DEFAULT,
     ):
-        """`local_cache_bytes` limits this process' copy of hot cache entries, and 0 disables the copy. A cache
-        bypasses a host that has not answered within `host_timeout`. vigil_open in vigil/c.h describes the other
-        options."""
+        """With `local_cache_bytes`, this process keeps a copy of hot cache entries, up to that size. A hit is then
+        much cheaper, but may miss a write that another process has just made. A cache bypasses a host that has not
+        answered within `host_timeout`. vigil_open in vigil/c.h describes the other options."""
         given = dict(locals())
         options = {name: time_text(given[name]) if each.annotation == "_Period" else given[name]
                    for name, each in inspect.signature(Node).parameters.items()

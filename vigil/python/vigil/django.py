@@ -5,12 +5,12 @@ LOCATION names the cache. OPTIONS are those of vigil.Node, which is always share
 
 from __future__ import annotations
 
-import contextlib
 import hashlib
 import logging
 import math
 import pickle
 import re
+import types
 import typing
 import warnings
 
@@ -19,10 +19,9 @@ from django.contrib.sessions.backends import cache as cache_sessions
 from django.core import checks
 from django.core.cache.backends.base import DEFAULT_TIMEOUT, BaseCache
 
-from . import _cache
+from . import _cache, _job
 from ._arguments import to_ms, to_seconds
-from ._errors import (Error, InvalidArgumentError, OutcomeUnknownError, PermissionDeniedError, UnavailableError,
-                      is_transient)
+from ._errors import Error, InvalidArgumentError, PermissionDeniedError, UnavailableError, is_transient
 from ._journal import OF_CACHE, OF_KEY
 from ._local_copy import DEFAULT_MAX_STALENESS
 from ._node import Node
@@ -31,12 +30,13 @@ from ._waiting import in_executor
 __all__ = ["Cache", "DurableCache", "IncrementError", "SessionStore"]
 
 _OPEN_SECONDS = 2  # How long a worker waits for the host process to start, before serving without it.
-# How long add, incr, touch and, with peers, a delete wait for a new master. A failover may take down_after plus this time.
+# How long add, incr, touch and, with peers, all writes wait for a new master. A failover may take down_after plus this.
 _FAILOVER_SECONDS = 2
 # The limits of one request. A larger batch would delay the other workers' requests.
 _BATCH_KEYS_MAX, _BATCH_BYTES_MAX = 1000, 4 << 20
 _KEY_BYTES_MAX = 65_000  # By default a node accepts 64 KiB, including the name of the cache.
-# Django sets these keys, of cache_page and of {% cache %}, only after a miss. So such a set invalidates nothing.
+# Django sets these keys, of cache_page and of {% cache %}, only after a miss. So such a set invalidates nothing,
+# and its page need not wait for a group to form or to fail over.
 _PAGE_PREFIXES = "views.decorators.cache.", "template.cache."
 _MISSING = object()
 _log = logging.getLogger("vigil")
@@ -52,6 +52,34 @@ def _dumps(value):
 
 def _loads(data):
     return pickle.loads(data) if data.startswith(pickle.PROTO) else int(data)
+
+
+# The codec of get_or_set. Each value is in a tuple, because vigil.Cache takes None for "not found".
+_IN_TUPLE = types.SimpleNamespace(dumps=lambda boxed: _dumps(*boxed), loads=lambda data: (_loads(data),))
+
+
+class _Load:
+    """The loader of one get_or_set."""
+
+    def __init__(self, default, ttl_ms):
+        self._default, self._ttl_ms = default, ttl_ms
+        self._entry, self._has_begun = None, False
+
+    def __call__(self):
+        self._has_begun = True
+        self._entry = _cache.CacheEntry((self._default() if callable(self._default) else self._default,),
+                                        self._ttl_ms / 1000)
+        return self._entry
+
+    def value(self):
+        """Returns the default without caching it."""
+        return (self._entry or self()).value[0]
+
+    def value_despite(self, error):
+        """Returns the default if the cache has failed, or another caller's load has failed or taken too long."""
+        if self._has_begun and self._entry is None:
+            raise error  # The default itself has raised the error.
+        return self.value()
 
 
 def _batches(items):
@@ -152,8 +180,8 @@ class _Backend(BaseCache):
 
 
 class Cache(_Backend):
-    """A cache backend whose entries are evicted at max_memory. In an outage incr and decr raise an error, and so
-    does a write that can be neither delivered nor kept."""
+    """A cache backend whose entries are evicted at max_memory. In an outage incr and decr raise an error. So do add
+    and touch if their outcome is unknown, and a write that can be neither delivered nor kept."""
 
     def __init__(self, location: str, params: dict[str, typing.Any]):
         super().__init__(location, params)
@@ -190,7 +218,9 @@ class Cache(_Backend):
             self.delete_many(data, version)
             return []
         items = [(self._key(key, version), _dumps(value)) for key, value in data.items()]
-        return [key for key, reply in zip(data, self._write(b"CACHE.SET", items, "TTL", ttl)) if reply != b"OK"]
+        are_pages = all(str(key).startswith(_PAGE_PREFIXES) for key in data)
+        replies = self._write(b"CACHE.SET", items, "TTL", ttl, invalidates=not are_pages)
+        return [key for key, reply in zip(data, replies) if reply != b"OK"]
 
     def delete(self, key, version=None):
         return self._write(b"CACHE.UPDATE", [(self._key(key, version),)], "DELETE") == [1]
@@ -205,20 +235,29 @@ class Cache(_Backend):
         reply = self._update(self._key(key, version), "ADD", self._ttl_ms(timeout), _dumps(value))
         if isinstance(reply, Error) and str(key).startswith(cache_sessions.KEY_PREFIX):
             raise reply  # After False, Django would try 10,000 other session keys.
-        return reply == 1
+        return self._was_applied(reply)
 
     def touch(self, key, timeout=DEFAULT_TIMEOUT, version=None):
-        return self._update(self._key(key, version), "TOUCH", self._ttl_ms(timeout)) == 1
+        return self._was_applied(self._update(self._key(key, version), "TOUCH", self._ttl_ms(timeout)))
 
     def get_or_set(self, key, default, timeout=DEFAULT_TIMEOUT, version=None):
-        if (value := self.get(key, _MISSING, version)) is not _MISSING:
-            return value
-        return self._get_or_add(key, default() if callable(default) else default, timeout, version)
+        """Loads the default as vigil.Cache does, so a write of the key meanwhile keeps the default out of the cache."""
+        load = _Load(default, self._ttl_ms(timeout))
+        if (cache := self._loading_cache()) is None:
+            return load.value()
+        try:
+            return cache.get(self._key(key, version), load)[0]
+        except Error as error:
+            return load.value_despite(error)
 
     async def aget_or_set(self, key, default, timeout=DEFAULT_TIMEOUT, version=None):
-        if (value := await in_executor(self.get, key, _MISSING, version)) is not _MISSING:
-            return value
-        return await in_executor(self._get_or_add, key, default() if callable(default) else default, timeout, version)
+        load = _Load(default, self._ttl_ms(timeout))
+        if (cache := await in_executor(self._loading_cache)) is None:  # The first use opens the node.
+            return load.value()
+        try:
+            return (await cache.get_async(self._key(key, version), load))[0]
+        except Error as error:
+            return load.value_despite(error)
 
     def _key(self, key, version):
         """Hashes a key that the node would refuse, because a visitor may have chosen it."""
@@ -235,19 +274,12 @@ class Cache(_Backend):
                 _log.error("each read of the cache is a miss: %s", error)
             return None
 
-    def _get_or_add(self, key, value, timeout, version):
-        if (caches := self._reader()) is None:
-            return value
-        name, ttl, data = self._key(key, version), self._ttl_ms(timeout), _dumps(value)
-        try:
-            caches.update(self._name, name, ("ADD", ttl, data), caches.host_seconds)
-        except Error:
-            # Offer the value as the result of a load, which the node caches without its group.
-            with contextlib.suppress(Error):
-                cache = _cache.Cache(self.node, self._name, timeout=caches.host_seconds,
-                                     max_staleness=self._max_staleness)
-                cache.get(name, lambda: _cache.CacheEntry(data, ttl / 1000))
-        return self.get(key, value, version)
+    def _loading_cache(self):
+        if self._reader() is None:
+            return None
+        # Sites rely on all callers of get_or_set getting one value, such as a random token.
+        return _cache.Cache(self.node, self._name, once_per_group=True, max_staleness=self._max_staleness,
+                            codec=_IN_TUPLE)
 
     def _add_to(self, key, delta):
         if isinstance(total := self._update(key, "INCRBY", delta), Error):
@@ -257,6 +289,7 @@ class Cache(_Backend):
     def _update(self, key, *words):
         """Returns the reply, or the Error in an outage."""
         caches = self.node._caches
+        caches.await_group()
         try:
             return caches.update(self._name, key, words, max(_FAILOVER_SECONDS, caches.host_seconds))
         except Error as error:
@@ -265,26 +298,30 @@ class Cache(_Backend):
             _log.warning("the update of %r has failed: %s", key, error)
             return error
 
-    def _write(self, verb, items, *options):
+    def _write(self, verb, items, *options, invalidates=True):
         """Returns the replies of CacheClient.write(). An outage costs only one time-out, even with several batches."""
         caches, replies = self.node._caches, []
         errors: list[Error] = []
-        is_delete = verb != b"CACHE.SET"
-        is_new_node = is_delete and caches.await_group()
-        patience = max(caches.host_seconds, _FAILOVER_SECONDS if is_delete and caches.has_peers else 0)
+        is_new_node = invalidates and caches.await_group()
+        patience = max(caches.host_seconds, _FAILOVER_SECONDS if invalidates and caches.has_peers else 0)
         for batch in _batches(items):
             seconds = 0.001 if any(error.may_have_been_applied for error in errors) else patience
             replies += caches.write(verb, self._name, batch, seconds, options)
             errors += [reply for reply in replies[-len(batch):] if isinstance(reply, Error)]
         for error in errors:
-            if isinstance(error, InvalidArgumentError) and is_delete:  # A value may just be too large.
+            if isinstance(error, InvalidArgumentError) and verb != b"CACHE.SET":  # A value may just be too large.
                 raise error
         if errors and is_new_node:
-            raise OutcomeUnknownError(f"this node has not reached its group since its start ({errors[0]}). The "
-                                      "delete is delivered later only if the socket_dir and its host remain")
+            _job.deliver_before_exit(caches.journal)
         if errors:
             _log.warning("%d failed writes are kept as invalidations: %s", len(errors), errors[0])
         return replies
+
+    @staticmethod
+    def _was_applied(reply):
+        if isinstance(reply, Error) and reply.may_have_been_applied:
+            raise reply  # False would claim that nothing was changed.
+        return reply == 1
 
     @staticmethod
     def _decode(key, data, default):

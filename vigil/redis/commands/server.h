@@ -80,6 +80,8 @@ struct SaveSchedule {
 SaveSchedule AddServerCommands(CommandTable& table, ServerHost host = {});
 
 std::string TemporaryDumpName();
+// Returns a warning if the node has jobs, which an RDB file cannot hold. Empty if it has none.
+std::string WarningOfUnsavedJobs(const NodeStatus& status);
 // Returns true if the working directory is writable. If it is not, the directive `save` is ignored.
 bool IsDirWritable();
 

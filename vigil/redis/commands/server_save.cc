@@ -10,6 +10,7 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/escaping.h"
 #include "engine/base/input_file.h"
 #include "vigil/redis/commands/server_state.h"
 #include "vigil/redis/resp/text.h"
@@ -18,6 +19,15 @@ namespace vigil::redis {
 
 std::string TemporaryDumpName() { return absl::StrCat("temp-", getpid(), ".rdb"); }
 
+std::string WarningOfUnsavedJobs(const NodeStatus& status) {
+  if (status.queues.empty()) return "";
+  return absl::StrCat(
+      "The RDB file has the keys, but not the jobs of queues such as '",
+      Printable(status.queues.front().name), "'. ",
+      status.persistent ? "The server's own directory has them. To copy them, run vigil-cli backup"
+                        : "They are only in memory. To store them, start with appendonly yes");
+}
+
 bool IsDirWritable() { return access(".", W_OK) == 0; }
 
 namespace server {
@@ -25,7 +35,7 @@ namespace {
 
 // Writes a temporary RDB file, and calls `use` with the file's name or with the write error.
 // Returns kAlreadyExists if another save is in progress.
-absl::Status WithSnapshot(State& state, absl::FunctionRef<void()> on_taken,
+absl::Status WithSnapshot(State& state, Service& service, absl::FunctionRef<void()> on_taken,
                           absl::FunctionRef<absl::Status(const absl::StatusOr<std::string>&)> use) {
   if (!state.host.write_rdb)
     return absl::UnimplementedError(
@@ -37,14 +47,17 @@ absl::Status WithSnapshot(State& state, absl::FunctionRef<void()> on_taken,
     std::remove(path.c_str());
     state.saves.running = false;
   };
+  const std::string warning = WarningOfUnsavedJobs(service.node()->status());
   const absl::Status written = state.host.write_rdb(path, on_taken);
-  return use(written.ok() ? absl::StatusOr<std::string>(path) : written);
+  const absl::Status used = use(written.ok() ? absl::StatusOr<std::string>(path) : written);
+  if (used.ok() && !warning.empty()) service.Log(LogSeverity::kWarning, warning);
+  return used;
 }
 
 absl::Status SaveDump(State& state, Service& service, absl::FunctionRef<void()> on_taken) {
   Node& node = *service.node();
-  const uint64_t index = node.status().last_index;
-  return WithSnapshot(state, on_taken, [&](const absl::StatusOr<std::string>& file) {
+  const NodeStatus status = node.status();
+  return WithSnapshot(state, service, on_taken, [&](const absl::StatusOr<std::string>& file) {
     absl::Status saved = file.status();
     // Sync the node's log before installing the RDB file. A restart loads the log in preference to
     // the file, so the log must contain every write that the file contains.
@@ -53,7 +66,7 @@ absl::Status SaveDump(State& state, Service& service, absl::FunctionRef<void()> 
     if (saved.ok()) saved = state.host.replace_dump(*file);
     state.saves.failed = !saved.ok();
     if (saved.ok()) {
-      state.saves.index = index;
+      state.saves.index = status.last_index;
       state.saves.unix_time = absl::ToUnixSeconds(absl::Now());
       state.saves.uptime_ms = absl::ToInt64Milliseconds(SteadyNow() - state.started);
       ++state.saves.count;
@@ -61,6 +74,11 @@ absl::Status SaveDump(State& state, Service& service, absl::FunctionRef<void()> 
     } else {
       service.Log(LogSeverity::kWarning,
                   absl::StrCat("The RDB file was not saved: ", saved.message()));
+    }
+    // Without a directory, the file is all that a restart finds. The keys are saved all the same.
+    if (saved.ok() && !status.persistent && !status.queues.empty()) {
+      state.saves.failed = true;
+      return absl::FailedPreconditionError(WarningOfUnsavedJobs(status));
     }
     return saved;
   });
@@ -245,11 +263,11 @@ void Sync(State& state, Call& call) {
   // writes to follow.
   if (!session.state().rdb_only)
     return call.reply.Error("ERR Redis' own replication is not supported");
-  session.Offload(call.reply, [&state, &session]() -> WriteReply {
+  session.Offload(call.reply, [&state, &session, &service = call.service()]() -> WriteReply {
     std::shared_ptr<std::FILE> file;
     struct stat facts {};
     const absl::Status made = WithSnapshot(
-        state, [] {},
+        state, service, [] {},
         [&](const absl::StatusOr<std::string>& path) {
           if (!path.ok()) return path.status();
           file = OpenInputFile(*path);

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "engine/base/input_file.h"
+#include "engine/base/text_file.h"
 #include "vigil/redis/config/config.h"
 
 namespace vigil::redis {
@@ -13,9 +13,10 @@ absl::StatusOr<acl::UserMap> LoadUsers(const RedisServerOptions& options,
   ConfigFile file{"users", ""};
   for (const std::string& user : options.users) file.text += "user " + user + "\n";
   if (!options.acl_file.empty()) {
-    const std::optional<std::string> text = ReadWholeFile(options.acl_file);
-    if (!text)
-      return absl::InvalidArgumentError("the ACL file " + options.acl_file + " cannot be read");
+    const absl::StatusOr<std::string> text = ReadTextFile(options.acl_file);
+    if (!text.ok())
+      return absl::InvalidArgumentError("the ACL file cannot be read: " +
+                                        std::string(text.status().message()));
     file = {options.acl_file, *text};
   }
   return ReadUsers(SplitAclFile(file), options.password, dialect);

@@ -1,5 +1,6 @@
 #include "vigil/redis/lua/transaction_host.h"
 
+#include "engine/base/escaping.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/redis/dispatch/service.h"
 
@@ -97,7 +98,7 @@ std::optional<bool> TransactionHost::MayCall(lua::Words words) {
 void TransactionHost::Log(LogLevel level, std::string_view message) {
   if (level < LogLevel::kNotice) return;  // "notice" is Redis' default loglevel.
   eval_.service().Log(level == LogLevel::kWarning ? LogSeverity::kWarning : LogSeverity::kNotice,
-                      message);
+                      EscapeControls(message));
 }
 
 std::optional<size_t> KeyCountOf(Call& call, std::string_view error) {

@@ -1,4 +1,5 @@
 // Implements ImportRdb and ExportRdb, which vigil/redis/rdb.h declares.
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <cstdio>
@@ -13,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "engine/base/durable_file.h"
+#include "engine/base/escaping.h"
 #include "engine/base/input_file.h"
 #include "engine/base/reason.h"
 #include "engine/base/seeded_hash.h"
@@ -116,6 +118,32 @@ absl::Status AddDatabase(Store& store, int database, rdb::AddKey add) {
   return added.ok() ? scanned : added;
 }
 
+// Fails if the protected database has data that an RDB file would lack. Locks and rate limits do
+// not count, because they expire.
+absl::Status CheckNothingIsLeftOut(Store& store, const NodeStatus& status) {
+  std::string example;
+  if (!status.queues.empty()) {
+    example = absl::StrCat("the jobs of the queue '", Printable(status.queues.front().name), "'");
+  } else {
+    const auto is_users_key = [](const std::string& key) {
+      return !key.starts_with("queue:") && !key.starts_with("lock:") && !key.starts_with("rate:") &&
+             key != rdb::kLibrariesKey.name;
+    };
+    const absl::Status scanned =
+        store.Scan({.database = kProtectedDatabase}, [&](const std::vector<std::string>& keys) {
+          const auto key = std::ranges::find_if(keys, is_users_key);
+          if (key != keys.end())
+            example = absl::StrCat("the protected key '", Printable(*key), "'");
+          return example.empty();
+        });
+    if (example.empty()) return scanned;
+  }
+  return absl::FailedPreconditionError(
+      absl::StrCat("an RDB file cannot hold ", example,
+                   ". Make a backup, or accept the omission with --skip-unsupported "
+                   "(ExportOptions::skip_unsupported)"));
+}
+
 // A node frees a deleted collection in later log records, which would look like writes to an export.
 // Returns the first status in which nothing waits to be freed. The wait has a limit, because writers
 // may keep deleting.
@@ -148,6 +176,7 @@ absl::StatusOr<RdbProgress> ExportAtRest(Store& store, AskForStatus ask, const s
     const absl::StatusOr<NodeStatus> during = ask();
     if (!during.ok()) return during.status();
     absl::Status status = store.KeyCount().status();  // Fails if the store has no data yet.
+    if (status.ok() && !options.skip_unsupported) status = CheckNothingIsLeftOut(store, *during);
     const auto [libraries, database] = rdb::kLibrariesKey;
     if (status.ok()) status = AddKeys(store, database, {std::string(libraries)}, add);
     for (const KeyspaceStatus& each : during->keyspaces) {

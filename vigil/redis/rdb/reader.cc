@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <string>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/escaping.h"
 #include "vigil/redis/rdb/value_reader.h"
 
 namespace vigil {
@@ -13,7 +13,7 @@ namespace vigil {
 std::string RdbUnsupported::ToString() const {
   constexpr size_t kShownBytesMax = 200;
   if (!key) return reason;
-  return absl::StrCat("key \"", absl::CHexEscape(key->substr(0, kShownBytesMax)), "\" in database ",
+  return absl::StrCat("key \"", Printable(key->substr(0, kShownBytesMax)), "\" in database ",
                       database, ": ", reason);
 }
 

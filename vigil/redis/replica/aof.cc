@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/input_file.h"
+#include "engine/base/text_file.h"
 #include "engine/command/acks.h"
 #include "vigil/redis/client/socket.h"
 #include "vigil/redis/replica/command_replayer.h"
@@ -22,8 +23,8 @@ namespace {
 
 absl::StatusOr<std::vector<std::string>> ListAofFiles(const std::string& path) {
   if (!path.ends_with(".manifest")) return std::vector{path};
-  const std::optional<std::string> text = ReadWholeFile(path);
-  if (!text) return absl::NotFoundError(SystemError(path).message());
+  const absl::StatusOr<std::string> text = ReadTextFile(path);
+  if (!text.ok()) return absl::NotFoundError(text.status().message());
   auto files = ParseAofManifest(*text);
   if (!files.ok()) return files;
   for (std::string& file : *files) file = std::filesystem::path(path).replace_filename(file);

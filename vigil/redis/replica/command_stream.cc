@@ -54,7 +54,7 @@ absl::StatusOr<std::vector<std::string>> ParseAofManifest(std::string_view text)
   for (int number = 1; !text.empty(); ++number) {
     const std::string_view line = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(text.size(), line.size() + 1));
-    if (line.empty() || line.starts_with('#')) continue;
+    if (line.empty() || line == "\r" || line.starts_with('#')) continue;
     const auto words = SplitWords(line);
     std::map<std::string, std::string> fields;
     for (size_t i = 1; words && i < words->size(); i += 2) fields[(*words)[i - 1]] = (*words)[i];

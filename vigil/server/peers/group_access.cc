@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/ascii.h"
 #include "vigil/redis/acl/openssl_password.h"
 #include "vigil/redis/config/deployment.h"
 #include "vigil/server/peers/addresses.h"
@@ -110,6 +111,14 @@ std::optional<TlsOptions> OptionalTlsOf(const Config& config, const Process& pro
         "These certificates serve only clients, not servers or sentinels with tls-replication: " +
         std::string(tls.status().message()));
   return std::nullopt;
+}
+
+std::set<std::string> RemovedCommandsOf(const Config& config) {
+  std::set<std::string> names;
+  if (!config.Text("group-secret").empty()) return names;
+  for (const ConfigLine& line : config.renamings)
+    names.insert(absl::AsciiStrToUpper(line.values[0]));
+  return names;
 }
 
 bool IsLocked(const SecurityOptions& security) {

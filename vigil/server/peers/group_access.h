@@ -7,6 +7,7 @@
 #define VIGIL_SERVER_PEERS_GROUP_ACCESS_H_
 
 #include <optional>
+#include <set>
 #include <string>
 
 #include "vigil/client.h"
@@ -44,6 +45,9 @@ SecurityOptions OpenSecurityOf(const Config& config);
 // Like Addresses::OptionalTls(), but logs the reason and returns nullopt if the certificates are
 // unusable.
 std::optional<TlsOptions> OptionalTlsOf(const Config& config, const Process& process);
+// Returns the names, in upper case, of the commands that rename-command takes from the clients of
+// the group protocol. Empty if there is a group-secret, because only operators know that.
+std::set<std::string> RemovedCommandsOf(const Config& config);
 bool IsLocked(const SecurityOptions& security);
 // Returns true if the node accepts connections without a secret.
 bool IsOpen(const SecurityOptions& security);

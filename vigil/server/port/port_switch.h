@@ -12,8 +12,8 @@
 // The switch holds only a few connections, for a short time. A connection whose protocol stays
 // unclear is passed to the Redis port, whose limits and timeouts then apply.
 //
-// Thread-safety: Admit(), RefuseClients(), route(), note(), Set(), OnHandedOver() and
-// TakeSuccessor() are thread-safe. Calls of the other methods must not overlap.
+// Thread-safety: Admit(), RefuseClients(), route(), note(), Set(), IsRemoved(),
+// SetRemovedCommands(), OnHandedOver() and TakeSuccessor() are thread-safe. Calls of the other methods must not overlap.
 #ifndef VIGIL_SERVER_PORT_PORT_SWITCH_H_
 #define VIGIL_SERVER_PORT_PORT_SWITCH_H_
 
@@ -21,6 +21,9 @@
 #include <list>
 #include <memory>
 #include <optional>
+#include <set>
+#include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -49,6 +52,10 @@ class PortSwitch final : public SharedPort {
     const MutexLock lock(mutex_);
     return note_;
   }
+  bool IsRemoved(std::string_view command) const override {
+    const MutexLock lock(mutex_);
+    return removed_commands_.contains(std::string(command));
+  }
   void OnHandedOver(const std::string& address) override {
     const MutexLock lock(mutex_);
     successor_ = address;
@@ -60,6 +67,10 @@ class PortSwitch final : public SharedPort {
     const MutexLock lock(mutex_);
     note_ = std::move(note);
     return std::exchange(route_, route) != route;
+  }
+  void SetRemovedCommands(std::set<std::string> commands) {
+    const MutexLock lock(mutex_);
+    removed_commands_ = std::move(commands);
   }
   // Returns and clears the address from the last OnHandedOver(). Empty if there was no handover.
   std::string TakeSuccessor() {
@@ -110,6 +121,7 @@ class PortSwitch final : public SharedPort {
   mutable Mutex mutex_;
   NodeRoute route_ ABSL_GUARDED_BY(mutex_);
   std::string note_ ABSL_GUARDED_BY(mutex_);
+  std::set<std::string> removed_commands_ ABSL_GUARDED_BY(mutex_);
   std::string successor_ ABSL_GUARDED_BY(mutex_);
 };
 

@@ -13,6 +13,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "engine/base/escaping.h"
 #include "vigil/server/process/system.h"
 
 namespace vigil::redis {
@@ -115,17 +116,18 @@ Process::~Process() {
 void Process::Log(LogSeverity severity, std::string_view text) const {
   if (severity < level_) return;
   const int index = static_cast<int>(severity);
+  const std::string message = EscapeControls(text);  // It may quote what a client has sent.
   const std::string line =
       absl::StrCat(getpid(), ":", std::string{role_},
                    absl::FormatTime(" %d %b %Y %H:%M:%E3S ", absl::Now(), absl::LocalTimeZone()),
-                   std::string{".*#"[index]}, " ", std::string(text), "\n");
+                   std::string{".*#"[index]}, " ", message, "\n");
   // Fall back to stdout if the log file cannot be opened. The line may be the report that
   // descriptors have run out.
   const Descriptor file = logfile_.empty() ? Descriptor(-1) : OpenLog(logfile_);
   [[maybe_unused]] const ssize_t nobody_to_tell =
       write(file.get() < 0 ? STDOUT_FILENO : file.get(), line.data(), line.size());
   constexpr int kPriorities[] = {LOG_DEBUG, LOG_NOTICE, LOG_WARNING};
-  if (syslog_) syslog(kPriorities[index], "%s", std::string(text).c_str());
+  if (syslog_) syslog(kPriorities[index], "%s", message.c_str());
 }
 
 void Process::SetLevel(const Config& config) const { level_ = SeverityOf(config.Text("loglevel")); }

@@ -17,6 +17,7 @@
 
 #include "engine/base/durable_file.h"
 #include "engine/base/input_file.h"
+#include "engine/base/text_file.h"
 
 namespace vigil::redis {
 namespace {
@@ -32,6 +33,13 @@ bool BindTo(const Descriptor& socket, const addrinfo& at) {
   return bind(socket.get(), at.ai_addr, at.ai_addrlen) == 0;
 }
 
+// Reads a file that a user may have saved with an editor.
+absl::StatusOr<ConfigFile> ReadEditedFile(const std::string& path) {
+  const absl::StatusOr<std::string> text = ReadTextFile(path);
+  if (!text.ok()) return text.status();
+  return ConfigFile{path, *text};
+}
+
 absl::StatusOr<std::vector<ConfigFile>> ReadMatches(const std::string& path) {
   std::vector<std::string> paths = {path};
   if (path.find_first_of("*?[") != std::string::npos) {
@@ -42,7 +50,7 @@ absl::StatusOr<std::vector<ConfigFile>> ReadMatches(const std::string& path) {
   }
   std::vector<ConfigFile> files;
   for (const std::string& each : paths) {
-    auto file = ReadFile(each);
+    auto file = ReadEditedFile(each);
     if (!file.ok()) return file.status();
     files.push_back(*std::move(file));
   }
@@ -100,7 +108,7 @@ absl::StatusOr<ConfigFile> ReadFile(const std::string& path) {
 ConfigLines ReadConfigLines(const std::string& path, const ConfigLines& more, Faults& faults) {
   ConfigLines lines;
   if (!path.empty()) {
-    const auto file = ReadFile(path == "-" ? "/dev/stdin" : path);
+    const auto file = ReadEditedFile(path == "-" ? "/dev/stdin" : path);
     if (faults.Check(file.status())) lines = SplitLines(*file, faults);
   }
   lines.insert(lines.end(), more.begin(), more.end());
@@ -116,12 +124,12 @@ absl::Status RewriteFile(ConfigSource source, const std::string& start_dir,
     return absl::FailedPreconditionError(source.file.path + " is not a writable file");
   const auto old = ReadFile(path);
   if (!old.ok()) return old.status();
-  source.file = *old;
+  source.file = {old->path, WithoutByteOrderMark(old->text)};
   source.read = [&](const std::string& included) {
     return ReadMatches(fs::path(start_dir) / included);
   };
   const absl::StatusOr<std::string> text = rewrite(source);
-  if (!text.ok() || *text == old->text) return text.status();
+  if (!text.ok() || *text == source.file.text) return text.status();
   return RenameOver(path, *text) ? SyncDirectory(path.parent_path()) : Overwrite(*old, *text);
 }
 
