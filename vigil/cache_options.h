@@ -79,7 +79,8 @@ struct CacheOptions {
   // The version of the cached type. Change it in each release that changes what a value contains.
   // A Cache gets only values that a Cache of the same version has loaded or set. The invalidations,
   // and the removal of the old value by a Set, reach all versions. While two versions run, each
-  // process may load a key once for itself. Range: any. The numbers have no order.
+  // process may load a key once for itself, or more often if its copies exceed a sixteenth of
+  // max_memory. Range: any. The numbers have no order.
   uint32_t version = 0;
 };
 

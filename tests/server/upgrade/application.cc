@@ -116,6 +116,32 @@ void InvalidateTags(vigil::Node& node, std::stop_token stop) {
   }
 }
 
+// Names the version in a release that knows the option.
+template <typename Options>
+Options OfThisRelease(Options options) {
+  if constexpr (requires { options.version; }) options.version = 2;
+  return options;
+}
+
+// Both releases load the same keys, and neither may get a value of the other.
+void LoadOwnVersion(vigil::Node& node, std::stop_token stop) {
+  const auto options = OfThisRelease(vigil::CacheOptions());
+  const int own =
+      [](auto each) {
+        return requires { each.version; };
+      }(options)
+          ? 2
+          : 0;
+  const vigil::Cache<int> cache(node, "versioned", options);
+  for (int i = 0; !stop.stop_requested(); ++i) {
+    const std::string key = absl::StrCat(i % 3);
+    if (cache.Get(key, [&] { return own; }).value_or(-1) != own) Print("error another version");
+    if (i % 4 == 0) cache.Set(key, own).IgnoreError();
+    if (i % 7 == 0) cache.Invalidate(key).IgnoreError();
+    std::this_thread::sleep_for(50ms);
+  }
+}
+
 // Asks for each page twice, so that there are misses and hits.
 void Browse(vigil::Node& node, std::stop_token stop) {
   for (int i = 0; !stop.stop_requested(); ++i) {
@@ -246,6 +272,7 @@ int main(int argc, char** argv) {
   const std::jthread writer([&](std::stop_token stop) { VerifyAndWrite(**node, stop); });
   const std::jthread browser([&](std::stop_token stop) { Browse(**node, stop); });
   const std::jthread tagger([&](std::stop_token stop) { InvalidateTags(**node, stop); });
+  const std::jthread loader([&](std::stop_token stop) { LoadOwnVersion(**node, stop); });
   const std::jthread plain_writer(
       [&](std::stop_token stop) { KeepWritingWithoutAck(**node, argv[0], stop); });
   int signal = 0;

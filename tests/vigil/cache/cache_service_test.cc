@@ -1384,6 +1384,16 @@ TEST_F(CacheInVirtualTime, TheTimeOutOfOneCallEndsOnlyItsOwnWait) {
   EXPECT_EQ(Get(), "late");
 }
 
+TEST_F(CacheInVirtualTime, AStaleValueCoversTheTimeOutOfOneCall) {
+  options_.stale_if_error = absl::Minutes(1);
+  Get();
+  node_.Pass(options_.ttl);
+  call_timeout_ = absl::Milliseconds(50);
+  const Result result = BeginGet();
+  node_.Pass(absl::Milliseconds(50));
+  EXPECT_EQ(*result, "load 1");
+}
+
 class BulkInvalidationInVirtualTime : public CacheInVirtualTime {
  protected:
   // Begins to invalidate five cached keys, of which two fit into a write.
@@ -1575,6 +1585,16 @@ TEST_F(CacheOncePerGroup, ACallWithOneKeyTwiceIsWokenAfterOneOfThemTimesOut) {
   EXPECT_EQ(*result, "DEADLINE_EXCEEDED");  // of the second occurrence
 }
 
+TEST_F(CacheOncePerGroup, AnImpatientCallDoesNotLoadWhatAnotherNodeIsLoading) {
+  call_timeout_ = absl::Milliseconds(200);
+  ASSERT_TRUE(ClaimOnAnotherNode().As<bool>());
+  const Result result = BeginGet();
+  PassConnected(absl::Milliseconds(150));
+  node_.Pass(absl::Milliseconds(50));
+  EXPECT_EQ(*result, "DEADLINE_EXCEEDED");
+  EXPECT_TRUE(loads_.empty());
+}
+
 TEST_F(CacheOncePerGroup, TheClaimLastsAsLongAsTheLoadAndNoLonger) {
   BeginGet();
   for (int second = 0; second < 10; ++second) {
@@ -1631,9 +1651,10 @@ class CacheOfTwoReleases : public CacheInVirtualTime {
     node_.AnswerAll();
     return value;
   }
-  void FillOnAnotherNode(uint32_t version, const std::string& value) {
+  void FillOnAnotherNode(uint32_t version, const std::string& value,
+                         WallTime fresh_until = engine::CacheEntry::kNever) {
     const std::string entry = engine::CacheEntry{.load_index = node_.log_end()->index,
-                                                 .fresh_until = engine::CacheEntry::kNever,
+                                                 .fresh_until = fresh_until,
                                                  .value = value,
                                                  .version = version}
                                   .Encode();
@@ -1665,6 +1686,33 @@ TEST_F(CacheOfTwoReleases, AProcessAlsoKeepsItsValueIfItsCodecRejectsTheOtherRel
     EXPECT_EQ(GetAs(0), "load 1");
   }
   EXPECT_EQ(status().misses_rejected, 1u);
+}
+
+TEST_F(CacheOfTwoReleases, ANewerStaleEntryIsServedInsteadOfTheRetainedValue) {
+  options_.ttl = absl::Minutes(1);
+  options_.stale_if_error = absl::Hours(1);
+  FillOnAnotherNode(0, "old");
+  EXPECT_EQ(GetAs(2), "load 1");
+  FillOnAnotherNode(2, "newer", After(node_.clock().Wall(), options_.ttl));
+  node_.Pass(2 * options_.ttl);
+  const Result result = BeginGet();
+  EndLoad(1, absl::UnavailableError(""));
+  EXPECT_EQ(*result, "newer");
+  EXPECT_EQ(*BeginGet(), "newer") << "a hit during the back-off";
+}
+
+TEST_F(CacheOfTwoReleases, ARetainedValueDoesNotKeepExpiredFillsInMemory) {
+  FillOnAnotherNode(0, "old");
+  EXPECT_EQ(GetAs(2), "load 1");
+  Get("unanswered", {.ttl = absl::Seconds(1)});
+  node_.Pass(absl::Milliseconds(200));
+  for (VirtualNode::Message& message : std::exchange(node_.messages, {}))
+    message.done(absl::UnavailableError("no master"));
+  node_.Pass(absl::Seconds(3));
+  for (VirtualNode::Message& message : std::exchange(node_.messages, {}))
+    message.done(absl::UnavailableError("no master"));
+  node_.Pass(absl::Seconds(3));
+  EXPECT_EQ(status().pending_fills, 0u);
 }
 
 TEST_F(CacheOfTwoReleases, AfterARollBackTheOldReleaseSharesItsValuesAgain) {

@@ -305,6 +305,9 @@ void CacheCall::Decide(Key& key, Observation seen, CacheBackend& backend) {
 void CacheCall::TakeClaim(Key& key) {
   const bool is_answered = key.claim->is_ready;
   if (!is_answered && time_.now < key.until) return;
+  // A caller's own time-out can be too short to show that the master is away.
+  if (!is_answered && key.was_refused && request_.timeout && time_.now >= *time_.deadline)
+    return TimeOut(key);
   if (!is_answered || key.claim->value) {
     key.state = State::kToLoad;
     return;
@@ -317,6 +320,7 @@ void CacheCall::TakeClaim(Key& key) {
     if (revalidates) core.PostponeReload(*key.decision.load, time_.now);
   });
   key.state = State::kPausing;
+  key.was_refused = true;
   key.until = revalidates ? time_.now : time_.now + kClaimPause;
 }
 
@@ -338,7 +342,7 @@ void CacheCall::LoadAll() {
   for (Key& key : keys_) {
     if (key.state == State::kToLoad) key.state = State::kWaiting;
   }
-  if (!time_.keeps_deadline) time_.deadline.reset();
+  if (!time_.keeps_deadline && !request_.timeout) time_.deadline.reset();
 }
 
 void CacheCall::TakeResult(Key& key) {

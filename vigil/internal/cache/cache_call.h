@@ -94,7 +94,8 @@ class CacheCall final : public Cancellable, public std::enable_shared_from_this<
     State state = State::kToObserve;
     CacheDecision decision = {};
     bool owns_load = false;
-    bool has_waited = false;  // True if the key waited for a load, and so counts as a miss.
+    bool has_waited = false;   // True if the key waited for a load, and so counts as a miss.
+    bool was_refused = false;  // True once the master has said that another process loads the key.
     std::shared_ptr<Reply<bool>> claim = nullptr;
     // Held from the first wait on, so that all callers who wait for the key get one object.
     std::shared_ptr<SharedDecodes::Flight> decode = nullptr;

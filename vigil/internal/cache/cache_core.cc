@@ -115,7 +115,7 @@ PendingValue CacheCore::FindPending(VersionedKey key, WallTime now) {
       HasInvalidatedSince(MarksOf(*fill), fill->stamp.sequence))
     return {};
   pending_.Touch(key);
-  return {fill->entry, fill->stamp.end, fill->loaded_at};
+  return {fill->entry, fill->stamp.end, fill->loaded_at, fill->is_contested};
 }
 
 bool CacheCore::ServesStale(std::string_view key, const CacheOptions& options,
@@ -226,7 +226,7 @@ CacheDecision CacheCore::FindEntry(const KeyRead& read, uint64_t hash, Observati
   const PendingValue pending =
       is_stored && is_trusted() ? PendingValue{} : FindPending(read.name(), now);
   if (pending.entry != nullptr && !IsUnparsable(read, *pending.entry) &&
-      pending.IsCurrentIn(seen)) {
+      pending.IsCurrentIn(seen) && !(found.entry && pending.YieldsTo(found.entry->load_index))) {
     found.entry = pending.entry;
     found.is_pending = true;
     found.trusted_until = pending.TrustedUntil(seen, options.max_staleness);

@@ -111,10 +111,14 @@ struct PendingValue {
   bool IsCurrentIn(const Observation& seen) const;
   // Returns the time at which the value exceeds `max_staleness` (rule 7 in README.md).
   MonoTime TrustedUntil(const Observation& seen, absl::Duration max_staleness) const;
+  // Returns true if a stored entry of the same version, with this `load_index`, replaces the value.
+  // Only a contested fill outlives the arrival of its record, and so can be the older of the two.
+  bool YieldsTo(uint64_t load_index) const { return is_contested && began.index < load_index; }
 
   SharedEntry entry = nullptr;
   LogEnd began = {};  // The end of the log at the beginning of the load.
   MonoTime loaded_at = {};
+  bool is_contested = false;  // See Load::is_contested.
 };
 
 // A value that has exceeded its TTL or max_staleness.

@@ -57,7 +57,9 @@ ValueId HitLookup::Run() const {
   const PendingValue pending = ref.service->WithCore([&](CacheCore& core) {
     return core.FindPending({key, ref.id.version}, now);
   });
-  if (pending.entry != nullptr) {
+  const bool is_replaced =
+      stored.id && stored.version == ref.id.version && pending.YieldsTo(stored.load_index);
+  if (pending.entry != nullptr && !is_replaced) {
     const Observation seen = ObserveMarksOf(pending.entry->tags);
     if (pending.IsCurrentIn(seen)) return ServePending(pending, seen);
   }

@@ -16,7 +16,11 @@ const Fill* PendingFills::Find(VersionedKey key) const {
   return found == by_key_.end() ? nullptr : &found->second->fill;
 }
 
-void PendingFills::Touch(VersionedKey key) { slots_.splice(slots_.end(), slots_, by_key_.at(key)); }
+void PendingFills::Touch(VersionedKey key) {
+  const Slots::iterator slot = by_key_.at(key);
+  Slots& list = ListOf(*slot);
+  list.splice(list.end(), list, slot);
+}
 
 void PendingFills::Add(Fill fill, bool is_local, size_t bytes_max) {
   const uint64_t sequence = fill.stamp.sequence;
@@ -98,7 +102,7 @@ void PendingFills::EndBatch(const FillsAnswer& answer, uint64_t record, bool is_
     slot->fill.cache->status.oversized_fills += batch[i].is_placeholder;
     if (is_refused || batch[i].is_placeholder) continue;
     if (slot->fill.is_contested && slot->fill.entry->kind != engine::CacheEntry::Kind::kTombstone) {
-      Retain(*slot);
+      Retain(slot);
       continue;
     }
     awaiting_.emplace(std::pair(record, batch[i].sequence), slot);
@@ -107,11 +111,12 @@ void PendingFills::EndBatch(const FillsAnswer& answer, uint64_t record, bool is_
   }
 }
 
-void PendingFills::Retain(Slot& slot) {
-  slot.is_retained = true;
-  CacheStatus& status = slot.fill.cache->status;
+void PendingFills::Retain(Slots::iterator slot) {
+  slot->is_retained = true;
+  retained_.splice(retained_.end(), slots_, slot);
+  CacheStatus& status = slot->fill.cache->status;
   --status.pending_fills;
-  status.dropped_fills += !slot.may_be_stored;
+  status.dropped_fills += !slot->may_be_stored;
 }
 
 void PendingFills::RemoveUpTo(uint64_t index, absl::FunctionRef<void(const Fill&)> removed) {
@@ -123,17 +128,18 @@ void PendingFills::RemoveUpTo(uint64_t index, absl::FunctionRef<void(const Fill&
 }
 
 void PendingFills::RemoveWhile(absl::FunctionRef<bool(const Fill&)> is_useless) {
-  while (!slots_.empty() && is_useless(slots_.front().fill))
-    Remove(slots_.begin(), /*counts_as_dropped=*/true);
+  for (Slots* const list : {&slots_, &retained_}) {
+    while (!list->empty() && is_useless(list->front().fill))
+      Remove(list->begin(), /*counts_as_dropped=*/true);
+  }
 }
 
 void PendingFills::EvictDownTo(size_t bytes_max) {
-  RemoveWhile([&](const Fill& fill) {
-    if (bytes_ <= bytes_max || slots_.size() == 1) return false;
-    if (!slots_.front().is_retained)
-      lost_.Note(engine::MarkId::Of(fill.key).hash, MissCause::kNoRoom);
-    return true;
-  });
+  while (bytes_ > bytes_max && by_key_.size() > 1) {
+    const Slots::iterator slot = retained_.empty() ? slots_.begin() : retained_.begin();
+    if (!slot->is_retained) lost_.Note(engine::MarkId::Of(slot->fill.key).hash, MissCause::kNoRoom);
+    Remove(slot, /*counts_as_dropped=*/true);
+  }
 }
 
 void PendingFills::Remove(Slots::iterator slot, bool counts_as_dropped) {
@@ -156,18 +162,19 @@ void PendingFills::Remove(Slots::iterator slot, bool counts_as_dropped) {
   urgent_.erase(sequence);
   awaiting_.erase({slot->record, sequence});
   by_key_.erase(slot->fill.name());
-  slots_.erase(slot);
+  ListOf(*slot).erase(slot);
 }
 
 void PendingFills::AssertInvariants([[maybe_unused]] const Slot& slot) const {
-  assert(by_key_.size() == slots_.size() && Find(slot.fill.name()) == &slot.fill);
+  assert(by_key_.size() == slots_.size() + retained_.size() &&
+         Find(slot.fill.name()) == &slot.fill);
   // A fill is unsent, awaits its record, or is local or retained.
   assert(unsent_.size() + awaiting_.size() <= slots_.size() && urgent_.size() <= unsent_.size());
   assert(slot.record == 0 || (awaiting_.contains({slot.record, slot.fill.stamp.sequence}) &&
                               !unsent_.contains(slot.fill.stamp.sequence)));
   assert(slot.bytes <= slot.fill.cache->status.pending_bytes);
   assert(slot.fill.cache->status.pending_bytes <= bytes_);
-  assert(slots_.size() > 1 || bytes_ == slot.bytes);
+  assert(by_key_.size() > 1 || bytes_ == slot.bytes);
 }
 
 }  // namespace vigil

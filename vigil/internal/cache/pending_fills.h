@@ -6,7 +6,7 @@
 //            └──▶ retained: the master has answered a contested fill (rule 9 in README.md)
 //
 // A fill is also removed when it expires or a newer fill replaces it. When the fills exceed their
-// memory limit, the least recently used fills are evicted. The newest fill is always kept.
+// memory limit, the least recently used fills are evicted, retained ones first. One fill is always kept.
 //
 // A removed fill counts in CacheStatus::dropped_fills unless the master may have stored it. So a
 // fill that is removed while its batch is in flight counts as pending until the master answers. A
@@ -80,13 +80,14 @@ class PendingFills {
   // Removes the fills that wait for a record at or before `index`. Calls `removed` just before
   // removing each fill.
   void RemoveUpTo(uint64_t index, absl::FunctionRef<void(const Fill&)> removed);
-  // Removes fills, least recently used first, until `is_useless` returns false.
+  // Removes fills, least recently used first, until `is_useless` returns false. Does so separately
+  // for the retained fills, which may stay unused for long, and must not shield the others.
   void RemoveWhile(absl::FunctionRef<bool(const Fill&)> is_useless);
   // Evicts the least recently used fills until the rest fit into `bytes_max`, or one is left.
   void EvictDownTo(size_t bytes_max);
 
   LostFills& lost() { return lost_; }
-  bool empty() const { return slots_.empty(); }
+  bool empty() const { return by_key_.empty(); }
   bool has_unsent() const { return !unsent_.empty(); }
 
  private:
@@ -108,11 +109,14 @@ class PendingFills {
     uint64_t seed;
   };
 
-  void Retain(Slot& slot);
+  Slots& ListOf(const Slot& slot) { return slot.is_retained ? retained_ : slots_; }
+  void Retain(Slots::iterator slot);
   void Remove(Slots::iterator slot, bool counts_as_dropped);
   void AssertInvariants(const Slot& slot) const;
 
-  Slots slots_;  // Ordered from least to most recently used.
+  // Each fill is in one of these lists. Both are ordered from least to most recently used.
+  Slots slots_;
+  Slots retained_;
   std::unordered_map<VersionedKey, Slots::iterator, SeededHash> by_key_;
   std::map<uint64_t, Slots::iterator> unsent_;  // Indexed by sequence number.
   std::map<uint64_t, Slots::iterator> urgent_;  // A part of unsent_.

@@ -289,6 +289,9 @@ std::vector<GroupCache> Survey::Caches() const {
     if (holder == nullptr || holder->stored_caches.empty()) holder = &*status;
   }
   if (holder == nullptr) return {};
+  if (!holder->stored_caches.empty() || holder->cache_entries == 0) {
+    for (auto& [name, sum] : by_name) sum.stored.emplace();
+  }
   for (const StoredCache& stored : holder->stored_caches) {
     by_name[stored.name].name = stored.name;
     by_name[stored.name].stored = stored;

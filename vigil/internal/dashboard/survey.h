@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -17,7 +18,8 @@ namespace vigil::dashboard {
 
 // One cache in the whole group. The inherited counts are summed over the responding nodes.
 struct GroupCache : CacheStatus {
-  StoredCache stored = {};  // On the master, or else on another node.
+  // On the master, or else on another node. Unknown if only nodes of version 0.7 have answered.
+  std::optional<StoredCache> stored = {};
 };
 
 struct Survey {
