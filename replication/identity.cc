@@ -144,8 +144,8 @@ absl::Status FindAppended(engine::Engine& engine, MemberState& state) {
 absl::Status CheckProtocol(const MemberState& state, const Configuration& group, uint32_t own) {
   if (group.version == 0) return absl::OkStatus();
   std::string why = TooOld(state.name, own, group.protocol);
-  // Refuse a group protocol that is too old for this build, but only if version 0.5 or older saved
-  // the state. If a newer build saved it, the group has been upgraded already, and this node
+  // Refuse a group protocol that is too old for this build, but only if the saved build_protocol
+  // is at most kOldestProtocol. If it is higher, the group has been upgraded already, and this node
   // stopped while it was still replaying configurations from before the upgrade.
   if (why.empty() && state.build_protocol <= kOldestProtocol)
     why = UnfinishedUpgrade(group.protocol);

@@ -36,10 +36,11 @@ class WriteCommands : public Collections<WriteCommands> {
   // Freshness::AtLeast(receipt) waits for such a write.)
   //
   // A replica forwards its writes to the master. If there is none, a write waits for one until its
-  // time-out. Retries after broken connections and failovers do not apply it twice. Writes of one
-  // thread are applied in the order of the calls. (Asynchronous ones that are being forwarded may
-  // change their order if this node becomes the master, or if the master refuses one for a
-  // temporary reason and it is sent again.) Errors of all writes:
+  // time-out. Retries after broken connections and failovers do not apply it twice. No write takes
+  // effect after a later write of the same thread that has returned OK, even if the earlier write
+  // is asynchronous. docs/guarantees.md lists the exceptions under "The order of writes".
+  //
+  // Errors of all writes:
   //   kFailedPrecondition  this node is not the master, and forward_writes is
   //                        off or the time-out is zero or less; nothing was
   //                        applied; MasterOf(status) names the master

@@ -66,8 +66,8 @@ auto TupleMembers(T& value) -> decltype(T::Members(value)) {
 // long for a varint, and are a NaN as a double.
 inline constexpr std::string_view kAddedMark = "\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff";
 
-// A field that was added after version 0.4. No two added fields of the library have the same
-// `number`, and a number is never used again. REQUIRES: the default of the field is `T{}`.
+// A field that older tuples lack. No two added fields of the library have the same `number`, and a
+// number is never used again. REQUIRES: the default of the field is `T{}`.
 template <typename T>
 struct Added {
   uint64_t number;

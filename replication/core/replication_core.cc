@@ -25,7 +25,7 @@ std::optional<Configuration> ToRecord(NodeId id, const Options& options,
   const bool is_new = recorded.version == 0;
   Configuration next = request.next_configuration.value_or(recorded);
   // Raise an existing group's protocol to at least kOldestProtocol. The recorded one can be lower
-  // if this node was still replaying records from before version 0.5.
+  // if this node was still replaying old records.
   next.protocol = is_new ? std::min(options.protocol, recorded.protocol)
                          : std::max(recorded.protocol, kOldestProtocol);
   next.policy = recorded.policy.value_or(options.policy);

@@ -58,7 +58,7 @@ struct Policy {
   // When the group was founded, by its first master's wall clock. Used only to decide which of two
   // groups is older.
   uint64_t founded_ms = 0;
-  // nullopt only in records from before version 0.4, which a log may still hold.
+  // nullopt only in old records that lack this field, which a log may still hold.
   std::optional<GroupLimits> limits = {};
   friend bool operator==(const Policy&, const Policy&) = default;
 };

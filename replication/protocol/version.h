@@ -11,8 +11,8 @@ namespace vigil::replication {
 
 inline constexpr uint32_t kProtocol = 9;
 
-// The oldest protocol that a group may use. Version 0.6 keeps it until its upgrade from 0.5 is
-// finished, and leaves it in directories and backups.
+// The oldest protocol that a group may use. Directories and backups name this protocol if their
+// group had not finished its upgrade to kProtocol.
 inline constexpr uint32_t kOldestProtocol = 8;
 
 // The protocol that this build announces: kProtocol.

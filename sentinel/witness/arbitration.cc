@@ -26,7 +26,7 @@ void Arbitration::OnPing(const Question& question, MonoTime now) {
 
 bool Arbitration::IsOfAnotherGroup(const MemberView& node) const {
   // A node is of another group if its lineage (replication ID) differs, or if it has left this
-  // group with REPLICAOF NO ONE (a fork). A fork made by version 0.4 keeps the lineage, so it is
+  // group with REPLICAOF NO ONE (a fork). An old fork may have kept the lineage, so a fork is
   // recognized by sharing no member with this group. A node that has continued alone during a
   // partition may share no member either, but it has a different `recovery` epoch. Such a node is
   // no fork, because the two sides reunite by themselves.

@@ -20,7 +20,7 @@ namespace vigil {
 // Where the first data of a group came from. The numbers are stored as part of the lineage (the
 // identity of the data set), and must not change.
 enum class Origin {
-  kEmpty = 1,    // The group started empty, or was founded by version 0.4.
+  kEmpty = 1,    // The group started empty, or its lineage is too old to record an origin.
   kOwnDump = 2,  // A Redis file that the founding node had itself loaded or saved before.
   kBackup = 4,   // A file or directory that an operator has provided.
 };

@@ -24,11 +24,11 @@ namespace {
 // join as the queue shortens.
 constexpr size_t kLockWaitersMax = 1024;
 // The format number, which is the first field of a stored lock. It must stay below 24. The number
-// 24 is encoded as the byte '0', and IsBlank() takes a leading digit for the format of version 0.2.
+// 24 is encoded as the byte '0', and IsBlank() takes a leading digit for the old text format.
 constexpr int kLockFormat = 1;
 
 // Returns true if the lock has no stored state, and so is free. A value that begins with a digit
-// also counts as no state. Version 0.2 stored locks as a text that begins with the ttl, such as
+// also counts as no state. In the old format, a lock is a text that begins with the ttl, such as
 // "10s", and upgrades do not rewrite such values.
 bool IsBlank(const KeyState& lock) {
   return !lock.exists || (!lock.value.empty() && lock.value[0] >= '0' && lock.value[0] <= '9');

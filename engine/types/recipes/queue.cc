@@ -96,7 +96,7 @@ struct JobState {
   uint32_t attempts = 0;      // The number of attempts that have begun.
   uint32_t max_attempts = 0;  // The limit set by the worker of the last attempt.
   std::string error = {};     // Why the last attempt failed.
-  // This field is stored last, because a job from before version 0.4 lacks it.
+  // This field is stored last, because a job in the old format ends after `error`.
   std::optional<Rerun> rerun = {};
 };
 

@@ -371,7 +371,7 @@ TEST(RocksDbDamage, AfterVersion05AnOutdatedMarkerIsNoDamageButAMissingLogIs) {
   const TempDir temp(TempDir::FastParent());
   AppendInOpenings(temp.path(), 1);
   const std::string outdated = WalMarkerOf(NewestWal(temp.path()).string());
-  // Version 0.5 replaces the log, and leaves the markers as they were.
+  // Build a directory whose log was replaced, but whose markers still name the old log.
   ASSERT_TRUE(LastIndex(temp.path()).ok());
   fs::remove(WalMarkerOf(NewestWal(temp.path()).string()));
   const CopiedDirectory unmarked(temp.path());

@@ -38,8 +38,8 @@ absl::Status DeclareUser(const ConfigLine& line, const acl::Dialect& dialect, ac
   return line.Error(shown ? bad->rule + ": " + bad->why : bad->why);
 }
 
-// Returns the values of `line`, with the eviction policy "sieve" replaced by "s3-fifo". SIEVE no
-// longer exists, but CONFIG REWRITE of Vigil 0.4 may have written it.
+// Returns the values of `line`, with the eviction policy "sieve" replaced by "s3-fifo". Vigil has
+// no SIEVE policy, but an old file that CONFIG REWRITE has written may name it.
 std::vector<std::string> PresentValuesOf(const ConfigLine& line) {
   if (line.name == "maxmemory-policy" && line.values.size() == 1 &&
       absl::EqualsIgnoreCase(line.values[0], "sieve"))

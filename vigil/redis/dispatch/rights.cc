@@ -8,8 +8,8 @@ namespace vigil::redis {
 namespace {
 
 // Commands that ACL rules may name, with any subcommand, even if the table lacks them. SENTINEL is
-// listed because a server lacks it, and PUBLISH because a sentinel lacks it. Version 0.4 had the
-// LOAD commands, so ACL files may name them.
+// listed because a server lacks it, and PUBLISH because a sentinel lacks it. The LOAD commands are
+// listed because old ACL files may name them.
 constexpr std::string_view kForeignCommands =
     "arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget "
     "armset arnext arop arring arscan arseek arset asking client|capa client|import-source cluster "

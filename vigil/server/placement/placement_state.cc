@@ -62,7 +62,7 @@ absl::StatusOr<PlacementState> PlacementState::Decode(const ConfigFile& file) {
     } else if (line.name == "peer") {
       state.peers[value] = line.values.size() > 1 ? line.values[1] : "";
     } else if (line.name == "replicated" && state.peers.empty()) {
-      // Record an unnamed peer. Version 0.4 noted that it had replicas without naming them.
+      // Record an unnamed peer. An old file says that there were replicas, but does not name them.
       state.peers[""] = "";
     } else if (line.name == "ordered" || line.name == "founds-for-redis") {
       state.requested = true;
@@ -75,7 +75,7 @@ absl::StatusOr<PlacementState> PlacementState::Decode(const ConfigFile& file) {
       return line.Error("unknown; was it written by a newer version?");
     }
   }
-  // Version 0.4 does not record who set `master`. On a voter it may come from a failover, so do not
+  // An old file does not record who set `master`. On a voter it may come from a failover, so do not
   // treat it as an operator's choice.
   if (!state.requested && std::ranges::count(*lines, "voted", &ConfigLine::name) > 0)
     state.operators_master.clear();

@@ -40,8 +40,8 @@ Resolution AwaitMaster(const ServerFacts& own, const ServerFacts& winner) {
 }  // namespace
 
 // A group that splits off with REPLICAOF NO ONE keeps the founding time of the original group, and
-// the highest 16 bits of its lineage (replication::DetachedLineage). Under Vigil 0.4, such a group
-// instead keeps the whole lineage, and gets a new founding time. Both forms are recognized here.
+// the highest 16 bits of its lineage (replication::DetachedLineage). In old data, such a group
+// instead has the whole lineage, and a new founding time. Both forms are recognized here.
 bool AreForks(const ServerFacts& a, const ServerFacts& b) {
   if (a.lineage == b.lineage) return a.founded_ms != b.founded_ms;
   return a.founded_ms == b.founded_ms && a.lineage >> 48 == b.lineage >> 48;
