@@ -94,7 +94,7 @@ void Gossip::OnPing(const Question& question, MonoTime now) {
   const bool has_taken_over = ping.introduction && topology_.HasNewerTakeover(*ping.introduction);
   if (topology_.IsRival(question.leap) && !ping.awaited && !has_taken_over) {
     // Nobody pings a rival that the group has removed, so only its own ping shows its epoch.
-    if (!getenv("NOFIX") && ping.introduction && topology_.IsRival(*ping.introduction))
+    if (ping.introduction && topology_.IsRival(*ping.introduction))
       OutbidRival(*ping.introduction, now);
     return;
   }

@@ -67,15 +67,15 @@ class Admin {
   // too. The new node follows the master, and the call waits until the node has caught up. Writes
   // continue meanwhile. OK means that the change is committed.
   //   kFailedPrecondition  this node is not the master; MasterOf(status) names
-  //                        it. Or it is a private store. Or it is the only
-  //                        member, lacks Options::join, and the change would give
-  //                        another node a vote. Nothing was changed
+  //                        it. Or it is a private store. Nothing was changed
   //   kNotFound            no member has this name (RemoveMember: and no read
   //                        replica)
   //   kAlreadyExists       the node is a member already, or, for
   //                        AddReadReplica, a read replica
   //   kInvalidArgument     the group would have more than 7 members, or none,
-  //                        or more than 32 read replicas
+  //                        or more than 32 read replicas. Or this node is the
+  //                        only member and lacks Options::join, and the change
+  //                        would give another node a vote
   //   kUnavailable         another change is in progress; or, until the time-out,
   //                        the new node did not follow this node or had not
   //                        caught up, two nodes had its name, or too few members

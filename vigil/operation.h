@@ -10,7 +10,6 @@
 #include <string_view>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "vigil/ack.h"  // IWYU pragma: export
 #include "vigil/duration.h"
@@ -96,7 +95,10 @@ struct Version {
   constexpr Version(uint64_t of_write = 0, uint64_t read_in = 0)
       : index(of_write), epoch_id(read_in) {}
   constexpr operator uint64_t() const { return index; }
-  operator absl::AlphaNum() const { return {index}; }  // For absl::StrCat.
+  // Lets absl::StrCat print the index. The constraint selects absl::AlphaNum without its header.
+  template <typename AlphaNum>
+  requires requires(const AlphaNum& text) { text.Piece(); }
+  operator AlphaNum() const { return {index}; }
 
   uint64_t index;
   // An opaque number, or 0 for a plain index. Keep both members to store or send a version.

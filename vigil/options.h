@@ -134,8 +134,8 @@ struct Options {
   // SentinelOptions::unclean_election_after.
   //
   // A sole member without `join` gives no other node a vote: reopen it with its data_dir and `join`
-  // first. If it has no data and a fixed port, Open waits for twice sentinel.down_after (0.5 to 8 s)
-  // before it forms a group. If a group that has this member calls meanwhile, the node joins it.
+  // first. If it has no data and a fixed port, Open waits for five times sentinel.down_after (1.5
+  // to 10 s) before it forms a group. If a group that has this member calls meanwhile, the node joins it.
   std::vector<std::string> join = {};
 
   // This member's former address, if Admin::MoveMember has given it a new address while it was

@@ -32,7 +32,9 @@ struct RecipeKeys {
     if (BelongsToQueue(cell.database(), key)) queue_bytes += one * QueueBytesOf(cell);
     if (cell.database() != kProtectedDatabase) return;
     if (key.starts_with(internal::kRatePrefix)) {
-      counter_bytes += one * (key.size() + kCounterBytes);
+      // A slash follows the window in the name of a history, and a colon in that of a counter.
+      const bool is_history = key.find('/') < key.find(':', sizeof internal::kRatePrefix - 1);
+      (is_history ? history_bytes : counter_bytes) += one * (key.size() + kCounterBytes);
     } else if (key.starts_with(internal::kQueuePrefix) || key.starts_with(internal::kLockPrefix)) {
       if (added) {
         names.emplace(key);
@@ -44,6 +46,7 @@ struct RecipeKeys {
 
   std::set<std::string> names;  // The keys of queues and locks.
   size_t counter_bytes = 0;     // The approximate memory of the rate limiters' counters.
+  size_t history_bytes = 0;     // The same for the counts of their previous windows.
   size_t queue_bytes = 0;       // An upper estimate of the memory of the queues.
 
  private:

@@ -94,7 +94,7 @@ absl::Status MembershipChange::CheckRequest(const ChangeRequest& request) const 
   const bool gives_vote =
       member == nullptr ? request.kind == Kind::kAddMember : request.kind == Kind::kReplace;
   if (const std::string why = RefusalToGrow(); gives_vote && !why.empty())
-    return absl::FailedPreconditionError(why + "; nothing was changed");
+    return absl::InvalidArgumentError(why + "; nothing was changed");
   const auto wants_its_place = [&](const auto& link) {
     return link.second.id == member->id && link.second.opened.autopilot;
   };

@@ -149,7 +149,7 @@ void UnaryChannel::KeepFormerConnectionsAlive() {
     {
       MutexLock lock(mu_);
       if (closed_) return;
-      call = &AddCall(peer, kKeepAlivePath, {}, kKeepAliveTimeout, [](const auto&...) {});
+      call = &AddCall(peer, kKeepAlivePath, {}, kSilenceMax, [](const auto&...) {});
     }
     Send(*call, /*session_token=*/{});
   }

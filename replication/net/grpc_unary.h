@@ -45,8 +45,6 @@ inline constexpr char kKeepAlivePath[] = "/vigil.v1.Admission/KeepAlive";
 // A proxy acknowledges packets even if the connection beyond it is dead. So a connection also counts
 // as dead if calls get no answer for this long, and no large message explains that.
 inline constexpr absl::Duration kSilenceMax = absl::Seconds(3);
-// Keep-alives are sent about once a second, and each should have ended before the next.
-inline constexpr absl::Duration kKeepAliveTimeout = absl::Milliseconds(900);
 
 grpc::ByteBuffer ToBuffer(const std::string& bytes);
 std::string FromBuffer(const grpc::ByteBuffer& buffer);

@@ -105,10 +105,11 @@ struct Options {
   absl::Duration turn_period() const { return std::min(absl::Seconds(1), down_after); }
   // A ping fails after this time. So at most four periodic pings to a peer are in flight.
   absl::Duration ping_timeout() const { return 4 * ping_period(); }
-  // How long a group may need to claim a node that has started: an attempt to connect that began
-  // too early, a ping that shows the node to be empty, and a ping with the introduction.
+  // How long a group may need to claim a node that has started: three pings that show a former
+  // connection to be dead, a ping that shows the node to be empty, and a ping with the introduction.
+  // An attempt to connect that began too early lasts a second, whatever the time-outs are.
   absl::Duration claim_wait() const {
-    return std::max(2 * ping_timeout(), absl::Milliseconds(500));
+    return std::clamp(5 * ping_timeout(), absl::Milliseconds(1500), absl::Seconds(10));
   }
   // How long a peer's opinion of the master counts: five ping periods, as in Redis.
   absl::Duration opinion_validity() const { return 5 * ping_period(); }

@@ -49,7 +49,7 @@ class Monitored(Test):
         until(lambda: cli(first, "set", "k", "v").returncode == 0)
         master = until(lambda: next((each for each in self.servers if each.redis.role()[0] == "master"), None))
         master.redis.execute_command("QUEUE.PUSH", "mail", "job")
-        master.redis.execute_command("LOCK.ACQUIRE", "report", "WAIT", 0, "TTL", 3_600_000)
+        master.redis.execute_command("LOCK.ACQUIRE", "report", "TTL", 3_600_000)
         master.redis.execute_command("CACHE.GETIFPRESENT", "pages", "home")
         master.redis.execute_command("CACHE.SET", "pages", "home", "page")
 

@@ -141,10 +141,10 @@ def without(*commands):
 class RemovedCommands(Test):
     def test_vigil_cli_cannot_run_them_with_the_clients_password(self):
         server = self.server(*without("config", "GET", "SET", "SCAN", "SAVE", "BGSAVE", "FAILOVER", "REPLICAOF", "SLAVEOF"),
-                             "--rename-command", "DEL", "hidden", password="p").start().ready()
+                             *without("CACHE.CLEAR"), "--rename-command", "DEL", "hidden", password="p").start().ready()
         server.redis.mset({"k": "v"})
         for line in ("config set max_memory 1gb", "config get max_memory", "get k", "set k w", "del k", "scan", "failover",
-                     f"backup {server.folder}/backup", "member remove x"):
+                     f"backup {server.folder}/backup", "member remove x", "cache clear c"):
             done = cli(server, "-y", *line.split(), password="p")
             self.assertEqual((done.returncode, "rename-command has taken" in done.stderr), (4, True), (line, done.stderr))
         self.assertEqual((server.redis.mget("k"), server.redis.info()["maxmemory"]), (["v"], 0))
@@ -157,6 +157,8 @@ class RemovedCommands(Test):
         server = self.server(*without("CONFIG", "DEL", "SAVE")).start().ready()
         for line in f"import {operators.folder}/file", "get k", "set k w", f"backup {server.folder}/backup":
             self.assertEqual(cli(server, *line.split()).returncode, 0, line)
+        without_set = self.server(*without("SET")).start().ready()
+        self.assertIn("rename-command has taken", cli(without_set, "import", operators.folder / "file").stderr)
 
     def test_sentinels_still_set_their_time_outs_and_fail_over(self):
         master = self.server(*without("CONFIG", "FAILOVER")).start().ready()

@@ -13,7 +13,8 @@
 // therefore change at any time, and limiters with different windows are enforced independently.
 //
 // Counters are neither evicted nor flushed (kProtectedDatabase), so each takes memory for up to two
-// windows. The counters of all limiters together may take about a quarter of Options::max_memory.
+// windows. The counters of all limiters together may take about a quarter of Options::max_memory,
+// and the counts of their previous windows an eighth.
 // Beyond that, a key may be limited by its current window alone. target.h describes what all recipes
 // have in common.
 #ifndef VIGIL_RECIPES_RATE_LIMITER_H_

@@ -55,9 +55,11 @@ RateWindow PreviousWindow(Invocation& op, const KeyState& history, bool counts, 
 }
 
 // Counters are never evicted, so they are limited to a quarter of each shard's share of memory.
-bool HasRoomForCounter(Invocation& op, const KeyRef& key) {
+// Histories have half as much of their own, because a call that gets no counter is not limited at all.
+bool HasRoom(Invocation& op, const KeyRef& key, bool is_history) {
   const size_t share = op.workspace().max_memory() / 4 / op.workspace().locks().data().shards();
-  return share == 0 || key.stored.shard->recipe_keys().counter_bytes < share;
+  const RecipeKeys& used = key.stored.shard->recipe_keys();
+  return share == 0 || (is_history ? used.history_bytes < share / 2 : used.counter_bytes < share);
 }
 
 // Arguments: cost, limit, window length. Result: whether there was memory for the counter; whether
@@ -82,7 +84,7 @@ void RateTake(Invocation& op) {
 
   const bool fits_window = current.count <= limit && cost <= limit - current.count;
   const bool allowed = fits_window && weight <= limit - current.count - cost;
-  const bool has_room = counter->exists || HasRoomForCounter(op, counter_key);
+  const bool has_room = counter->exists || HasRoom(op, counter_key, /*is_history=*/false);
   if (allowed && !has_room) return op.out.Add(false);
   int64_t until = current.end;
   if (allowed) {
@@ -99,7 +101,8 @@ void RateTake(Invocation& op) {
   if (!allowed && !moves_end) return;
   op.Set(counter_key, TupleOf(current.count), {current.end});
   // A single call weighs nothing later, so a flood of keys that call once needs no histories.
-  if (history->exists || (slides && current.count > 1 && HasRoomForCounter(op, history_key))) {
+  if (history->exists ||
+      (slides && current.count > 1 && HasRoom(op, history_key, /*is_history=*/true))) {
     op.Set(history_key, TupleOf(current.count, previous.count, previous.end),
            {current.end + length});
   }

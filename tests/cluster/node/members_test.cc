@@ -144,7 +144,7 @@ TEST(NodeMembers, AFounderWithoutJoinGivesNoVoteAndNamesTheStep) {
                 o.autopilot = AutopilotOptions{.stabilization_time = absl::ZeroDuration()};
               }));
   const absl::Status added = group.Connect().admin().AddMember("b");
-  EXPECT_TRUE(absl::IsFailedPrecondition(added)) << added;
+  EXPECT_TRUE(absl::IsInvalidArgument(added)) << added;
   EXPECT_THAT(added.ToString(), testing::HasSubstr("in the option join"));
   EXPECT_TRUE(Logs(group, 0, "in the option join"));
   EXPECT_EQ(MembersOf(group[0]), "a");

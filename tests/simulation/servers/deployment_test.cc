@@ -545,6 +545,17 @@ TEST_P(Deployment, AServerWhoseLastMasterStaysAwaySaysHowToGoOn) {
   EXPECT_TRUE(BecomesOneGroupWith("first"));
 }
 
+TEST_P(Deployment, TwoServersGoOnWithoutTheirLastMasterWhenTheLaterOneIsToldTo) {
+  const std::vector<Server*> stopped = StopMastersInTurn();
+  stopped[0]->Start(), stopped[1]->Start();
+  Run(40);
+  ASSERT_EQ(Master(), nullptr);
+  ASSERT_EQ(stopped[1]->ReplicaOf(""), absl::OkStatus());
+  Run(40);
+  EXPECT_EQ(Master(), stopped[1]);
+  EXPECT_TRUE(stopped[0]->Has("second"));
+}
+
 TEST_P(Deployment, ARestartedServerHelpsToReplaceASuccessorThatHasDied) {
   Deploy();
   a().Terminate();

@@ -37,6 +37,18 @@ TEST(RateLimiter, AllowsTheLimitInEachWindowAndCountsNoRefusal) {
     EXPECT_TRUE(absl::IsInvalidArgument(limiter.Take("eve", cost).status()));
 }
 
+TEST(RateLimiter, HistoriesTakeNoMemoryFromTheCounters) {
+  const auto admitted_keys = [](int64_t cost) {
+    const auto node = Node::Open({.max_memory = 4 << 20}).value();
+    const RateLimiter limiter(*node, "r", {.limit = 3, .window = absl::Hours(1)});
+    int keys = 0;
+    for (int i = 0; i < 20'000; ++i) keys += limiter.Take(std::to_string(10'000 + i), cost).ok();
+    return keys;
+  };
+  // A key that has been charged more than 1 has a history.
+  EXPECT_GT(admitted_keys(2), admitted_keys(1) * 9 / 10);
+}
+
 TEST(RateLimiter, ResetForgetsOneKey) {
   const auto node = Node::Open({}).value();
   const RateLimiter limiter(*node, "r", {.limit = 3, .window = absl::Hours(2)});

@@ -323,11 +323,11 @@ TEST_F(RedisCache, AServerOnStandbyAnswersReadsButStoresNothing) {
 using RedisLock = RedisTest;
 
 TEST_F(RedisLock, IsHeldByItsTicketOnAnyConnection) {
-  auto grant = FieldsOf(client_("lock.acquire l ttl 60000 holder me wait 0"));
+  auto grant = FieldsOf(client_("lock.acquire l ttl 60000 holder me"));
   EXPECT_EQ(grant["lease"], "48000");
   EXPECT_TRUE(absl::IsAborted(Lock(*node_, "l").TryAcquire().status()));
   TestClient other(service_);
-  EXPECT_EQ(other("lock.acquire l wait 0"), kNothing);
+  EXPECT_EQ(other("lock.acquire l"), kNothing);
   auto status = FieldsOf(other("lock.status l"));
   EXPECT_EQ(status["holder"], "me");
   EXPECT_EQ(status["token"], grant["token"]);
@@ -373,9 +373,8 @@ TEST_F(RedisRecipes, UnsupportedRequestsAreRefused) {
                            "queue.pop q ttl 1",
                            "queue.done q a b",
                            "queue.redrive q id ''",
-                           "lock.acquire l ttl 1 wait 0",
+                           "lock.acquire l ttl 1",
                            "lock.renew l nonsense",
-                           "lock.acquire l",
                            "rate.take r k -1 1000",
                            "rate.reset r k 0",
                            "rate.take r k 1 0",
@@ -391,7 +390,7 @@ TEST_F(RedisRecipes, UnsupportedRequestsAreRefused) {
                            "cache.set c k v tag"})
     EXPECT_THAT(client_(line), StartsWith("-ERR")) << line;
   client_("client ack memory");
-  EXPECT_THAT(client_("lock.acquire l wait 0"), HasSubstr("quorum"));
+  EXPECT_THAT(client_("lock.acquire l"), HasSubstr("quorum"));
   client_("client freshness linearizable");
   EXPECT_THAT(client_("xread block 0 streams s 0"), HasSubstr("cannot block"));
   EXPECT_THAT(Exec(client_, {"get k", "set k 1"}), HasSubstr("read-only"));
@@ -514,8 +513,8 @@ TEST_F(RedisRecipesInAGroup, AnExecWithARecipeKeepsTheAckOfItsOtherWrites) {
 
 TEST_F(RedisRecipesInAGroup, AReplicaAcceptsRecipeCommandsOnlyIfItForwards) {
   NodePort plain(test::Replica(group_), {});
-  for (const char* line : {"queue.push q d", "queue.pop q", "queue.cancel q a",
-                           "lock.acquire l wait 0", "rate.take r k 1 1"})
+  for (const char* line :
+       {"queue.push q d", "queue.pop q", "queue.cancel q a", "lock.acquire l", "rate.take r k 1 1"})
     EXPECT_THAT(plain.client(line), StartsWith("-READONLY")) << line;
 
   // Without a port on the master, the replica proposes the transaction.
@@ -534,7 +533,7 @@ TEST_F(RedisRecipesInAGroup, AReplicaAcceptsRecipeCommandsOnlyIfItForwards) {
 TEST_F(RedisRecipesInAGroup, WaitsAndLocksOutlastAFailover) {
   NodePort port(test::Replica(group_), Forwarding());
   TestClient worker(port.service), contender(port.service);
-  const std::string ticket = FieldsOf(port.client("lock.acquire l ttl 60000 wait 0"))["ticket"];
+  const std::string ticket = FieldsOf(port.client("lock.acquire l ttl 60000"))["ticket"];
   worker.Send("queue.pop q wait 60000\r\n");
   contender.Send("lock.acquire l wait 60000\r\n");
   group_.Kill(group_.master());
@@ -550,7 +549,7 @@ TEST_F(RedisRecipesInAGroup, WaitsAndLocksOutlastAFailover) {
 TEST_F(RedisRecipesInAGroup, AMasterThatIsCutOffConfirmsNothing) {
   NodePort port(test::Master(group_), Forwarding());
   TestClient& client = port.client;
-  const std::string ticket = FieldsOf(client("lock.acquire l wait 0"))["ticket"];
+  const std::string ticket = FieldsOf(client("lock.acquire l"))["ticket"];
   ASSERT_TRUE(port.service
                   .ChangeOptions([](RedisServerOptions& options) {
                     options.write_timeout = absl::Milliseconds(20);
@@ -565,7 +564,7 @@ TEST_F(RedisRecipesInAGroup, AMasterThatIsCutOffConfirmsNothing) {
   EXPECT_THAT(client.Next(), unconfirmed);
   EXPECT_THAT(client("lock.renew l " + ticket), unconfirmed);
   for (const char* line :
-       {"queue.push q d", "queue.pop q", "lock.acquire m wait 0", "rate.take r k 1 1000"})
+       {"queue.push q d", "queue.pop q", "lock.acquire m", "rate.take r k 1 1000"})
     EXPECT_THAT(client(line), unconfirmed) << line;
   client("client freshness linearizable");
   EXPECT_THAT(client("get k"), StartsWith("-STALE"));

@@ -82,18 +82,18 @@ TEST(Placement, ReplicaOfNoOneMakesNoEmptyMasterInTheMiddleOfAMove) {
   EXPECT_EQ(ServerB().Request("", Server("b", 0, {Is(&ServerFacts::is_moving)})), kRefuse);
 }
 
-TEST(Placement, AFileWithoutReplicaOfOutranksTheSavedMasterOnlyIfAnOperatorRemovedThatLine) {
-  for (const bool is_edited : {false, true}) {
+TEST(Placement, AFileWithoutReplicaOfDoesNotOutrankTheSavedMaster) {
+  for (const bool was_ordered : {false, true}) {
     const NodeRoute route = Placement({.name = "b",
                                        .address = "b:1",
                                        .master = "a:1",
                                        .file_master = "a:1",
-                                       .operators_master = is_edited ? "a:1" : "",
+                                       .operators_master = was_ordered ? "a:1" : "",
                                        .peers = {{"a", "a:1"}}},
                                       {}, /*is_new=*/false)
                                 .route();
-    EXPECT_EQ(route.initial_master, is_edited ? "b:1" : "a:1");
-    EXPECT_EQ(route.awaited_master, is_edited ? "" : "a");
+    EXPECT_EQ(route.initial_master, "a:1");
+    EXPECT_EQ(route.awaited_master, "a");
   }
 }
 

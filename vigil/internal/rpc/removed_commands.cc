@@ -60,7 +60,23 @@ void RemovedCommands::Serve(const ForwardBatch& batch, Respond respond) {
 }
 
 absl::Status RemovedCommands::CheckWrite(const Command& command) const {
+  if (!command.names_rule() || command.rule != internal::kBatchRule) return CheckOperation(command);
+  for (internal::TupleReader batch(command.value); !batch.done();) {
+    if (absl::Status s = CheckOperation(batch.Read<Command>()); !s.ok()) return s;
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RemovedCommands::CheckOperation(const Command& command) const {
   if (!command.names_rule()) return absl::OkStatus();
+  if (command.rule == "queue.redrive") return NeedOneOf({"QUEUE.REDRIVE"});
+  // One rule serves all three commands, so the removal of any of them removes it.
+  if (command.rule == "cache.invalidate") {
+    absl::Status status;
+    for (const char* name : {"CACHE.INVALIDATE", "CACHE.INVALIDATETAG", "CACHE.CLEAR"})
+      status.Update(NeedOneOf({name}));
+    return status;
+  }
   if (command.rule == "string.set") return NeedOneOf({"SET"});
   // A deletion of no keys only waits for earlier writes, as at the end of an import.
   if (command.rule == "key.delete" ||

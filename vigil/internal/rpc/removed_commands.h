@@ -37,6 +37,7 @@ class RemovedCommands final : public ForwardHandler {
 
  private:
   absl::Status CheckWrite(const Command& command) const;
+  absl::Status CheckOperation(const Command& command) const;
   // Returns OK if clients may run one of `commands`.
   absl::Status NeedOneOf(std::initializer_list<std::string_view> commands) const;
 

@@ -99,6 +99,8 @@ class CacheClient:
         nothing safely, because it may be that of a job whose container is about to end."""
         if (since := self._joining_since or self.journal.joining_since()) is None:
             return False
+        if not self.journal.has_host():  # This starts one.
+            self.note_host_down(NoHostError("the node has no host"))
         has_joined = When(lambda: self.may_ask() and self.journal.joining_since() is None)
         has_joined.wait(min(seconds, _JOIN_SECONDS - max(time.time() - since, 0)))
         return True

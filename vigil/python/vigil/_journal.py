@@ -64,11 +64,14 @@ class Journal:
         except FileNotFoundError:
             return True
 
+    def has_host(self) -> bool:
+        return os.path.exists(f"{self._directory}/redis.sock")
+
     def joining_since(self) -> float | None:
         """Returns the time since which a node with peers has been starting, or None once it has been in its group."""
         if self.kind != "peers" or self._directory is None:
             return None
-        has_host = os.path.exists(self._directory + "/redis.sock")  # A host creates JOINING before its socket.
+        has_host = self.has_host()  # A host creates JOINING before its socket.
         try:
             return os.stat(self._directory + "/JOINING").st_mtime
         except OSError:

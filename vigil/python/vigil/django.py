@@ -302,7 +302,7 @@ class Cache(_Backend):
         """Returns the replies of CacheClient.write(). An outage costs only one time-out, even with several batches."""
         caches, replies = self.node._caches, []
         errors: list[Error] = []
-        is_new_node = invalidates and caches.await_group()
+        is_new_node = caches.await_group() if invalidates else caches.await_group(0)
         patience = max(caches.host_seconds, _FAILOVER_SECONDS if invalidates and caches.has_peers else 0)
         for batch in _batches(items):
             seconds = 0.001 if any(error.may_have_been_applied for error in errors) else patience

@@ -37,18 +37,17 @@ std::optional<RemoteLock> LockToWrite(Call& call, LockOptions options = {}) {
   return RemoteLock(*call.service().node(), call[1], options);
 }
 
-// LOCK.ACQUIRE name WAIT ms [TTL ms] [HOLDER text]
+// LOCK.ACQUIRE name [TTL ms] [WAIT ms] [HOLDER text]
 void LockAcquire(Call& call) {
   LockOptions options{.holder = call.session().mailbox().peer().address};
-  std::optional<Duration> wait;
+  Duration wait;
   if (!ParseKeywords(call, 2,
                      {{"ttl", &options.ttl}, {"wait", &wait}, {"holder", &options.holder}}))
     return;
-  if (!wait) return call.reply.Error("ERR give WAIT ms; WAIT 0 does not wait for the lock");
   const std::optional<RemoteLock> lock = LockToWrite(call, options);
   if (!lock) return;
   AwaitTaking(
-      call, lock->Acquire(*wait), absl::StatusCode::kAborted,
+      call, lock->Acquire(wait), absl::StatusCode::kAborted,
       [](Reply& reply, const RemoteLock::Grant& grant) {
         reply.Map(3);
         reply.Field("ticket", TicketText(grant.ticket));

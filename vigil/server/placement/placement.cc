@@ -59,10 +59,8 @@ Placement::Placement(PlacementState state, PlacementSettings settings, bool is_n
     : state_(std::move(state)), settings_(std::move(settings)) {
   state_.is_copy = false;  // A copy exits before it has a Placement.
   const std::string& line = settings_.replicaof;
-  // A file without `replicaof` may just have been regenerated. So the saved master stays in force,
-  // unless an operator had named that master in the line that is now gone.
-  const bool is_released = state_.follows_operator() && state_.file_master == state_.master;
-  first_master_ = line.empty() && !is_released && !is_new ? state_.master : line;
+  // A file without `replicaof` may just have been regenerated, so the saved master stays in force.
+  first_master_ = line.empty() && !is_new ? state_.master : line;
   if (line.empty()) AwaitMaster(first_master_);
   if (is_new) state_.awaited_master.clear();
   // Adopt a changed `replicaof` line. Ignore the removal of a line that Vigil itself added, because
