@@ -1,4 +1,9 @@
 # Three servers and three sentinels, for clients in the same network. No test runs it.
+# In this folder:
+#
+#   export PASSWORD=$(openssl rand -hex 16)
+#   docker compose up --detach
+#   docker compose exec sentinel1 redis-cli -p 26379 sentinel get-master-addr-by-name main
 x-common: &common
   build: {context: ../../.., dockerfile: vigil/package/container/Dockerfile}
   restart: unless-stopped
