@@ -25,7 +25,7 @@ inline constexpr char kMetricsContentType[] = "text/plain; version=0.0.4";
 //
 // Every series has the labels `group` and `node`, except in a private store.
 // Once the node has joined its group, every series also has the label `group_id`.
-// docs/operations.md has alert rules.
+// vigil/package/monitoring/alerts.yml has alert rules.
 std::string Metrics(const NodeStatus& status);
 // Returns one page for several stores of a process. Prometheus would reject their joined pages.
 // Every series also has the label `store`, which is the store's position in the list, from 0.

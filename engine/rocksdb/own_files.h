@@ -21,7 +21,7 @@ enum class FileKind {
   kForeign,
 };
 
-// This function is the one list of all that Vigil puts into a data_dir (docs/directory.md).
+// This function is the one list of all that Vigil puts into a data_dir (engine/directory.md).
 FileKind KindOfFile(const std::string& name);
 
 // Moves the storage's files in `dir` into the subfolder `damaged`, and returns that folder. `dir`

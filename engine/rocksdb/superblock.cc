@@ -9,7 +9,7 @@
 namespace vigil::engine {
 namespace {
 
-// Returns references to all fields except `meta`, in their stored order (docs/directory.md).
+// Returns references to all fields except `meta`, in their stored order (engine/directory.md).
 auto StoredMembers(auto& s) {
   auto& snapshot = s.snapshot;
   return std::tie(s.serial, s.next_generation, s.snapshot_generation, snapshot.begin_index,

@@ -1,4 +1,4 @@
-// The schema of the database: which key holds what. docs/directory.md has the details.
+// The schema of the database: which key holds what. engine/directory.md has the details.
 //
 //   default   format                      ─▶  "7"
 //             superblock                  ─▶  superblock.h

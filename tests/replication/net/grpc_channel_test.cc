@@ -103,8 +103,8 @@ class UnaryChannelThroughAProxy : public UnaryChannelTest {
   void SetUp() override {
     UnaryChannelTest::SetUp();
     // A secret is proved for one address, which the proxy does not have.
-    servers_.Replace({});
-    callers_.Replace({});
+    servers_.Replace(Security{});
+    callers_.Replace(Security{});
     dialled_ = "unix:" + folder_.path() + "/proxy";
     ASSERT_EQ(Begin("first").get().reply.status(), absl::OkStatus());
   }
