@@ -144,19 +144,6 @@ absl::Status MeasureFiles(const std::string& dir, TaskRegistry& tasks, const Lim
   return SyncDirectory(dir);
 }
 
-absl::StatusOr<BackupManifest> ReadManifest(const std::string& dir) {
-  const auto text = ReadWholeFile(dir, kBackupFile);
-  if (absl::IsNotFound(text.status()))
-    return Refused(dir, "holds no backup, or one that was not finished");
-  if (!text.ok()) return text.status();
-  auto manifest = DecodeBackupManifest(*text);
-  if (absl::IsDataLoss(manifest.status()))
-    return DamagedBackup(dir, std::string(manifest.status().message()));
-  if (!manifest.ok())
-    return Refused(dir, absl::StrCat("is not usable: ", manifest.status().message()));
-  return manifest;
-}
-
 // Checks that a file is as it was written.
 absl::Status CheckFile(const std::string& dir, const BackupFile& written,
                        const absl::StatusOr<BackupFile>& read) {
@@ -270,10 +257,29 @@ absl::StatusOr<BackupManifest> CreateBackup(const RocksDb& db, const std::string
   return manifest;
 }
 
+bool IsDataDir(const std::string& dir) {
+  std::error_code unknown;  // Ignored: reading the manifest then reports the problem.
+  return std::filesystem::exists(dir + "/" + SyncedMark::kFileName, unknown) &&
+         !std::filesystem::exists(dir + "/" + kBackupFile, unknown);
+}
+
+absl::StatusOr<BackupManifest> ReadBackupManifest(const std::string& dir) {
+  const auto text = ReadWholeFile(dir, kBackupFile);
+  if (absl::IsNotFound(text.status()))
+    return Refused(dir, "holds no backup, or one that was not finished");
+  if (!text.ok()) return text.status();
+  auto manifest = DecodeBackupManifest(*text);
+  if (absl::IsDataLoss(manifest.status()))
+    return DamagedBackup(dir, std::string(manifest.status().message()));
+  if (!manifest.ok())
+    return Refused(dir, absl::StrCat("is not usable: ", manifest.status().message()));
+  return manifest;
+}
+
 absl::StatusOr<BackupManifest> VerifyBackup(const std::string& dir, TaskRegistry& tasks,
                                             const Limit& limit) {
   if (absl::Status s = limit.Check(); !s.ok()) return s;
-  auto manifest = ReadManifest(dir);
+  auto manifest = ReadBackupManifest(dir);
   if (!manifest.ok()) return manifest;
   TaskRegistry::Task task(tasks, "verify", KeysIn(manifest->labels), manifest->bytes());
   for (const BackupFile& file : manifest->files) {
@@ -302,7 +308,7 @@ absl::Status CreateDataDir(const std::string& data_dir, const Limit& limit,
 absl::StatusOr<BackupManifest> RestoreBackup(const RestoreRequest& request, TaskRegistry& tasks,
                                              const Limit& limit) {
   if (absl::Status s = limit.Check(); !s.ok()) return s;
-  auto manifest = ReadManifest(request.backup_dir);
+  auto manifest = ReadBackupManifest(request.backup_dir);
   if (!manifest.ok()) return manifest;
   absl::Status s = CheckLabels(request.backup_dir, manifest->labels, request.expected_labels);
   if (!s.ok()) return s;

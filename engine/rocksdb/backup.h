@@ -39,7 +39,13 @@ absl::StatusOr<BackupManifest> CreateBackup(const RocksDb& db, const std::string
                                             const MetaMap& labels, TaskRegistry& tasks,
                                             const Limit& limit);
 
-// Verifies the backup in `dir` by reading every byte of it.
+// Returns true if `dir` is not a backup, and a node has had it open.
+bool IsDataDir(const std::string& dir);
+
+// Reads only the file BACKUP. Returns the errors of VerifyBackup.
+absl::StatusOr<BackupManifest> ReadBackupManifest(const std::string& dir);
+
+// Verifies the files of the backup in `dir` by reading every byte of them.
 //   kFailedPrecondition  `dir` holds no backup, an unfinished one, or one of another format
 //   kDataLoss            the backup is damaged; the message names the file
 absl::StatusOr<BackupManifest> VerifyBackup(const std::string& dir, TaskRegistry& tasks,

@@ -26,6 +26,12 @@ absl::StatusOr<std::string> SetDamagedFilesAside(const std::string& dir) {
   return NeedsRocksDb("data_dir", dir);
 }
 
+bool IsDataDir(const std::string&) { return false; }
+
+absl::StatusOr<BackupManifest> ReadBackupManifest(const std::string& dir) {
+  return NeedsRocksDb("the backup", dir);
+}
+
 absl::StatusOr<BackupManifest> VerifyBackup(const std::string& dir, TaskRegistry&, const Limit&) {
   return NeedsRocksDb("the backup", dir);
 }

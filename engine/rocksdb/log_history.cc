@@ -16,6 +16,7 @@
 #include "engine/rocksdb/backup.h"
 #include "engine/rocksdb/blobs.h"
 #include "engine/rocksdb/files/schema.h"
+#include "engine/rocksdb/old_format.h"
 #include "engine/rocksdb/snapshot_tables.h"
 #include "engine/rocksdb/storage.h"
 #include "engine/rocksdb/wal/synced_mark.h"
@@ -51,16 +52,19 @@ bool LiesWithin(const std::string& path, const std::string& dir) {
 class RocksDbHistory final : public LogHistory {
  public:
   RocksDbHistory(std::string dir, Descriptor lock, std::unique_ptr<RocksDb> db,
-                 Superblock superblock, uint64_t last_index)
+                 Superblock superblock, uint64_t last_index, bool has_old_format)
       : dir_(std::move(dir)),
         lock_(std::move(lock)),
         db_(std::move(db)),
         superblock_(std::move(superblock)),
-        last_index_(last_index) {}
+        last_index_(last_index),
+        has_old_format_(has_old_format) {}
 
   uint64_t oldest_index() const override { return superblock_.snapshot.end_index; }
   uint64_t last_index() const override { return last_index_; }
   const MetaMap& meta() const override { return superblock_.meta; }
+  bool has_old_format() const override { return has_old_format_; }
+  absl::Status Verify(const Limit& limit) const override;
   absl::Status ForEachChange(uint32_t kinds,
                              absl::FunctionRef<void(const ChangeView&)> visit) const override;
   absl::Status CopyUpTo(uint64_t index, const std::string& data_dir, const MetaMap& meta,
@@ -80,10 +84,12 @@ class RocksDbHistory final : public LogHistory {
   const std::unique_ptr<RocksDb> db_;
   const Superblock superblock_;
   const uint64_t last_index_;
+  const bool has_old_format_;
 };
 
 absl::Status RocksDbHistory::VisitSnapshot(
     absl::FunctionRef<absl::Status(std::string_view)> visit) const {
+  if (has_old_format_) return old_format::VisitState(*db_, superblock_, visit);
   const SnapshotSums& stored = superblock_.snapshot.sums;
   SnapshotSums found;
   const absl::Status read = ReadSnapshot(*db_, superblock_.snapshot_generation, 0, stored.blobs,
@@ -127,6 +133,18 @@ absl::Status RocksDbHistory::VisitLog(
   if (!status.ok() || next > last) return status;
   return absl::DataLossError(
       absl::StrCat("record ", next, " in '", dir_, "' is missing or damaged"));
+}
+
+absl::Status RocksDbHistory::Verify(const Limit& limit) const {
+  old_format::Obstacles obstacles;
+  const auto add = [&](std::string_view records) {
+    const absl::Status added = has_old_format_ ? obstacles.Add(records) : absl::OkStatus();
+    return added.ok() ? limit.Check() : added;
+  };
+  absl::Status status = VisitSnapshot(add);
+  if (status.ok())
+    status = VisitLog(last_index_, [&](const LogSlice& slice) { return add(slice.records); });
+  return status.ok() ? obstacles.Check(dir_) : status;
 }
 
 absl::Status RocksDbHistory::ForEachChange(uint32_t kinds,
@@ -173,6 +191,9 @@ absl::Status RocksDbHistory::CopyUpTo(uint64_t index, const std::string& data_di
     return absl::FailedPreconditionError(
         absl::StrCat("'", data_dir, "' lies within the source: choose another directory"));
   }
+  if (has_old_format_) {
+    if (absl::Status s = Verify(limit); !s.ok()) return s;
+  }
   return CreateDataDir(data_dir, limit, [&](const std::string& scratch) {
     const auto opened = OpenRocksDbStorage(scratch);
     if (!opened.ok()) return opened.status();
@@ -203,21 +224,23 @@ absl::StatusOr<std::unique_ptr<LogHistory>> LogHistory::Open(const std::string& 
   std::string format;
   const rocksdb::Status got = (**db)->Get({}, (*db)->main(), schema::kFormat, &format);
   if (!got.ok()) return schema::ToStatus(got);
-  if (format != schema::kFormatNow) {
+  const bool is_old = schema::IsOldFormat(format);
+  if (format != schema::kFormatNow && !is_old) {
     return absl::FailedPreconditionError(absl::StrCat("'", dir, "' is of format ", format,
                                                       ": use the version of Vigil that wrote it"));
   }
-  auto superblock = ReadSuperblock(**db);
+  auto superblock = is_old ? old_format::ReadAsSuperblock(**db) : ReadSuperblock(**db);
   if (!superblock.ok()) return superblock.status();
   const auto last_index = LastIndexOf(**db, *superblock);
   if (!last_index.ok()) return last_index.status();
   // Check against the file SYNCED, which says how far the log was synced. A backup has no such
-  // file.
-  const auto mark = SyncedMark::Read(dir);
-  if (mark && SyncedMark::Content{superblock->serial, *last_index} < mark->content)
+  // file. In the old formats, the file has only RocksDB's sequence number.
+  const SyncedMark::Value mark = SyncedMark::Read(dir).value_or(SyncedMark::Value{});
+  if (is_old ? (**db)->GetLatestSequenceNumber() < mark.sequence
+             : SyncedMark::Content{superblock->serial, *last_index} < mark.content)
     return absl::DataLossError(absl::StrCat("'", dir, "' is damaged: it lacks synced writes"));
   return std::make_unique<RocksDbHistory>(dir, *std::move(lock), *std::move(db),
-                                          *std::move(superblock), *last_index);
+                                          *std::move(superblock), *last_index, is_old);
 }
 
 }  // namespace vigil::engine

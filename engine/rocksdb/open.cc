@@ -224,7 +224,11 @@ absl::Status OfUnknownFormat(const std::string& dir, const std::string& format) 
 
 absl::Status CheckFormatName(const std::string& dir, const std::string& format) {
   if (format == schema::kFormatNow) return absl::OkStatus();
-  return OfUnknownFormat(dir, "format " + format);
+  if (!schema::IsOldFormat(format)) return OfUnknownFormat(dir, "format " + format);
+  return absl::FailedPreconditionError(absl::StrCat(
+      "data_dir '", dir, "' is of format ", format,
+      ", which must be migrated. The directory is not damaged, and nothing was changed. Stop all "
+      "nodes, and run `vigil-cli restore OLD_DIR NEW_DIR` to make a directory for this version"));
 }
 
 // Returns true if one of RocksDB's tools, or another machine, has the database open. RocksDB

@@ -49,6 +49,11 @@ inline constexpr char kFormat[] = "format";
 inline constexpr char kFormatNow[] = "7";
 inline constexpr char kSuperblock[] = "superblock";
 
+// Returns true for the formats that a restore migrates (old_format.h).
+inline bool IsOldFormat(std::string_view format) {
+  return format == "4" || format == "5" || format == "6";
+}
+
 inline std::string EncodeU64(uint64_t value) {
   std::string bytes(8, '\0');
   StoreBigEndian64(value, bytes.data());

@@ -204,6 +204,10 @@ TEST(RocksDbDirectory, OfALaterFormatIsRefusedAndLeftAlone) {
   ExpectRefusedAndLeftAlone("8", "reads format 7 only");
 }
 
+TEST(RocksDbDirectory, OfAnOldFormatIsRefusedWithTheCommandThatMigratesIt) {
+  for (const char* format : {"4", "5", "6"}) ExpectRefusedAndLeftAlone(format, "vigil-cli restore");
+}
+
 // Creates the directory `dir`, or uses it if it exists.
 using CreatesDirectory = absl::Status (*)(const std::string& dir);
 
