@@ -147,8 +147,12 @@ absl::Status CheckProtocol(const MemberState& state, const Configuration& group,
   // Refuse a group protocol that is too old for this build, but only if the saved build_protocol
   // is at most kOldestProtocol. If it is higher, the group has been upgraded already, and this node
   // stopped while it was still replaying configurations from before the upgrade.
-  if (why.empty() && state.build_protocol <= kOldestProtocol)
-    why = UnfinishedUpgrade(group.protocol);
+  if (why.empty() && state.build_protocol <= kOldestProtocol && group.protocol < kOldestProtocol) {
+    why = absl::StrCat(
+        "the data_dir belongs to a group of protocol ", group.protocol,
+        ", and must be migrated. The directory is not damaged, and nothing was changed. Stop all "
+        "nodes, and run `vigil-cli restore OLD_DIR NEW_DIR` to make a directory for this version");
+  }
   return why.empty() ? absl::OkStatus() : absl::FailedPreconditionError(why);
 }
 

@@ -24,6 +24,7 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
+// For a migrated data_dir, only the first three fields are set.
 struct BackupInfo {
   std::string group;     // The group that was backed up. Empty for a private store.
   std::string lineage;   // The identity of the data set.
@@ -40,9 +41,9 @@ struct BackupInfo {
 using OnProgress = std::function<void(const TaskStatus&)>;
 
 // Reads every byte of the backup in `dir`, and changes nothing. OK means that all of them are as
-// they were written.
-//   kFailedPrecondition  `dir` is not a backup, or is unfinished, or has
-//                        another format
+// they were written, and that RestoreBackup of this version accepts `dir`.
+//   kFailedPrecondition  `dir` is not a backup, or is unfinished, or is of a
+//                        later version; or it has data that cannot be migrated
 //   kDataLoss            the backup is damaged; the message names the file
 //   kInternal            the disk failed
 //   kDeadlineExceeded    options.timeout has passed
@@ -61,6 +62,9 @@ absl::StatusOr<BackupInfo> VerifyBackup(const std::string& dir,
 // newest data becomes master. `node.join` must be empty here, but the nodes may later be opened
 // with `join`, because the data_dir remembers the members. The backup of a private store can be
 // restored into any group, and any backup can be restored into a private store.
+//
+// The backup may be of any earlier version. `dir` may also be a data_dir that Node::Open refuses as
+// too old, which is then migrated (docs/compatibility.md). `dir` is never changed.
 //   kInvalidArgument     an option is out of range, there is no data_dir, or
 //                        join is set
 //   kFailedPrecondition  as for VerifyBackup; or the backup belongs to another

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <filesystem>
 #include <fstream>
 #include <string>
 #include <vector>
@@ -280,6 +281,18 @@ TEST_F(Cli, BacksUpVerifiesAndRestores) {
   LiveNode restored(options);
   ASSERT_TRUE(restored.status().ok()) << restored.status();
   EXPECT_EQ(restored->Get("k").value().data, "v");
+}
+
+TEST_F(Cli, MigratesTheDataDirOfAnOldVersion) {
+  const std::string old = folder_.path() + "/old";
+  std::filesystem::copy(VIGIL_SOURCE_DIR "/tests/cluster/testdata/formats/0.1/b", old);
+  Options alone;
+  alone.data_dir = folder_.path() + "/new";
+  EXPECT_THAT(Run({"restore", old, alone.data_dir}),
+              Ends(0, "restored: group test, a data_dir of an earlier version"));
+  LiveNode migrated(alone);
+  ASSERT_EQ(migrated.status(), absl::OkStatus());
+  EXPECT_EQ(migrated->Get("counter").value().data, "42");
 }
 
 TEST_F(Cli, AMistakeGetsAnExitStatusAndItsReason) {

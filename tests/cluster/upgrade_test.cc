@@ -141,7 +141,7 @@ TEST_F(RollingUpgrade, FromBeforeVersion05IsRefusedAndChangesNoFile) {
   const auto before = files();
   const absl::Status refused = LiveNode(options).status();
   EXPECT_TRUE(absl::IsFailedPrecondition(refused)) << refused;
-  EXPECT_THAT(refused.ToString(), ::testing::HasSubstr("Finish the upgrade with 0.5 first"));
+  EXPECT_THAT(refused.ToString(), ::testing::HasSubstr("vigil-cli restore"));
   EXPECT_TRUE(files() == before);
 }
 

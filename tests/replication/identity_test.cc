@@ -99,7 +99,7 @@ TEST_F(MemberIdentity, AnOldProtocolIsRefusedUnlessThisVersionHasReplayedIt) {
   state.build_protocol = kOldestProtocol;
   const absl::Status refused = CheckStoredProtocol(MemberMeta(state));
   EXPECT_TRUE(absl::IsFailedPrecondition(refused));
-  EXPECT_THAT(refused.ToString(), HasSubstr("Finish the upgrade with 0.5 first"));
+  EXPECT_THAT(refused.ToString(), HasSubstr("vigil-cli restore"));
   ASSERT_TRUE(SaveMemberState(*engine_, state).ok());
   EXPECT_EQ(Open(Mine()).status(), refused);
 }

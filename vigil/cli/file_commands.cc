@@ -35,8 +35,13 @@ Answer WithProgress(const char* done, const auto& work) {
     return work([&](const TaskStatus& status) { progress.Show(status); });
   }();
   if (!info.ok()) return info.status();
-  std::cout << done << ": " << (info->group.empty() ? "a private store" : "group " + info->group)
-            << (info->created_at == absl::InfinitePast() ? "" : ", made " + Clock(info->created_at))
+  std::cout << done << ": " << (info->group.empty() ? "a private store" : "group " + info->group);
+  if (info->files == 0) {
+    std::cout << ", a data_dir of an earlier version, epoch " << info->position.epoch << ", index "
+              << info->position.index << "\n";
+    return true;
+  }
+  std::cout << (info->created_at == absl::InfinitePast() ? "" : ", made " + Clock(info->created_at))
             << ", " << info->keys << " keys, epoch " << info->position.epoch << ", index "
             << info->position.index << ", " << info->files << " files, " << Bytes(info->bytes)
             << "\n";
@@ -149,7 +154,13 @@ absl::Status RemoveOlderBackups(const fs::path& newest, size_t keep, const std::
   size_t count = 1;
   for (const fs::path& other : others) {
     if (other.extension() != kUnverified && ++count <= keep) continue;
-    if (const auto backup = VerifyBackup(other); backup.ok() && backup->lineage != lineage) {
+    const absl::StatusOr<BackupInfo> backup = VerifyBackup(other);
+    // A finished backup that this version refuses may be of another data set, too.
+    if (absl::IsFailedPrecondition(backup.status()) && fs::exists(other / "BACKUP", error)) {
+      std::cout << other.string() << " needs another version of Vigil; remove it by hand\n";
+      continue;
+    }
+    if (backup.ok() && backup->lineage != lineage) {
       std::cout << other.string() << " is of an earlier group; remove it by hand\n";
       continue;
     }

@@ -442,7 +442,8 @@ class CommandLine {
     restore.footer(
         "Give --group, --node and --member as in the Options that will open "
         "DATA_DIR;\nnone of them for a private store.");
-    restore.add_option("DIR", a_.path, "The backup")->required();
+    restore.add_option("DIR", a_.path, "The backup, or an old data_dir that must be migrated")
+        ->required();
     restore.add_option("DATA_DIR", a_.other, "Must be missing or empty")->required();
     restore.add_option("--node", a_.node, "The node that will open it");
     restore.add_option("--member", a_.words, "Each member of the new group")

@@ -8,10 +8,13 @@
 #include <filesystem>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "engine/record/databases.h"
 #include "tests/cluster/live_group.h"
+#include "tests/engine/rocksdb/file_bytes.h"
 
 namespace vigil::test {
 namespace {
@@ -115,7 +118,7 @@ void WriteFormats(const std::string& folder) {
                         std::filesystem::copy_options::recursive);
 }
 
-void ExpectDataOfFormats(Node& node) {
+void ExpectStringsOfFormats(Node& node) {
   std::map<std::string, std::string> values = DataOf(node, /*databases=*/kFormatsCollections);
   for (auto& [key, value] : values) value.resize(value.find(' '));
   EXPECT_EQ(values, (std::map<std::string, std::string>{{"0 counter", "42"},
@@ -123,8 +126,10 @@ void ExpectDataOfFormats(Node& node) {
                                                         {"0 long", std::string(3000, 'l')},
                                                         {"2 swapped", "s"}}));
   EXPECT_EQ(node.Get("expiring").value().expires_at, absl::FromUnixSeconds(kFormatsExpiry));
-  EXPECT_EQ(node.Get("protected", {.database = kProtectedDatabase}).value().data, "p");
+}
 
+void ExpectCollectionsOfFormats(Node& node) {
+  EXPECT_EQ(node.Get("protected", {.database = kProtectedDatabase}).value().data, "p");
   EXPECT_THAT(node.List(kFormatsJobs).Range().value(), ::testing::ElementsAre("4", "5"));
   EXPECT_EQ(node.Hash(kFormatsHash).Fields().value().size(), kFormatsFields);
   EXPECT_EQ(node.Hash(kFormatsHash).Get("7").value(), std::string(100, 'h'));
@@ -143,41 +148,159 @@ void ExpectCachesOfFormats(Node& node) {
   EXPECT_TRUE(absl::IsNotFound(cleared.GetIfPresent("by clear").status()));
 }
 
-void ExpectFormatsReadable(const std::filesystem::path& original) {
-  SCOPED_TRACE(original.string());
-  const TempDir copy;
-  std::filesystem::copy(original, copy.path(), std::filesystem::copy_options::recursive);
-  const size_t index = std::filesystem::exists(original / "a") ? 0 : 1;
-  Options options = OptionsOf({1, 2, 3}, index, copy.path());
-  UseFixedAddresses(options);
-  options.listen = "127.0.0.1:0";
+// The releases whose data_dir needs a migration. They had no caches.
+bool IsMigratedRelease(const std::string& release) {
+  return release == "0.1" || release == "0.2" || release == "0.3" || release == "0.4";
+}
+
+void ExpectDataOfFormats(Node& node, const std::string& release) {
+  ExpectStringsOfFormats(node);
+  if (release != "0.1") ExpectCollectionsOfFormats(node);
+  if (!IsMigratedRelease(release)) ExpectCachesOfFormats(node);
+}
+
+// A copy of one release's folder, which a test may change.
+class CopyOfFormats {
+ public:
+  explicit CopyOfFormats(const std::string& release) {
+    std::filesystem::copy(std::string(kFormatsFolder) + "/" + release, folder_.path(),
+                          std::filesystem::copy_options::recursive);
+  }
+
+  std::string Path(const std::string& name) const { return folder_.path() + "/" + name; }
+  // The options of the member whose data_dir the folder has.
+  Options MemberOptions() const {
+    const size_t index = std::filesystem::exists(Path("a")) ? 0 : 1;
+    Options options = OptionsOf({1, 2, 3}, index, folder_.path());
+    UseFixedAddresses(options);
+    options.listen = "127.0.0.1:0";
+    return options;
+  }
+
+ private:
+  const TempDir folder_;
+};
+
+std::map<std::string, std::string> BytesOfFilesIn(const std::string& dir) {
+  std::map<std::string, std::string> files;
+  for (const auto& file : std::filesystem::directory_iterator(dir))
+    files[file.path().filename().string()] = engine::ReadFile(file.path());
+  return files;
+}
+
+// Restores `source` into a private store, which has all data and takes writes.
+void ExpectFormatsRestorable(const std::string& source, const std::string& release) {
+  SCOPED_TRACE(source);
+  const auto before = BytesOfFilesIn(source);
+  const TempDir folder;
+  Options alone;
+  alone.data_dir = folder.path() + "/restored";
+  const auto verified = VerifyBackup(source);
+  ASSERT_EQ(verified.status(), absl::OkStatus());
+  const auto info = RestoreBackup(source, alone);
+  ASSERT_EQ(info.status(), absl::OkStatus());
+  EXPECT_EQ(info->group, "test");
+  EXPECT_EQ(info->position.index, verified->position.index);
+  EXPECT_TRUE(BytesOfFilesIn(source) == before);
+  for (const bool is_reopened : {false, true}) {
+    LiveNode restored(alone);
+    ASSERT_EQ(restored.status(), absl::OkStatus());
+    ExpectDataOfFormats(*restored, release);
+    EXPECT_EQ(restored->Get("new", {.database = kFormatsCollections}).ok(), is_reopened);
+    EXPECT_TRUE(
+        restored->Set("new", "v", {.ack = Ack::kDisk, .database = kFormatsCollections}).ok());
+  }
+}
+
+void ExpectFormatsReadable(const std::string& release) {
+  SCOPED_TRACE(release);
+  const CopyOfFormats copy(release);
+  ExpectFormatsRestorable(copy.Path("backup"), release);
+
+  const Options options = copy.MemberOptions();
+  const auto before = BytesOfFilesIn(options.data_dir);
   LiveNode member(options);
+  if (IsMigratedRelease(release)) {
+    EXPECT_TRUE(absl::IsFailedPrecondition(member.status())) << member.status();
+    EXPECT_THAT(member.status().ToString(), ::testing::HasSubstr("vigil-cli restore"));
+    EXPECT_TRUE(BytesOfFilesIn(options.data_dir) == before);
+    return ExpectFormatsRestorable(options.data_dir, release);
+  }
   ASSERT_EQ(member.status(), absl::OkStatus());
-  ExpectDataOfFormats(*member);
-  ExpectCachesOfFormats(*member);
+  ExpectDataOfFormats(*member, release);
   EXPECT_EQ(member->status().kind, MemberKind::kMember);
   EXPECT_EQ(member->status().members.size(), 2u);
-
-  Options alone;
-  alone.data_dir = copy.path() + "/restored";
-  ASSERT_EQ(RestoreBackup(copy.path() + "/backup", alone).status(), absl::OkStatus());
-  LiveNode restored(alone);
-  ASSERT_EQ(restored.status(), absl::OkStatus());
-  ExpectDataOfFormats(*restored);
-  ExpectCachesOfFormats(*restored);
-  EXPECT_TRUE(restored->Set("new", "v", {.ack = Ack::kDisk}).ok());
 }
 
 TEST(NodeFormats, DirectoriesAndBackupsOfEarlierVersionsOpen) {
   if (const char* name = std::getenv("VIGIL_WRITE_FORMATS"))
     WriteFormats(std::string(kFormatsFolder) + "/" + name);
-  int folders = 0;
+  std::set<std::string> releases;
   for (const auto& entry : std::filesystem::directory_iterator(kFormatsFolder)) {
-    if (!entry.is_directory()) continue;
-    ++folders;
-    ExpectFormatsReadable(entry.path());
+    if (entry.is_directory()) releases.insert(entry.path().filename().string());
   }
-  EXPECT_GT(folders, 0);
+  EXPECT_THAT(releases, ::testing::IsSupersetOf({"0.1", "0.2", "0.3", "0.4", "0.5", "0.6", "0.7"}))
+      << "a release's folder is never deleted";
+  for (const std::string& release : releases) ExpectFormatsReadable(release);
+}
+
+TEST(NodeFormats, AMigratedMemberGivesItsDataToAnEmptyOne) {
+  for (const std::string release : {"0.1", "0.4"}) {
+    SCOPED_TRACE(release);
+    const CopyOfFormats copy(release);
+    const TempDir folder;
+    const std::vector<Options> options = OptionsOfGroup(2, folder.path());
+    ASSERT_EQ(RestoreBackup(copy.MemberOptions().data_dir, options[0]).status(), absl::OkStatus());
+    std::vector<std::unique_ptr<LiveNode>> nodes;
+    for (const Options& each : options) {
+      nodes.push_back(std::make_unique<LiveNode>(each));
+      ASSERT_EQ(nodes.back()->status(), absl::OkStatus());
+    }
+    ASSERT_GE(AwaitGroup(nodes), 0);
+    ASSERT_TRUE(Eventually([&] { return (*nodes[1])->Get("counter").ok(); }));
+    ExpectDataOfFormats(**nodes[1], release);
+  }
+}
+
+// Expects that VerifyBackup and RestoreBackup both refuse `source`, and that nothing is restored.
+void ExpectFormatsRefused(const std::string& source, absl::StatusCode code,
+                          const std::string& words) {
+  const TempDir folder;
+  Options alone;
+  alone.data_dir = folder.path() + "/restored";
+  for (const absl::Status& refused :
+       {VerifyBackup(source).status(), RestoreBackup(source, alone).status()}) {
+    EXPECT_EQ(refused.code(), code) << refused;
+    EXPECT_THAT(refused.ToString(), ::testing::HasSubstr(words));
+  }
+  EXPECT_TRUE(std::filesystem::is_empty(folder.path()));
+}
+
+TEST(NodeFormats, ADataDirThatOpensIsNotMigrated) {
+  const CopyOfFormats copy("0.7");
+  ExpectFormatsRefused(copy.MemberOptions().data_dir, absl::StatusCode::kFailedPrecondition,
+                       "--to-index last");
+}
+
+TEST(NodeFormats, AnOldDataDirThatLacksSyncedWritesIsNotMigrated) {
+  const CopyOfFormats copy("0.3");
+  std::filesystem::resize_file(copy.Path("b/000019.log"), 0);
+  ExpectFormatsRefused(copy.Path("b"), absl::StatusCode::kDataLoss, "lacks synced writes");
+}
+
+TEST(NodeFormats, ADamagedOldBackupIsNotMigrated) {
+  const CopyOfFormats copy("0.2");
+  engine::FlipBits(copy.Path("backup/000013.sst"), 100);
+  ExpectFormatsRefused(copy.Path("backup"), absl::StatusCode::kDataLoss, "000013.sst");
+}
+
+TEST(NodeFormats, AnOldDataDirIsNotMigratedIntoAnotherGroup) {
+  const CopyOfFormats copy("0.3");
+  Options other = OptionsOfGroup(1, copy.Path("new"))[0];
+  other.group = "other";
+  EXPECT_THAT(RestoreBackup(copy.Path("b"), other).status().ToString(),
+              ::testing::HasSubstr("belongs to group 'test'"));
+  EXPECT_FALSE(std::filesystem::exists(other.data_dir));
 }
 
 }  // namespace

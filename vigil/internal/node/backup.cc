@@ -18,6 +18,7 @@
 #include "engine/rocksdb/storage.h"
 #include "engine/stats/task_registry.h"
 #include "replication/identity.h"
+#include "replication/protocol/version.h"
 #include "vigil/internal/config/headroom.h"
 #include "vigil/internal/config/layer_options.h"
 #include "vigil/internal/config/option_files.h"
@@ -59,16 +60,14 @@ absl::Time BackupTimeIn(const engine::MetaMap& labels) {
   return ParseUnixMillis(label->second).value_or(absl::InfinitePast());
 }
 
-absl::StatusOr<BackupInfo> ToInfo(const engine::BackupManifest& manifest) {
-  const auto state = replication::FromBackupLabels(manifest.labels);
-  if (!state.ok()) return state.status();
-  return BackupInfo{.group = state->group == replication::kUnnamed ? "" : state->group,
-                    .lineage = ToString(state->lineage),
-                    .position = ToLogPosition(state->history.PositionAt(manifest.last_index)),
-                    .files = manifest.files.size(),
-                    .bytes = manifest.bytes(),
-                    .created_at = BackupTimeIn(manifest.labels),
-                    .keys = engine::KeysIn(manifest.labels)};
+BackupInfo ToInfo(const replication::MemberState& state, const engine::BackupManifest& manifest) {
+  return {.group = state.group == replication::kUnnamed ? "" : state.group,
+          .lineage = ToString(state.lineage),
+          .position = ToLogPosition(state.history.PositionAt(manifest.last_index)),
+          .files = manifest.files.size(),
+          .bytes = manifest.bytes(),
+          .created_at = BackupTimeIn(manifest.labels),
+          .keys = engine::KeysIn(manifest.labels)};
 }
 
 replication::MemberState RestoredStateOf(const replication::MemberState& source,
@@ -80,12 +79,10 @@ replication::MemberState RestoredStateOf(const replication::MemberState& source,
                                              .boot = "restored"});
 }
 
-absl::Status WriteIdentity(const engine::BackupManifest& manifest, const Options& node) {
-  const auto backed_up = replication::FromBackupLabels(manifest.labels);
-  if (!backed_up.ok()) return backed_up.status();
+absl::Status WriteIdentity(const replication::MemberState& backed_up, const Options& node) {
   auto storage = engine::OpenRocksDbStorage(node.data_dir);
   if (!storage.ok()) return storage.status();
-  const replication::MemberState state = RestoredStateOf(*backed_up, node);
+  const replication::MemberState state = RestoredStateOf(backed_up, node);
   for (const auto& [name, value] : replication::RestoredMeta(state)) {
     if (absl::Status s = (*storage)->WriteMeta(name, value); !s.ok()) return s;
   }
@@ -124,15 +121,99 @@ bool HasDataToBackUp(const NodeParts& node) {
   return node.replicator->has_caught_up() || !replication::AwaitsFirstCatchUp(*node.engine);
 }
 
-absl::StatusOr<BackupInfo> VerifyFiles(const std::string& dir, engine::TaskRegistry& tasks,
-                                       const Limit& limit) {
-  const auto manifest = engine::VerifyBackup(dir, tasks, limit);
-  if (!manifest.ok()) return manifest.status();
-  return ToInfo(*manifest);
+// Returns the member state that a directory has stored, unless its group is newer than this build.
+absl::StatusOr<replication::MemberState> StoredStateOf(const engine::LogHistory& history) {
+  absl::StatusOr<replication::MemberState> state = replication::MemberStateIn(history.meta());
+  if (!state.ok()) return state;
+  const replication::Configuration& group = state->configurations.newest();
+  const std::string why =
+      replication::TooOld(state->name, replication::OwnProtocol(), group.protocol);
+  if (group.version == 0 || why.empty()) return state;
+  return absl::FailedPreconditionError(why);
 }
 
-absl::StatusOr<BackupInfo> Restore(const std::string& dir, const Options& node,
-                                   engine::TaskRegistry& tasks, const Limit& limit) {
+absl::Status CheckSameGroup(const std::string& dir, const replication::MemberState& source,
+                            const Options& node) {
+  if (node.is_private() || source.group == replication::kUnnamed || source.group == node.group)
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("'", dir, "' belongs to group '", source.group, "', not '", node.group, "'"));
+}
+
+// What a restore reads from: a backup, or a data_dir that this version does not open.
+struct RestoreSource {
+  replication::MemberState state;
+  engine::BackupManifest manifest;  // For a data_dir, only `last_index` is set.
+  // True if the restore cannot copy the files, and builds a new database from their records.
+  bool migrates = false;
+
+  bool is_backup() const { return !manifest.files.empty(); }
+};
+
+absl::StatusOr<RestoreSource> ReadDataDirSource(const std::string& dir) {
+  const auto history = engine::LogHistory::Open(dir);
+  if (!history.ok()) return history.status();
+  const auto state = StoredStateOf(**history);
+  if (!state.ok()) return state.status();
+  RestoreSource source{.state = *state, .manifest = {}, .migrates = true};
+  source.manifest.last_index = (*history)->last_index();
+  const uint32_t protocol = state->configurations.At(source.manifest.last_index).protocol;
+  if ((*history)->has_old_format() || protocol < replication::kOldestProtocol) return source;
+  return absl::FailedPreconditionError(absl::StrCat(
+      "'", dir,
+      "' holds no backup. It is a data_dir that this version opens as it is. To copy it for a new "
+      "group, run `vigil-cli restore` with `--to-index last`"));
+}
+
+absl::StatusOr<RestoreSource> ReadRestoreSource(const std::string& dir) {
+  if (engine::IsDataDir(dir)) return ReadDataDirSource(dir);
+  const auto manifest = engine::ReadBackupManifest(dir);
+  if (!manifest.ok()) return manifest.status();
+  const auto state = replication::FromBackupLabels(manifest->labels);
+  if (!state.ok()) return state.status();
+  // A member state in an old format names no build, so its build_protocol is 0.
+  return RestoreSource{.state = *state,
+                       .manifest = *manifest,
+                       .migrates = state->build_protocol < replication::kOldestProtocol};
+}
+
+// Verifies the checksums of a backup's files, and then opens its database, or that of a data_dir.
+absl::StatusOr<std::unique_ptr<engine::LogHistory>> OpenVerified(const std::string& dir,
+                                                                 const RestoreSource& source,
+                                                                 engine::TaskRegistry& tasks,
+                                                                 const Limit& limit) {
+  if (source.is_backup()) {
+    if (const auto files = engine::VerifyBackup(dir, tasks, limit); !files.ok())
+      return files.status();
+  }
+  return engine::LogHistory::Open(dir);
+}
+
+// Makes every check of the source that Restore() makes, so that the two functions agree.
+absl::StatusOr<BackupInfo> VerifyFiles(const std::string& dir, engine::TaskRegistry& tasks,
+                                       const Limit& limit) {
+  const auto source = ReadRestoreSource(dir);
+  if (!source.ok()) return source.status();
+  const auto history = OpenVerified(dir, *source, tasks, limit);
+  if (!history.ok()) return history.status();
+  if (source->migrates) {
+    if (absl::Status s = (*history)->Verify(limit); !s.ok()) return s;
+  }
+  return ToInfo(source->state, source->manifest);
+}
+
+absl::Status Migrate(const std::string& dir, const RestoreSource& source, const Options& node,
+                     engine::TaskRegistry& tasks, const Limit& limit) {
+  if (absl::Status s = CheckSameGroup(dir, source.state, node); !s.ok()) return s;
+  const auto history = OpenVerified(dir, source, tasks, limit);
+  if (!history.ok()) return history.status();
+  return (*history)->CopyUpTo((*history)->last_index(), node.data_dir,
+                              replication::RestoredMeta(RestoredStateOf(source.state, node)),
+                              limit);
+}
+
+absl::Status CopyBackup(const std::string& dir, const RestoreSource& source, const Options& node,
+                        engine::TaskRegistry& tasks, const Limit& limit) {
   std::vector<std::string> dropped = replication::IdentityMeta();
   dropped.push_back(kSentinelMeta);
   // Do not restore the time of the last backup. That time refers to an earlier backup of the
@@ -148,11 +229,19 @@ absl::StatusOr<BackupInfo> Restore(const std::string& dir, const Options& node,
   if (!manifest.ok()) return manifest.status();
   // Record which group and node the restored directory belongs to. A crash before this point is
   // safe, because Node::Open refuses a directory that has data but no such identity.
-  if (absl::Status s = WriteIdentity(*manifest, node); !s.ok()) {
-    Remove(node.data_dir);
-    return s;
-  }
-  return ToInfo(*manifest);
+  absl::Status written = WriteIdentity(source.state, node);
+  if (!written.ok()) Remove(node.data_dir);
+  return written;
+}
+
+absl::StatusOr<BackupInfo> Restore(const std::string& dir, const Options& node,
+                                   engine::TaskRegistry& tasks, const Limit& limit) {
+  const auto source = ReadRestoreSource(dir);
+  if (!source.ok()) return source.status();
+  const absl::Status restored = source->migrates ? Migrate(dir, *source, node, tasks, limit)
+                                                 : CopyBackup(dir, *source, node, tasks, limit);
+  if (!restored.ok()) return restored;
+  return ToInfo(source->state, source->manifest);
 }
 
 absl::Status CheckRestoreOptions(const Options& node) {
@@ -269,13 +358,9 @@ absl::Status RestoreToIndex(const std::string& dir, uint64_t index, const Option
   if (absl::Status s = CheckRestoreOptions(node); !s.ok()) return s;
   const auto history = engine::LogHistory::Open(dir);
   if (!history.ok()) return history.status();
-  if (absl::Status s = replication::CheckStoredProtocol((*history)->meta()); !s.ok()) return s;
-  const auto source = replication::MemberStateIn((*history)->meta());
+  const auto source = StoredStateOf(**history);
   if (!source.ok()) return source.status();
-  if (!node.is_private() && source->group != replication::kUnnamed && source->group != node.group) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("'", dir, "' belongs to group '", source->group, "', not '", node.group, "'"));
-  }
+  if (absl::Status s = CheckSameGroup(dir, *source, node); !s.ok()) return s;
   replication::MemberState state = RestoredStateOf(*source, node);
   state.history.TrimTo(index);
   // Give the restored data a new lineage (the ID of a data set, like Redis' replication ID). Under
