@@ -19,6 +19,8 @@ vigil_test(node_api_test "cluster;smoke" SOURCES node/*.cc EXCEPT "/memory_test.
   SPLIT NodeHanging* NodeDamage* NodeRecovery.*
   SWEEPS NodeModel.*
   SLOW NodeBackup.TheSurvivorOfA* NodeForward.LargeAndMany* NodePrometheus.*)
+# Writes the folders testdata/formats/*/recipes.
+vigil_program(write_recipes SOURCES write_recipes_main.cc LINK vigil::vigil)
 # A process of its own, whose memory is measured.
 vigil_test(node_memory_test integration SOURCES node/memory_test.cc LINK vigil_live vigil_test_group
   SLOW NodeMemory.LargeValues*)
