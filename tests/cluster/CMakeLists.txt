@@ -15,7 +15,7 @@ vigil_test(cluster_parts_test unit SOURCES *_parts_test.cc chaos/checker_test.cc
 
 # node/: the application's view of one node, and of three.
 vigil_test(node_api_test "cluster;smoke" SOURCES node/*.cc EXCEPT "/memory_test.cc$"
-  LINK vigil_live vigil_test_group vigil_engine_model vigil_fakes
+  LINK vigil_live vigil_recipes vigil_test_group vigil_engine_model vigil_fakes
   SPLIT NodeHanging* NodeDamage* NodeRecovery.*
   SWEEPS NodeModel.*
   SLOW NodeBackup.TheSurvivorOfA* NodeForward.LargeAndMany* NodePrometheus.*)
