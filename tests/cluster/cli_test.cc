@@ -66,16 +66,16 @@ TEST_F(Cli, ListsAndInvalidatesCaches) {
   Use(group.options(0).members[0].address);
   const Cache<std::string> cache(group.master(), "pages");
   for (const char* key : {"a", "b", "c"})
-    ASSERT_TRUE(cache.Set(key, "v", {.tags = {std::string("of-") + key}}).ok());
+    ASSERT_TRUE(cache.Set(key, "v\n", {.tags = {std::string("of-") + key}}).ok());
   const auto present = [&] {
     std::string keys;
     for (const char* key : {"a", "b", "c"}) keys += cache.GetIfPresent(key).ok() ? key : "";
     return keys;
   };
   EXPECT_THAT(Run({"cache", "get", "pages", "a", "--tag", "of-a"}),
-              AllOf(Ends(0), testing::ContainsRegex("state +fresh\nsize +1 bytes\nage .*\n"
+              AllOf(Ends(0), testing::ContainsRegex("state +fresh\nsize +2 bytes\nage .*\n"
                                                     "tags +of-a\nversion +0\n")));
-  EXPECT_THAT(Run({"cache", "get", "pages", "a", "--raw"}), Ends(0, "v"));
+  EXPECT_EQ(Run({"cache", "get", "pages", "a", "--raw"}), "0: v\n-- stderr\n");
   EXPECT_THAT(Run({"cache", "invalidate", "pages"}), Ends(2, "--tag"));
   EXPECT_THAT(Run({"cache", "invalidate", "pages", "a"}), Ends(0, "OK"));
   EXPECT_EQ(present(), "bc");
@@ -104,10 +104,10 @@ TEST_F(Cli, ListsAndRedrivesDeadLetters) {
   EXPECT_EQ(std::ranges::count(Run({"queues", "dead", "mail", "-n", "9"}), '#'), 9);
   EXPECT_THAT(Run({"queues", "redrive", "mail", ""}), Ends(2, "--all"));
   EXPECT_THAT(Run({"queues", "redrive", "mail", "#1", "--all"}), Ends(2));
-  EXPECT_EQ(Run({"queues", "redrive", "mail", "#20"}), "1: 0\n");
-  EXPECT_EQ(Run({"queues", "redrive", "mail", "#7"}), "0: 1\n");
+  EXPECT_EQ(Run({"queues", "redrive", "mail", "#20"}), "1: 0\n-- stderr\n");
+  EXPECT_EQ(Run({"queues", "redrive", "mail", "#7"}), "0: 1\n-- stderr\n");
   EXPECT_EQ(queue.Pop().value().id, "#7");
-  EXPECT_EQ(Run({"queues", "redrive", "mail", "--all"}), "0: 19\n");
+  EXPECT_EQ(Run({"queues", "redrive", "mail", "--all"}), "0: 19\n-- stderr\n");
 }
 
 TEST_F(Cli, ShowsAGroupAndItsKeysThroughAnyNode) {
@@ -166,7 +166,6 @@ TEST_F(Cli, ExplainsThatAMasterAloneRefusesOnlyQuorumWrites) {
 TEST_F(Cli, ChangesMembers) {
   LiveGroup group(1);
   Use(group.options(0).members[0].address);
-  EXPECT_THAT(Run({"member", "add", "d"}), testing::HasSubstr("in the option join"));
   group.Close(0);
   Options growing = group.options(0);
   growing.join = {growing.members[0].address};

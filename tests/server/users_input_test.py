@@ -9,7 +9,7 @@ import urllib.request
 
 import redis
 
-from server_fixture import MAY_FORK, Test, cli, main, votes
+from server_fixture import MAY_FORK, Test, cli, main, strict, votes
 from deployment import until
 
 SECRET = "0123456789abcdef"
@@ -66,11 +66,19 @@ class FilesFromWindows(Test):
             self.assertIn("redis.conf is in UTF-16", said)
 
 
+def with_queues(server):
+    """Starts `server` in strict mode, which queues need."""
+    strict([server])
+    server.start().ready()
+    until(lambda: server.redis.set("order", 7))
+    return server
+
+
 class Names(Test):
     def test_text_stays_text_and_control_characters_are_escaped(self):
         server = self.server("--metrics-port", metrics := self.deployment.free_port(), "--slowlog-log-slower-than", "0")
         name, escaped = "café\u009b\u202e", r"café\xc2\x9b\xe2\x80\xae"
-        server.start().ready().redis.set(name, "v")
+        with_queues(server).redis.set(name, "v")
         server.redis.execute_command("QUEUE.PUSH", name, "job")
         server.redis.execute_command("CACHE.SET", name, "k", "v")
 
@@ -100,8 +108,8 @@ class Names(Test):
 
 class Jobs(Test):
     def test_an_export_refuses_to_leave_data_out_unless_it_is_told_to(self):
-        server = self.server().start().ready()
-        server.redis.set("order", 7), server.redis.execute_command("RATE.TAKE", "limit", "alice", 5, 60_000)
+        server = with_queues(self.server())
+        server.redis.execute_command("RATE.TAKE", "limit", "alice", 5, 60_000)
         self.assertIn("exported: 1 keys", cli(server, "export", server.folder / "first").stdout)
         file = server.folder / "second"
         cli(server, "set", "mine", "v", "--db", "126")
@@ -115,7 +123,7 @@ class Jobs(Test):
     def test_each_save_warns_of_jobs_that_only_the_directory_has(self):
         if not MAY_FORK:
             self.skipTest("a save forks")
-        server = self.server("--save", "3600 1000").start().ready()
+        server = with_queues(self.server("--save", "3600 1000"))
         server.redis.save()
         self.assertNotIn("jobs", log_of(server))
         server.redis.execute_command("QUEUE.PUSH", "mail", "order 7")
@@ -127,8 +135,8 @@ class Jobs(Test):
     def test_a_save_without_a_directory_keeps_the_keys_and_fails_for_the_jobs(self):
         if not MAY_FORK:
             self.skipTest("a save forks")
-        server = self.server("--save", "").start().ready()
-        server.redis.set("order", 7), server.redis.execute_command("QUEUE.PUSH", "mail", "order 7")
+        server = with_queues(self.server("--save", ""))
+        server.redis.execute_command("QUEUE.PUSH", "mail", "order 7")
         self.assertRaisesRegex(redis.ResponseError, "'mail'. They are only in memory", server.redis.save)
         server.stop()
         self.assertEqual(server.start().ready().redis.get("order"), "7")

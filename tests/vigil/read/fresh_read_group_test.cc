@@ -211,23 +211,23 @@ TEST_F(FreshReads, AReceiptIsWaitedForOnAnyNode) {
 TEST_F(FreshReads, EndAtTheirDeadlineAndNotAtTheNextTick) {
   group_.network().Freeze("b:1", true);
   const Freshness unreachable = Freshness::AtLeast(Set(a_.node, "v"));
-  constexpr absl::Duration kTimeout = absl::Microseconds(100);
+  constexpr absl::Duration kShort = absl::Microseconds(100);
   for (const bool blocks : {true, false}) {
     std::vector<absl::Duration> times;
     for (int i = 0; i < 41; ++i) {
       const MonoTime began = b_.clock.Mono();
       std::promise<absl::Status> ended;
       if (blocks) {
-        ended.set_value(b_.Get(unreachable, kTimeout).status());
+        ended.set_value(b_.Get(unreachable, kShort).status());
       } else {
-        b_.reader.Begin(unreachable, nullptr, kTimeout,
+        b_.reader.Begin(unreachable, nullptr, kShort,
                         [&](auto point) { ended.set_value(point.status()); });
       }
       ASSERT_TRUE(absl::IsDeadlineExceeded(ended.get_future().get()));
       times.push_back(b_.clock.Mono() - began);
     }
     std::ranges::sort(times);
-    EXPECT_GE(times[0], kTimeout);
+    EXPECT_GE(times[0], kShort);
     EXPECT_LT(times[5], With({}).replication.tick() / 2);
   }
 }

@@ -5,6 +5,7 @@
 #include <functional>
 #include <future>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "tests/support/group.h"
@@ -16,9 +17,10 @@ namespace {
 using namespace std::chrono_literals;
 
 template <typename T>
-T Await(Deferred<T> call) {
+T ResultOf(Deferred<T> call) {
   std::promise<absl::StatusOr<T>> result;
-  std::move(call).Then([&](absl::StatusOr<T> answer) { result.set_value(std::move(answer)); });
+  std::ignore =
+      std::move(call).Then([&](absl::StatusOr<T> answer) { result.set_value(std::move(answer)); });
   return result.get_future().get().value();
 }
 
@@ -27,7 +29,7 @@ std::vector<Version> VersionsOf(Store& store, const std::string& key) {
   std::vector<Version> versions = {
       store.Get(key).value().version, store.Get(key, Freshness::Local()).value().version,
       store.GetMany({key}).value()[0].value().version, store.Inspect(key).value().version,
-      Await(store.async().Get(key)).version};
+      ResultOf(store.async().Get(key)).version};
   const auto read = [&](Transaction& t) {
     versions.push_back(t.Get(key).value().version);
     versions.push_back(t.Inspect(key).value().version);
@@ -47,7 +49,8 @@ int MatchesOf(Store& store, const std::string& key, Version version) {
   return static_cast<int>(checked.ok()) +
          static_cast<int>(store.Update({key}, in_transaction).value().value) +
          static_cast<int>(store.Set(key, "new", {.if_version = version}).value().applied) +
-         static_cast<int>(Await(store.async().Set(key, "new", {.if_version = version})).applied) +
+         static_cast<int>(
+             ResultOf(store.async().Set(key, "new", {.if_version = version})).applied) +
          static_cast<int>(store.Expire(key, 1h, {.if_version = version}).value().applied) +
          static_cast<int>(store.Delete(key, {.if_version = version}).value().applied);
 }
