@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "engine/base/out_of_memory.h"
-#include "replication/identity.h"
 
 namespace vigil::replication {
 
@@ -28,11 +27,8 @@ absl::StatusOr<std::shared_ptr<const MemoryBackup>> MemoryBackup::Of(const engin
   return backup;
 }
 
-absl::Status MemoryBackup::Restore(engine::Engine& engine, const std::string& name,
+absl::Status MemoryBackup::Restore(engine::Engine& engine, const Identity& identity,
                                    NodeId id) const {
-  Identity identity;
-  identity.group = state_.group;
-  identity.name = name;
   MemberState restored = RestoredState(state_, identity);
   restored.id = id;
   return CatchOutOfMemory([&]() -> absl::Status {

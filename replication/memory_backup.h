@@ -16,6 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/engine.h"
+#include "replication/identity.h"
 #include "replication/protocol/member_state.h"
 
 namespace vigil::replication {
@@ -25,9 +26,9 @@ class MemoryBackup {
   // REQUIRES: `engine` gets no more records.
   static absl::StatusOr<std::shared_ptr<const MemoryBackup>> Of(const engine::Engine& engine);
 
-  // Gives `engine` the data, and the state of a restored node with the identity `id`.
+  // Gives `engine` the data, and the state of a restored node with `identity` and `id`.
   // REQUIRES: `engine` is empty, and OpenMemberState has not been called for it.
-  absl::Status Restore(engine::Engine& engine, const std::string& name, NodeId id) const;
+  absl::Status Restore(engine::Engine& engine, const Identity& identity, NodeId id) const;
 
  private:
   MemberState state_;

@@ -95,7 +95,7 @@ struct CacheEntryView {
     tags = bytes.data() + kHeaderBytes;
     value = {bytes.data() + end, bytes.size() - end};
     version = 0;
-    if (kind == CacheEntry::Kind::kValue) return true;
+    if (kind == CacheEntry::Kind::kValue || kind == CacheEntry::Kind::kNotFound) return true;
     if (kind == CacheEntry::Kind::kTombstone && value.size() >= kWrappedHeaderBytes) {
       kind = static_cast<CacheEntry::Kind>(value[0]);
       version = static_cast<uint32_t>(LoadLittleEndian<4>(value.data() + 1));

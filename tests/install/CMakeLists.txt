@@ -46,6 +46,8 @@ endif()
 vigil_test(without_rocksdb_test install
   SOURCES without_rocksdb_test.cc ${PROJECT_SOURCE_DIR}/engine/rocksdb/left_out.cc
   LINK vigil_node vigil_front)
+# Otherwise the linker may take a template of the C++ library from the archive of the real storage.
+target_link_options(without_rocksdb_test PRIVATE -lstdc++)
 # `tests/run newest` builds this program in two trees. This tree's RocksDB reads what the newest wrote.
 vigil_program(portable_data SOURCES portable_data_main.cc LINK vigil)
 vigil_run(newest_rocksdb newest portable_data

@@ -189,8 +189,7 @@ void Membership::BeforeClose(Node& node) {
 
 void Membership::BeforeExit() {
   const MutexLock lock(mutex_);
-  if (const std::string successor = port_->TakeSuccessor(); !successor.empty())
-    driver_->OnHandedOver(successor);
+  if (!is_private()) driver_->OnClosed(port_->TakeSuccessor());
 }
 
 // --- Running

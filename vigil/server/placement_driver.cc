@@ -165,9 +165,9 @@ void PlacementDriver::OnClaimed(const std::string& claimer, MonoTime now) {
   next_probe_ = now;
 }
 
-void PlacementDriver::OnHandedOver(const std::string& successor) {
+void PlacementDriver::OnClosed(const std::string& successor) {
   if (wants_reopen_) return;
-  placement_.OnHandedOver(successor);
+  placement_.OnClosed(successor);
   Persist({});
 }
 

@@ -78,8 +78,9 @@ class PlacementDriver {
   absl::Status Request(const std::string& master, MonoTime now);
   void OnClaimed(const std::string& claimer, MonoTime now);
   void SetDownAfter(absl::Duration time) { placement_.SetDownAfter(time); }
-  // Saves `successor` as the master. Call this after the node has closed for the last time.
-  void OnHandedOver(const std::string& successor);
+  // Saves which server may be master from now on (Placement::OnClosed). Call this after the node has
+  // closed for the last time.
+  void OnClosed(const std::string& successor);
 
   bool wants_reopen() const { return wants_reopen_; }
   // True if the node is about to be replaced, and its data must be kept until the next node has its

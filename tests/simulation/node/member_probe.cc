@@ -143,7 +143,10 @@ void MemberProbe::Before(const replication::AppendConfiguration& action) {
   const auto& autopilot = core_.options().autopilot;
   if (!autopilot || next.members.size() >= next.before.size()) return;
   world_.Fault("removal", host_.name());
-  if (next.size() < autopilot->min_members)
+  const std::string& asked = world_.removed_by_operator;
+  const bool is_asked =
+      !asked.empty() && std::ranges::count(next.members, asked, &replication::Member::name) == 0;
+  if (next.size() < autopilot->min_members && !is_asked)
     world_.checks.Fail("5: the autopilot leaves too few members");
 }
 

@@ -163,7 +163,9 @@ replication::MemberState Process::OpenState() {
       world_.profile.fsync == Fsync::kAlways ? "-" : absl::StrCat("boot-", boots_);
   if (placed && placed->route.backup) {
     const NodeId id{world_.random.Next() | 1};
-    if (const absl::Status s = placed->route.backup->Restore(engine, name_, id); !s.ok())
+    const replication::Identity identity{
+        .group = "g", .name = name_, .members = members, .boot = boot};
+    if (const absl::Status s = placed->route.backup->Restore(engine, identity, id); !s.ok())
       world_.checks.Fail(absl::StrCat(name_, ": ", s.ToString()));
   }
   if (engine.ReadMeta(kMemberMeta).empty()) {

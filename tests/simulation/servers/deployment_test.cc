@@ -142,7 +142,7 @@ class Deployment : public testing::TestWithParam<int>, private Seed, protected S
       Run(0.5);
       master->Terminate();
       stopped.push_back(master);
-      Run(2);
+      Run(10);  // The second master finds no successor, so the third takes over.
     }
     a().file = {};
     b().file = c().file = {"a"};
@@ -519,7 +519,7 @@ TEST_P(Deployment, AMasterThatWasKilledWaitsForItsVotersButNotForEver) {
     Run(4);
     EXPECT_TRUE(a().Set("stale"));
   } else {
-    b().Start();
+    b().Start(), c().Start();
     world_.network.Mend();
     EXPECT_TRUE(BecomesOneGroupWith("new"));
   }
@@ -551,9 +551,7 @@ TEST_P(Deployment, TwoServersGoOnWithoutTheirLastMasterWhenTheLaterOneIsToldTo) 
   Run(40);
   ASSERT_EQ(Master(), nullptr);
   ASSERT_EQ(stopped[1]->ReplicaOf(""), absl::OkStatus());
-  Run(40);
-  EXPECT_EQ(Master(), stopped[1]);
-  EXPECT_TRUE(stopped[0]->Has("second"));
+  EXPECT_TRUE(BecomesOneGroupWith("second"));
 }
 
 TEST_P(Deployment, ARestartedServerHelpsToReplaceASuccessorThatHasDied) {
@@ -563,7 +561,7 @@ TEST_P(Deployment, ARestartedServerHelpsToReplaceASuccessorThatHasDied) {
   ASSERT_NE(Master(), nullptr);
   Master()->Kill();
   a().Start();
-  Run(3);
+  Run(absl::ToDoubleSeconds(kDownAfter) + 3);  // It has not seen the successor die.
   EXPECT_NE(Master(), nullptr);
 }
 

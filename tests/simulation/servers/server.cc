@@ -120,8 +120,8 @@ void Server::Terminate() {
   world_.scheduler.RunUntil(world_.scheduler.now() + time, [] { return false; });
   const ServerFacts own = facts();
   const auto* const successor = own.Find(node_.monitor().status().master);
-  if (was_master && successor && successor->name != own.name)
-    driver_->OnHandedOver(successor->address);
+  const bool has_handed_over = was_master && successor && successor->name != own.name;
+  driver_->OnClosed(has_handed_over ? successor->address : "");
   Kill();
 }
 

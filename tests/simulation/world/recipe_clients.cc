@@ -7,7 +7,7 @@
 namespace vigil::simulation {
 
 void RecipeClients::Start() {
-  world_.scheduler.After(world_.random.Between({}, absl::Milliseconds(80)), [this] {
+  world_.scheduler.After(world_.random.Between({}, absl::Milliseconds(50)), [this] {
     if (world_.calm) return;
     Process& process = *processes_[world_.random.Uniform(processes_.size())];
     const uint64_t kind = world_.random.Uniform(8);

@@ -269,6 +269,7 @@ void Scripts::RestartRemoved(Process& first) {
   first.Kill("kill");
   Process* const master = AwaitWrite(All());
   if (master == nullptr) return;
+  world_.removed_by_operator = first.name();
   const bool is_removed = Await("5: a member that is down is not removed", [&] {
     const replication::Configuration& members = master->member().core().configuration();
     if (members.Find(first.name()) == nullptr) return !members.joint();
@@ -277,6 +278,7 @@ void Scripts::RestartRemoved(Process& first) {
                                    [](const absl::Status&) {});
     return false;
   });
+  world_.removed_by_operator.clear();
   if (!is_removed) return;
   Isolate({&first});
   for (VirtualWitness& witness : witnesses_) witness.Lose(first.machine());

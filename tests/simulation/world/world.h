@@ -70,6 +70,7 @@ struct World {
   // More members were without their data at once than the group can miss.
   bool majority_wiped = false;
   bool damaged = false;               // the data of a node may differ from what its log yields
+  std::string removed_by_operator;    // The name of a member, or empty.
   std::map<int, int> initial_master;  // whom each machine names; by default the first
   bool calm = false;                  // the healing phase
 };

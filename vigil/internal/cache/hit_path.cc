@@ -47,8 +47,9 @@ struct HitLookup {
 
 ValueId HitLookup::Run() const {
   const Header stored = data == nullptr ? Header() : data->FindHeader(key, now);
+  // The header of an absent entry is that of a tombstone.
   const bool is_stored =
-      stored.id && stored.kind != CacheEntry::Kind::kTombstone && stored.version == ref.id.version;
+      stored.kind != CacheEntry::Kind::kTombstone && stored.version == ref.id.version;
   const bool is_trusted = is_stored && mono < TrustedUntil(confirmed_at, ref.options.max_staleness);
   const bool is_fresh = is_trusted && now < stored.fresh_until;
   if (is_fresh && ServeStored(stored, /*is_stale=*/false)) return stored.id;

@@ -400,27 +400,24 @@ absl::Status NodeParts::OpenNetwork() {
 }
 
 absl::Status NodeParts::OpenReplicator() {
+  replication::Identity identity{.group = options.group,
+                                 .name = options.node_id,
+                                 .address = AddressOf(options, options.node_id),
+                                 .moved_from = options.moved_from,
+                                 .may_move = options.autopilot.has_value(),
+                                 .data_dir = options.data_dir,
+                                 .members = ToConfiguration(options),
+                                 .boot = options.fsync == Fsync::kAlways ? "-" : BootIdentity(),
+                                 .now = clock.Wall(),
+                                 .may_rename = shared_port != nullptr};
   if (const auto backup = shared_port ? shared_port->route().backup : nullptr) {
     const NodeId id{RandomFromSystem()};
-    if (absl::Status s = backup->Restore(*engine, options.node_id, id); !s.ok()) return s;
+    if (absl::Status s = backup->Restore(*engine, identity, id); !s.ok()) return s;
   }
-  const uint64_t lineage_tag =
-      shared_port && !options.is_private()
-          ? LineageTagOf(shared_port->route(), replication::WasRestored(*engine))
-          : 0;
+  if (shared_port && !options.is_private())
+    identity.lineage_tag = LineageTagOf(shared_port->route(), replication::WasRestored(*engine));
   if (absl::Status s = replication::TrackFirstCatchUp(*engine); !s.ok()) return s;
-  auto state = replication::OpenMemberState(
-      *engine, {.group = options.group,
-                .name = options.node_id,
-                .address = AddressOf(options, options.node_id),
-                .moved_from = options.moved_from,
-                .may_move = options.autopilot.has_value(),
-                .data_dir = options.data_dir,
-                .members = ToConfiguration(options),
-                .boot = options.fsync == Fsync::kAlways ? "-" : BootIdentity(),
-                .now = clock.Wall(),
-                .lineage_tag = lineage_tag,
-                .may_rename = shared_port != nullptr});
+  auto state = replication::OpenMemberState(*engine, identity);
   if (!state.ok()) return state.status();
   if (state->expelled) {
     LogMessage(callbacks.logger, LogSeverity::kWarning, replication::OldCopyAdvice(true));

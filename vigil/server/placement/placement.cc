@@ -93,9 +93,15 @@ void Placement::OnClaimed(const std::string& claimer, MonoTime now) {
   node_.claims[claimer] = {now + kClaimValidity};
 }
 
-void Placement::OnHandedOver(const std::string& successor) {
+void Placement::OnClosed(const std::string& successor) {
   if (state_.master.empty()) state_.master = successor;
   AwaitMaster(successor);
+  if (!node_.last || !node_.last->is_master()) return;
+  // A master that found no successor may leave a voter behind, which can then take over.
+  for (const NodeFacts::Member& each : node_.last->members) {
+    if (each.votes && absl::c_linear_search(node_.last->replicas, each.address))
+      AwaitMaster(each.address);
+  }
 }
 
 // A strict group needs no such wait, because any majority has all its writes.
@@ -242,8 +248,8 @@ std::string Placement::Refusal(const ServerFacts& own) const {
   if (!own.has_group()) return bootstrap_.kind < BootstrapPlan::kJoin ? bootstrap_.text : "";
   if (const auto last = state_.peers.find(state_.awaited_master);
       !state_.awaited_master.empty() && last != state_.peers.end() && node_.has_waited) {
-    return "this server's last master, " + last->second +
-           ", may have newer data. Start all servers of the group. To go on without those data, "
+    return "the server " + last->second +
+           " may have newer data. Start all servers of the group. To go on without those data, "
            "send REPLICAOF NO ONE to the server that stopped last";
   }
   if (!own.strict || !own.is_master() || own.follows_redis) return {};
@@ -361,6 +367,12 @@ Step Placement::Promote(const Turn& turn) {
   state_.requested = false;
   if (own.follows_redis) return {Step::kLeaveRedis};
   if (own.is_master() || (own.votes && !own.shares_votes())) return {};
+  // Only end the wait. A new group of its own would compete with the other waiting servers, one of
+  // which could then take over with older data.
+  if (!std::exchange(state_.awaited_master, {}).empty() && own.shares_votes()) {
+    first_master_.clear();
+    return {Step::kReopen};
+  }
   if (own.is_moving) {
     if (own.has_backup) return Found();
     return Reject(

@@ -72,7 +72,8 @@ class Placement {
   void OnRequest(const std::string& master, MonoTime now);
   // Handles the node's +claimed event. `claimer` is the address of the claiming group's server.
   void OnClaimed(const std::string& claimer, MonoTime now);
-  void OnHandedOver(const std::string& successor);
+  // `successor` is the address of the master that the closed node has handed over to, or empty.
+  void OnClosed(const std::string& successor);
   void OnFileRewritten() { state_.file_master = state_.master; }
   void SetDownAfter(absl::Duration time) { state_.down_after = time; }
 
