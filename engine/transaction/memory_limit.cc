@@ -177,7 +177,8 @@ absl::Status MemoryLimit::FreeFor(const QueueNeed& need, MonoTime deadline) {
     return WithReason(Reason::kOutOfMemory,
                       absl::ResourceExhaustedError(absl::StrCat(
                           "the queues are full: their jobs take ", data_.queue_bytes(),
-                          " bytes, and may take up to half of max_memory, which is ", max_memory(),
+                          " bytes, and this write allows them ", need.Share(target()), " of the ",
+                          max_memory(), " bytes of max_memory",
                           "; nothing was applied. Run more workers, or remove dead letters")));
   }
   return absl::OkStatus();

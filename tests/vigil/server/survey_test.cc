@@ -194,6 +194,7 @@ TEST(Remedies, EachStateThatNeedsAnOperatorNamesItsCommand) {
       {"`vigil-cli member add NAME`", [](Node a, Node) { a.unavailable_reason = "too few replicas"; }},
       {"`vigil-cli config set priority", [](Node a, Node) { a.unavailable_reason = "interim", a.role = {}, a.candidates = {{"a"}}; }},
       {"`vigil-cli dropped`", [](Node, Node b) { b.role.role = NodeRole::kMaster; }},
+      {"Decide which data to keep", [](Node, Node b) { b.role.role = NodeRole::kMaster, b.lineage = "other"; }},
       {"`vigil-cli del", [](Node, Node b) { b.health = absl::ResourceExhaustedError("full"); }},
       {"restart its process", [](Node, Node b) { b.health = absl::InternalError("I/O error"); }},
       {"restart its process", [](Node a, Node) { a.health = absl::InternalError("I/O error"); }},

@@ -96,6 +96,24 @@ std::string RemedyOfNode(const Survey& survey, const std::string& name) {
   return {};
 }
 
+// Returns the remedy for masters of different lineages, or "". The survey cannot know which has the
+// right data, so it must not name a node to empty.
+std::string RemedyOfTwoGroups(const Survey& survey) {
+  const NodeStatus* const master = survey.Find(survey.topology.master);
+  for (const std::string& name : survey.Rivals()) {
+    const NodeStatus& rival = *survey.Find(name);
+    if (rival.lineage == master->lineage) continue;
+    return absl::StrCat(
+        "Two groups with different data use this name, and they will not merge. The master ",
+        survey.topology.master, " has ", master->keys, " keys, and the master ", name, " has ",
+        rival.keys,
+        ". Decide which data to keep. Copy the keys that you need from the other group, and start "
+        "each of its nodes with an empty data_dir and with `join`; a vigil-server needs only "
+        "`REPLICAOF`.");
+  }
+  return {};
+}
+
 // CacheNodes have no directories and manage their members, so only their surroundings need repairs.
 std::vector<std::string> RemediesOfCacheNodes(const Survey& survey) {
   std::vector<std::string> remedies;
@@ -124,6 +142,7 @@ bool KnowsPriorityZero(const Survey& survey) {
 
 std::vector<std::string> Remedies(const Survey& survey) {
   if (survey.HasCacheNodes()) return RemediesOfCacheNodes(survey);
+  if (std::string text = RemedyOfTwoGroups(survey); !text.empty()) return {text};
   std::vector<std::string> remedies;
   for (const TopologyNode& node : survey.topology.nodes) {
     if (std::string text = RemedyOfNode(survey, node.name); !text.empty())

@@ -425,9 +425,10 @@ absl::Status NodeParts::OpenReplicator() {
   restored_ = replication::AwaitsRestoredGroup(*engine, *state);
   const bool alone = replication::IsAlone(*state, engine->last_index());
   if (!options.join.empty() && alone && !shared_port) {
-    LogMessage(callbacks.logger, LogSeverity::kWarning,
-               "this node is the only member of a group of its own. Add the other members to that "
-               "group. To have the node join another group instead, give it an empty data_dir");
+    LogMessage(
+        callbacks.logger, LogSeverity::kWarning,
+        "this node is the only member of a group of its own, and keeps its data. Add the other "
+        "members to that group. Only a node with an empty data_dir joins an existing group");
   }
   const bool is_empty_founder =
       alone && awaits_claim_ && !restored_ && state->configurations.newest().version == 0;

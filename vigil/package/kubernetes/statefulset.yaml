@@ -73,6 +73,7 @@ spec:
           env:
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            # After the first start, set FOUNDED to "yes" here (docs/installing.md).
             - {name: VIGIL_SECRET, valueFrom: {secretKeyRef: {name: shop, key: secret}}}
             - name: READ_ONLY_SECRET
               valueFrom: {secretKeyRef: {name: shop, key: read-only-secret}}
