@@ -146,6 +146,7 @@ class Deployment : public testing::TestWithParam<int>, private Seed, protected S
     }
     a().file = {};
     b().file = c().file = {"a"};
+    if (GetParam() % 2 == 1) return stopped;  // The sentinels still name the last master.
     for (VirtualWitness& sentinel : sentinels_) sentinel.RestartWith({"a"});
     return stopped;
   }
@@ -550,6 +551,7 @@ TEST_P(Deployment, TwoServersGoOnWithoutTheirLastMasterWhenTheLaterOneIsToldTo) 
   stopped[0]->Start(), stopped[1]->Start();
   Run(40);
   ASSERT_EQ(Master(), nullptr);
+  EXPECT_THAT(stopped[0]->ReplicaOf("").ToString(), testing::HasSubstr("has newer data"));
   ASSERT_EQ(stopped[1]->ReplicaOf(""), absl::OkStatus());
   EXPECT_TRUE(BecomesOneGroupWith("second"));
 }

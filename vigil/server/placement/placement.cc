@@ -120,6 +120,7 @@ ServerFacts Placement::Observe(ServerFacts own, MonoTime now) {
     if (own.shares_votes()) state_.master = first_master_;
   }
   if (!node_.last || own.has_master() || own.syncing) node_.waiting_since = now;
+  node_.has_had_master |= own.has_master();
   node_.has_waited = now - node_.waiting_since >= kGracePeriod;
   std::erase_if(node_.claims, [&](const auto& each) { return now >= each.second.until; });
   if (own.has_group()) TrackGroup(own);
@@ -172,6 +173,9 @@ std::set<std::string> Placement::ToProbe(const ServerFacts& own) const {
                                 ? !own.source_lost
                                 : own.has_master() && node_.confirmed_master == own.master;
   if (state_.requested || !is_confirmed) addresses.insert(state_.master);
+  if (state_.requested && state_.master.empty() && !node_.has_had_master) {
+    for (const auto& [name, address] : state_.peers) addresses.insert(address);
+  }
   if (!state_.requested && !own.follows_redis) {
     addresses.insert(state_.superseded_by);
     for (const auto& [claimer, claim] : node_.claims) addresses.insert(claimer);
@@ -246,11 +250,9 @@ std::string Placement::Refusal(const ServerFacts& own) const {
            ". If this lasts, send it REPLICAOF with another address, or REPLICAOF NO ONE";
   }
   if (!own.has_group()) return bootstrap_.kind < BootstrapPlan::kJoin ? bootstrap_.text : "";
-  if (const auto last = state_.peers.find(state_.awaited_master);
-      !state_.awaited_master.empty() && last != state_.peers.end() && node_.has_waited) {
-    return "the server " + last->second +
-           " may have newer data. Start all servers of the group. To go on without those data, "
-           "send REPLICAOF NO ONE to the server that stopped last";
+  if (state_.peers.contains(state_.awaited_master) && node_.has_waited) {
+    return "the group waits for all its servers, because one may have newer data. Start them. If "
+           "one is gone for good, send REPLICAOF NO ONE to any running server";
   }
   if (!own.strict || !own.is_master() || own.follows_redis) return {};
   const auto founders = std::ssize(settings_.initial_members);
@@ -362,17 +364,24 @@ Step Placement::Reject(const Turn& turn, std::string why) {
   return {Step::kRefuse, std::move(why)};
 }
 
+// A new group of its own would compete with the other servers that have started, and one of those
+// could win with older data. The sentinels would not follow such a group either.
+Step Placement::TakeOverAfterStop(const Turn& turn) {
+  for (const auto& [name, address] : state_.peers) {
+    const ServerFacts* const peer = ProvenAnswerOf(turn.probes, address);
+    if (peer && peer->lineage == turn.own.lineage && peer->promotable &&
+        peer->position > turn.own.position)
+      return Reject(turn, "the server " + address + " has newer data. Send it this command");
+  }
+  return {Step::kTakeOver};
+}
+
 Step Placement::Promote(const Turn& turn) {
   const ServerFacts& own = turn.own;
   state_.requested = false;
   if (own.follows_redis) return {Step::kLeaveRedis};
   if (own.is_master() || (own.votes && !own.shares_votes())) return {};
-  // Only end the wait. A new group of its own would compete with the other waiting servers, one of
-  // which could then take over with older data.
-  if (!std::exchange(state_.awaited_master, {}).empty() && own.shares_votes()) {
-    first_master_.clear();
-    return {Step::kReopen};
-  }
+  if (own.shares_votes() && !own.strict && !node_.has_had_master) return TakeOverAfterStop(turn);
   if (own.is_moving) {
     if (own.has_backup) return Found();
     return Reject(

@@ -110,6 +110,7 @@ class Placement {
     std::optional<ServerFacts> last = {};
     MonoTime waiting_since = {};  // When the node began to wait for a master or a group.
     bool has_waited = false;      // True once that wait has lasted for kGracePeriod.
+    bool has_had_master = false;
     std::optional<MonoTime> outranked_since = {};
     // The name of the master that was found at the `replicaof` address.
     std::string confirmed_master = {};
@@ -125,6 +126,7 @@ class Placement {
   Step Detach();
   Step Reject(const Turn& turn, std::string why);
   Step Promote(const Turn& turn);
+  Step TakeOverAfterStop(const Turn& turn);
   Step FollowRequest(const Turn& turn);
   Step FollowRedis(const Turn& turn);
   Step Bootstrap(const Turn& turn);
