@@ -34,7 +34,7 @@ struct Watched {
   bool has_exited = false;  // True from AskFailed::is_vacant until the node's next answer.
   std::string failure = "no answer yet";
 
-  bool IsUp(MonoTime now) const { return view && !detector.Down(now); }
+  bool IsUp(MonoTime now) const { return view && !has_exited && !detector.Down(now); }
   // True if the node belongs to the group, even if it has since lost its data.
   bool IsKnown() const { return ours || (view && view->name == recorded.name); }
 };

@@ -1093,7 +1093,7 @@ class Starting(Test):
     def test_a_cache_keeps_its_data_until_it_has_those_of_its_new_master(self):
         moving = self.server("--save", "").start().ready()
         moving.redis.hset("key", "field", "value")
-        moving.redis.execute_command("QUEUE.PUSH", "mail", "job")
+        moving.redis.execute_command("CACHE.SET", "pages", "home", "page")
         # This server refuses replicas, so the sync never ends.
         target, = strict([self.server()])
         target.start().ready()
@@ -1102,7 +1102,7 @@ class Starting(Test):
         self.assertRaises(redis.BusyLoadingError, moving.redis.get, "key")
         moving.redis.execute_command("REPLICAOF", "NO", "ONE")
         until(lambda: moving.redis.hget("key", "field") == "value")
-        self.assertIn("job", moving.redis.execute_command("QUEUE.POP", "mail"))
+        self.assertIn("page", moving.redis.execute_command("CACHE.GETIFPRESENT", "pages", "home"))
         replica = self.replica(moving, "--save", "").start()
         until(lambda: replica.redis.exists("key"))
 

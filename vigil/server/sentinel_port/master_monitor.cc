@@ -32,12 +32,16 @@ bool AreItsTwoPorts(const ServerInfo& info, int one, int other) {
 }
 
 // Returns the server from which to learn the group's secret. While the witness names no master, that
-// is a server that calls itself master, because the witness may only lack that server's secret.
+// is a server that calls itself master, because the witness may only lack that server's secret. Or
+// else it is any server that is up, because the replicas wait for the witness's vote.
 Endpoint SourceOfSecret(const MasterView& seen) {
+  Endpoint source = seen.last_master();
+  if (seen.master()) return source;
   for (const auto& [name, server] : seen.servers()) {
-    if (!seen.master() && server.info.is_master()) return server.address;
+    if (server.info.is_master()) return server.address;
+    if (!server.down && server.address != seen.last_master()) source = server.address;
   }
-  return seen.last_master();
+  return source;
 }
 
 }  // namespace
