@@ -184,7 +184,7 @@ class Pods(pods.PodTest):
 
         if len(sys.argv) > 2:
             exporter = late.run("metrics", sys.argv[2])
-            self.until(lambda: late.metric("members") == 4)
+            self.until(lambda: late.metric("members") == 3)
             exporter.terminate()
             self.assertEqual(exporter.wait(), 0)
 

@@ -222,7 +222,9 @@ class Outages(CacheTest):
 
     def test_add_and_touch_raise_if_they_may_have_been_applied(self):
         first, second = self.backend(host_timeout=0.1), self.backend(host_timeout=0.11)
-        first.get("k"), second.get("k"), programs.pause_host_in(self.directory)
+        self.backend().set("connected", 1)
+        until(lambda: first.touch("connected") and second.touch("connected"))
+        programs.pause_host_in(self.directory)
         with unittest.mock.patch("vigil.django._FAILOVER_SECONDS", 0):
             self.assertRaises(vigil.OutcomeUnknownError, first.add, "k", 1)
             self.assertRaises(vigil.OutcomeUnknownError, second.touch, "k")
