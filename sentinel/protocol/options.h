@@ -87,6 +87,7 @@ struct Options {
 
   // The name of the node that was master when this node stopped, or empty. After a stop of all
   // nodes, this node neither votes nor takes over until that node answers, or an operator decides.
+  // If it is this node's own name, the answer of any other voter is enough.
   std::string awaited_master = {};
 
   // Seed of the core's randomness: delays and jitter only.

@@ -161,7 +161,16 @@ bool Arbitration::VetoesFailover() const {
 
 bool Arbitration::AwaitsLastMaster() const {
   const Instance* const last = topology_.Find(options_.awaited_master);
-  if (last == nullptr || last->reachable()) return false;
+  if (last == nullptr) return false;
+  const auto is_awaited = [&](const Instance& node) {
+    return last->own ? !node.own && topology_.IsNamed(node) : &node == last;
+  };
+  const auto has_returned = [&](const Instance& node) {
+    return is_awaited(node) && node.reachable();
+  };
+  if (std::ranges::none_of(topology_.instances(), is_awaited) ||
+      std::ranges::any_of(topology_.instances(), has_returned))
+    return false;
   // Wait only after a stop of all nodes. A node that has kept running names the newest master, and
   // that master's absence is then an ordinary failure.
   if (!topology_.newest_master().empty()) return false;

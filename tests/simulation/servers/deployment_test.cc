@@ -505,25 +505,20 @@ TEST_P(Deployment, AWipedMasterWithoutWritesFollowsASingleOldReplicaThatNoSentin
   EXPECT_TRUE(BecomesOneGroupWith("old"));
 }
 
-TEST_P(Deployment, AMasterThatWasKilledWaitsForItsVotersButNotForEver) {
+TEST_P(Deployment, AMasterThatWasKilledWaitsForAnotherVoter) {
   Deploy();
   a().Kill();
   Run(3);
   ASSERT_TRUE(b().Set("new") || c().Set("new"));
-  b().Terminate();
-  c().Terminate();
-  for (VirtualWitness& sentinel : sentinels_) sentinel.Lose(a().machine());
+  Run(0.5);
+  b().Kill(), c().Kill();
+  for (VirtualWitness& sentinel : sentinels_) sentinel.RestartWith({"a"});
   a().Start();
-  Run(10);
+  Run(40);
   EXPECT_FALSE(a().Set("stale"));
-  if (GetParam() % 2 == 0) {
-    Run(4);
-    EXPECT_TRUE(a().Set("stale"));
-  } else {
-    b().Start(), c().Start();
-    world_.network.Mend();
-    EXPECT_TRUE(BecomesOneGroupWith("new"));
-  }
+  EXPECT_THAT(a().Explanation(), testing::HasSubstr("REPLICAOF NO ONE"));
+  (GetParam() % 2 == 0 ? b() : c()).Start();
+  EXPECT_TRUE(BecomesOneGroupWith("new"));
 }
 
 TEST_P(Deployment, ServersThatStartInTheOrderOfTheirStopsWaitForTheLastMaster) {

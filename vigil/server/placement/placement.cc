@@ -51,6 +51,14 @@ bool WouldBeReplaced(const ServerFacts& own, const ServerFacts& target) {
   return AreForks(own, target) ? 2 * linked > own.voters() : linked > 0;
 }
 
+// Returns the address of a voter that follows the master `own`, or an empty string.
+std::string LinkedVoterOf(const ServerFacts& own) {
+  for (const NodeFacts::Member& each : own.members) {
+    if (each.votes && absl::c_linear_search(own.replicas, each.address)) return each.address;
+  }
+  return {};
+}
+
 }  // namespace
 
 // --- Inputs
@@ -94,14 +102,14 @@ void Placement::OnClaimed(const std::string& claimer, MonoTime now) {
 }
 
 void Placement::OnClosed(const std::string& successor) {
-  if (state_.master.empty()) state_.master = successor;
+  // `replicaof` is outdated if the node became master only after the last Observe().
+  const bool is_kept = state_.requested || (node_.last && node_.last->follows_redis);
+  if (!successor.empty() && (state_.master.empty() || !is_kept)) state_.master = successor;
+  const bool was_master = node_.last && node_.last->is_master();
+  if (was_master) state_.awaited_master.clear();
   AwaitMaster(successor);
-  if (!node_.last || !node_.last->is_master()) return;
   // A master that found no successor may leave a voter behind, which can then take over.
-  for (const NodeFacts::Member& each : node_.last->members) {
-    if (each.votes && absl::c_linear_search(node_.last->replicas, each.address))
-      AwaitMaster(each.address);
-  }
+  if (was_master) AwaitMaster(LinkedVoterOf(*node_.last));
 }
 
 // A strict group needs no such wait, because any majority has all its writes.
@@ -137,7 +145,9 @@ void Placement::TrackGroup(const ServerFacts& own) {
   // Once the server has a group, its dump file no longer counts as a backup to restore.
   settings_.dump = std::min(settings_.dump, Origin::kOwnDump);
   state_.backup_ms = 0;
-  if (own.has_master()) state_.awaited_master.clear();
+  // If this master is killed, its voters may replace it at once.
+  const bool is_replaceable = own.is_master() && !own.strict && !LinkedVoterOf(own).empty();
+  if (own.has_master()) state_.awaited_master = is_replaceable ? state_.name : "";
   if (!state_.requested) std::erase(state_.left, own.lineage);
   // Cancel a pending REPLICAOF if a failover has just promoted this server, as happens in Redis.
   if (own.is_master() && node_.last && node_.last->shares_votes() && !node_.last->has_master())
@@ -250,7 +260,7 @@ std::string Placement::Refusal(const ServerFacts& own) const {
            ". If this lasts, send it REPLICAOF with another address, or REPLICAOF NO ONE";
   }
   if (!own.has_group()) return bootstrap_.kind < BootstrapPlan::kJoin ? bootstrap_.text : "";
-  if (state_.peers.contains(state_.awaited_master) && node_.has_waited) {
+  if (!state_.awaited_master.empty() && own.shares_votes() && node_.has_waited) {
     return "the group waits for all its servers, because one may have newer data. Start them. If "
            "one is gone for good, send REPLICAOF NO ONE to any running server";
   }

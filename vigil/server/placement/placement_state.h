@@ -55,7 +55,8 @@ struct PlacementState {
   // is set, this server refuses writes.
   std::string superseded_by = {};
   // The name of a master that may have taken writes while this server was down, and that the
-  // server's file may not name. Cleared when the server has a master again.
+  // server's file may not name. It is this server's own name while any of its voters could replace
+  // it after a crash.
   std::string awaited_master = {};
   // A copy of PlacementSettings::backup_ms, kept until the server has a group. It must be saved,
   // because only the first start recognizes a backup file as new. Decisions only ask whether it is
