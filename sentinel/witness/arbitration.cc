@@ -163,7 +163,9 @@ bool Arbitration::AwaitsLastMaster() const {
   const Instance* const last = topology_.Find(options_.awaited_master);
   if (last == nullptr) return false;
   const auto is_awaited = [&](const Instance& node) {
-    return last->own ? !node.own && topology_.IsNamed(node) : &node == last;
+    if (!last->own) return &node == last;
+    // A voter that has returned empty knows nothing of a successor.
+    return !node.own && topology_.IsNamed(node) && (!node.reachable() || topology_.Counts(node));
   };
   const auto has_returned = [&](const Instance& node) {
     return is_awaited(node) && node.reachable();

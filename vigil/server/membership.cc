@@ -333,6 +333,7 @@ Probes Membership::Probe(const PlacementDriver::Query& query) {
   const std::map<std::string, NodeFacts> proven =
       ProbeNodes(*service_->node(), query.addresses, kProbeTimeout);
   const ServerFacts& own = query.own;
+  const bool may_promote_itself = !own.has_group() || (!own.has_master() && own.replicaof.empty());
   Probes probes;
   for (const std::string& address : query.addresses) {
     std::optional<ServerFacts>& facts = probes[address];
@@ -346,7 +347,7 @@ Probes Membership::Probe(const PlacementDriver::Query& query) {
       facts = ServerFacts::FromNote(std::move(node));
     } else if (address == query.operators_master && address == own.replicaof) {
       facts = LogIn(*server);
-    } else if (!own.has_group() && access_.IsLoading(*server)) {
+    } else if (may_promote_itself && access_.IsLoading(*server)) {
       facts = {.loading = true, .proven = false};
     }
     if (facts &&

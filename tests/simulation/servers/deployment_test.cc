@@ -517,6 +517,12 @@ TEST_P(Deployment, AMasterThatWasKilledWaitsForAnotherVoter) {
   Run(40);
   EXPECT_FALSE(a().Set("stale"));
   EXPECT_THAT(a().Explanation(), testing::HasSubstr("REPLICAOF NO ONE"));
+  if (GetParam() >= 2) {
+    (GetParam() % 2 == 0 ? c() : b()).Wipe();
+    (GetParam() % 2 == 0 ? c() : b()).Start();
+    Run(40);
+    EXPECT_FALSE(a().Set("stale")) << "beside an empty voter";
+  }
   (GetParam() % 2 == 0 ? b() : c()).Start();
   EXPECT_TRUE(BecomesOneGroupWith("new"));
 }

@@ -262,7 +262,7 @@ std::string Placement::Refusal(const ServerFacts& own) const {
   if (!own.has_group()) return bootstrap_.kind < BootstrapPlan::kJoin ? bootstrap_.text : "";
   if (!state_.awaited_master.empty() && own.shares_votes() && node_.has_waited) {
     return "the group waits for all its servers, because one may have newer data. Start them. If "
-           "one is gone for good, send REPLICAOF NO ONE to any running server";
+           "one is gone for good, send REPLICAOF NO ONE to this server";
   }
   if (!own.strict || !own.is_master() || own.follows_redis) return {};
   const auto founders = std::ssize(settings_.initial_members);
@@ -378,6 +378,8 @@ Step Placement::Reject(const Turn& turn, std::string why) {
 // could win with older data. The sentinels would not follow such a group either.
 Step Placement::TakeOverAfterStop(const Turn& turn) {
   for (const auto& [name, address] : state_.peers) {
+    if (const ServerFacts* const any = AnswerOf(turn.probes, address); any && any->loading)
+      return Reject(turn, "the server " + address + " is loading its data. Try again afterwards");
     const ServerFacts* const peer = ProvenAnswerOf(turn.probes, address);
     if (peer && peer->lineage == turn.own.lineage && peer->promotable &&
         peer->position > turn.own.position)
