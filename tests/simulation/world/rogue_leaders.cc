@@ -20,6 +20,11 @@ struct RogueLeaders::Leader {
 };
 
 void RogueLeaders::Start() {
+  // A leader belongs to a group. A sole founder that a leader has fenced waits for that group.
+  const auto has_group = [](const auto& process) {
+    return process->alive() && process->member().view().configuration.version > 0;
+  };
+  if (world_.profile.one_founder && std::ranges::none_of(processes_, has_group)) return;
   world_.Fault("rogue_leader", "*");
   uint64_t number = 0;
   for (const auto& process : processes_) {
