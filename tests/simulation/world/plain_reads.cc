@@ -44,6 +44,10 @@ void PlainReads::Next() {
 }
 
 void PlainReads::Read(Process& node) {
+  // Open returns only when a sole member has promoted itself, so nobody can read before that.
+  if (node.member().confirmed_at() == MonoTime::InfiniteFuture() &&
+      node.member().view().role != replication::Role::kMaster)
+    return;
   if (!node.staleness().Allows()) {
     ++world_.faults["stale_read_refused"];
     return;
