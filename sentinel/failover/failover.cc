@@ -229,7 +229,10 @@ void Failover::Promote(MonoTime now) {
   Explain(absl::StrCat("chosen ", chosen.name, ": ", selection.why));
   if (unclean_ && !unclean_->Allows(chosen, promised))
     return Abort(event_names::kAbortNotFenced, "the members have changed");
-  const std::string loss = DescribeLoss(configuration, promised, chosen.position);
+  std::string loss = DescribeLoss(configuration, promised, chosen.position);
+  // A sole founder that has begun an epoch before may have lost its whole log in a power cut.
+  if (configuration.version == 0 && topology_.AwaitsClaim() && epoch_.number > 1)
+    loss = "writes of an earlier start may be missing, but none of kQuorumDurable";
   if (!loss.empty()) Explain(loss);
   chosen_ = chosen.name;
   const Instance& instance = *topology_.Find(chosen_);
