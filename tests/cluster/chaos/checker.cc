@@ -41,6 +41,7 @@ void Checker::OnCompleted(const std::string& key, uint64_t number, Outcome outco
   write.outcome = outcome;
   write.epoch = epoch;
   write.index = index;
+  acknowledged_ += outcome == Outcome::kAcknowledged;
   if (write.promise == Promise::kDefault && outcome == Outcome::kAcknowledged)
     synced_ = std::max(synced_, LogPosition{epoch, index});
 }

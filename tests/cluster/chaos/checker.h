@@ -91,6 +91,8 @@ class Checker {
   // As the report Heard.
   void OnHeard(int node, uint64_t previous, uint64_t total);
 
+  uint64_t acknowledged() const { return acknowledged_; }
+
   // `data` may come from any node, since all must be equal. REQUIRES: no write is in flight.
   Verdict Check(const std::vector<StoredEntry>& data, const std::vector<Dropped>& dropped,
                 const Crashes& crashes) const;
@@ -112,6 +114,7 @@ class Checker {
   absl::flat_hash_map<std::string, History> keys_;
   LogPosition synced_;  // of the last acknowledged default write
   std::vector<LogPosition> synced_at_cut_;
+  uint64_t acknowledged_ = 0;
   uint64_t heard_ = 0;
   uint64_t highest_heard_ = 0;
   std::vector<std::string> misheard_;

@@ -52,7 +52,8 @@ process::FlagSet Declare(Flags& f) {
   process::FlagSet flags;
   flags.Add("help", &f.help, "Prints this.");
   flags.Add("seconds", &f.seconds, 1, 86'400,
-            "Duration of the faults; the checks take additional time.");
+            "Duration of the faults, which go on until 1,000 writes are acknowledged. "
+            "The checks take additional time.");
   flags.Add("failovers", &f.failovers, 0, 1'000'000,
             "Runs until there were this many failovers; 0: no such limit.");
   flags.Add("seed", &f.seed,

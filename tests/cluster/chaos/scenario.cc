@@ -20,6 +20,9 @@ constexpr absl::Duration kConvergence = absl::Seconds(20);
 // A fault that was asked for may miss its moment: a rewind can be over before the kill. The run
 // goes on for it, up to so many rounds of all faults.
 constexpr size_t kChances = 5;
+// The faults go on until more writes than this are acknowledged. How many fit into a short run
+// depends on the machine, and a run with few writes would check little.
+constexpr uint64_t kAcknowledgedMin = 1000;
 // A run of this length fails unless a fault has hit each kind of recovery.
 constexpr absl::Duration kLongRun = absl::Minutes(2);
 
@@ -59,7 +62,8 @@ absl::Status Scenario::Run() {
   const absl::Time begin = absl::Now();
   absl::Time check_at = begin + options_.check_period;
   const auto is_over = [&] {
-    return absl::Now() - begin >= options_.time || results_.failovers() >= options_.failovers;
+    return group_.checker().acknowledged() > kAcknowledgedMin &&
+           (absl::Now() - begin >= options_.time || results_.failovers() >= options_.failovers);
   };
   for (size_t overtime = 0;;) {
     std::string kind;
