@@ -21,6 +21,9 @@ constexpr absl::Duration kFailingPeerKept = absl::Seconds(1);
 constexpr absl::Duration kKeepAlivePause = absl::Milliseconds(500);
 // A connection is silent after this many time-outs in a row, if the calls span kSilenceMax.
 constexpr int kUnansweredMax = 3;
+// A large message explains silence for this long. Its call may have no deadline, and must not keep
+// all other calls on a connection that has died in the middle of the message.
+constexpr absl::Duration kLargeMessageTimeMax = absl::Seconds(30);
 
 }  // namespace
 
@@ -123,6 +126,17 @@ bool UnaryChannel::IsDead(const Peer& peer) const {
   });
 }
 
+bool UnaryChannel::NeedsRedial(Peer& peer, MonoTime now) const {
+  if (!peer.is_silent) return false;
+  MutexLock lock(peer.mu);
+  if (now - peer.silent_since >= kLargeMessageTimeMax) return true;
+  // Only a call that began before the silence can have caused it.
+  return std::ranges::none_of(calls_, [&peer, since = peer.silent_since](const auto& each) {
+    const Pending& call = *each.second;
+    return call.peer.get() == &peer && call.began <= since && !call.caller.is_parked();
+  });
+}
+
 void UnaryChannel::KeepFormerConnectionsAlive() {
   std::set<std::shared_ptr<Peer>> former;
   {
@@ -186,7 +200,7 @@ std::shared_ptr<UnaryChannel::Peer> UnaryChannel::PeerAt(const std::string& addr
   auto credentials = credentials_.now();
   std::shared_ptr<Peer>& peer = peers_[address];
   if (peer == nullptr || peer->connection.credentials()->number != credentials->number ||
-      peer->is_silent || peer->connection.HasSwitchedKind() ||
+      NeedsRedial(*peer, now) || peer->connection.HasSwitchedKind() ||
       (peer->doubted && peer->connection.IsOutdated()) ||
       (now - peer->made_at > kFailingPeerKept &&
        peer->connection.IsIn(GRPC_CHANNEL_TRANSIENT_FAILURE))) {

@@ -11,9 +11,10 @@
 // that the caller does not consider the peer dead. No other call is retried.
 //
 // Later calls show whether the current connection has died silently: after several unanswered calls
-// in a row, the channel dials again. A former connection may still carry a long poll, so new calls
-// also send a keep-alive there, at most twice a second. If that connection is stuck in its
-// handshakes, or silent although it carries no large message, its calls are cancelled instead.
+// in a row, the channel dials again, unless they may have waited behind a large message. A former
+// connection may still carry a long poll, so new calls also send a keep-alive there, at most twice a
+// second. If that connection is stuck in its handshakes, or silent although it carries no large
+// message, its calls are cancelled instead.
 //
 // Thread-safety: thread-safe.
 // Lifetime: `loop` and `credentials` must outlive the channel. Everything that `done` uses must
@@ -75,6 +76,8 @@ class UnaryChannel {
                    absl::Duration timeout, Done done) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Returns true if `peer` is silent, and none of its calls can be transferring a large message.
   bool IsDead(const Peer& peer) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Returns true if `peer` is silent, and no call that is still in flight can have caused that.
+  bool NeedsRedial(Peer& peer, MonoTime now) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void KeepFormerConnectionsAlive();
   void Begin(Pending& call);
   void Authenticate(Pending& call);

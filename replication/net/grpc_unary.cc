@@ -10,7 +10,7 @@ namespace vigil::replication {
 namespace {
 
 // A shorter call soon ends by itself, so the beginning of its reply is not worth an event.
-constexpr absl::Duration kParkedTimeMin = absl::Seconds(10);
+constexpr absl::Duration kParkedTimeMin = absl::Seconds(6);
 constexpr size_t kParkedRequestBytesMax = 64 << 10;
 
 }  // namespace

@@ -130,9 +130,11 @@ TEST_F(UnaryChannelThroughAProxy, AForgottenConnectionIsReplacedAndItsLongPollEn
   respond({std::string("too late")});
 }
 
-TEST_F(UnaryChannelThroughAProxy, ALargeReplyOnASlowLinkArrives) {
+TEST_F(UnaryChannelThroughAProxy, ALargeReplyOnASlowLinkArrivesAndCausesNoDial) {
   proxy_.Limit(100'000);
   EXPECT_EQ(PingUntil(Begin("large")).reply.status(), absl::OkStatus());
+  EXPECT_EQ(Begin("second").get().reply.value(), "second");
+  EXPECT_EQ(proxy_.connections(), 1);
 }
 
 TEST_F(UnaryChannelTest, CloseCancelsCallsInFlightAndRefusesNewCalls) {
