@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
-namespace vigil::replication {
-class MemoryBackup;
-}  // namespace vigil::replication
+namespace vigil::engine {
+class Engine;
+}  // namespace vigil::engine
 
 #pragma GCC visibility push(default)
 namespace vigil {
@@ -39,7 +39,8 @@ struct NodeFacts {
   bool votes = false;
   // True if the group records the node's current identity as a voter or read replica.
   bool listed = false;
-  bool promotable = false;
+  bool has_sound_data = false;  // False if the disk has failed, or the data are an old copy.
+  bool promotable = false;      // True if the data are sound, and the priority is above 0.
   std::pair<uint64_t, uint64_t> position = {};  // The epoch and index of the node's last record.
 
   // The node's own name if it is the master, or else the name of the master that it is linked to.
@@ -104,7 +105,7 @@ struct NodeRoute {
   // (sentinel::Options::awaited_master).
   std::string awaited_master = {};
   // If not null, the node founds its group with these data. REQUIRES: `seeds` is empty.
-  std::shared_ptr<const replication::MemoryBackup> backup = {};
+  std::shared_ptr<const engine::Engine> backup = {};
   // The origin to record if the node founds a group.
   Origin origin = Origin::kEmpty;
   // Whether other nodes can connect to this node. If they cannot, this node must not get a vote.

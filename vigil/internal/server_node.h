@@ -92,9 +92,9 @@ bool MayHaveWrites(const Node& node);
 // close and remove. Runs on the caller's thread.
 absl::Status MakeFinalBackup(Node& node, const std::string& dir, const TaskOptions& work);
 
-// Closes `node`, and returns a copy of its data for NodeRoute::backup. Returns kResourceExhausted if
-// memory runs out.
-absl::StatusOr<std::shared_ptr<const replication::MemoryBackup>> CloseAndBackUp(Node& node);
+// Closes `node` without a time limit, and returns its data for NodeRoute::backup. The result owns
+// the node, so nothing is copied and nothing can fail.
+std::shared_ptr<const engine::Engine> CloseAndKeepData(std::unique_ptr<Node> node);
 
 // Says whether a data directory holds writes that a given node does not have on its own disk.
 enum class ExtraWrites {

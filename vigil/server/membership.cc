@@ -177,14 +177,13 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::OpenWith(Options options, cons
 
 void Membership::BeforeClose(Node& node) {
   if (!is_private()) access_.BeforeClose(node);
+}
+
+void Membership::Retire(std::unique_ptr<Node> node) {
   const MutexLock lock(mutex_);
-  if (!driver_->abandons_data() || !folder_.data_dir().empty() ||
-      process_.stopping().stop_requested())
-    return;
-  auto backup = CloseAndBackUp(node);
-  WarnOnce("Cannot keep the old data until the new data are here", backup.status()).IgnoreError();
-  backup_ = std::move(backup).value_or(nullptr);
-  has_moved_ = backup_ != nullptr;
+  if (!driver_->abandons_data() || !folder_.data_dir().empty()) return;
+  backup_ = CloseAndKeepData(std::move(node));
+  has_moved_ = true;
 }
 
 void Membership::BeforeExit() {

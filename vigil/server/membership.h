@@ -2,7 +2,7 @@
 // the server is in. It implements PlacementDriver::Host.
 //
 // The server calls Open() and Attach(), and then calls Tick() regularly. When wants_reopen()
-// returns true, the server calls BeforeClose(), closes the node, and starts again with Open().
+// returns true, the server calls BeforeClose() and Retire(), and starts again with Open().
 //
 // Thread-safety: ReplicaOf() and Announce() may be called on any thread while the node is open. All
 // other methods must be called on one thread. A lock serializes the decisions. Answering other
@@ -53,8 +53,11 @@ class Membership final : private PlacementDriver::Host {
   // Publishes replica-announce-ip and replica-announce-port from `changed` as labels of the node.
   absl::Status Announce(Node& node, const Config& changed) const;
   bool wants_reopen() const { return wants_reopen_; }
-  // May close the node itself. REQUIRES: the port is closed, so that no client writes any more.
+  // REQUIRES: the port is closed, so that no client writes any more.
   void BeforeClose(Node& node);
+  // Closes a node that another one will replace. A server without a disk keeps the closed node until
+  // it has the data of its new group. REQUIRES: BeforeClose() has been called.
+  void Retire(std::unique_ptr<Node> node);
   // Call this after the last node has closed. If the node handed over to another master, saves that
   // master as `replicaof`.
   void BeforeExit();
@@ -110,7 +113,7 @@ class Membership final : private PlacementDriver::Host {
   Mutex mutex_;
   std::optional<PlacementDriver> driver_ ABSL_GUARDED_BY(mutex_);
   // The old data of a server without a disk.
-  std::shared_ptr<const replication::MemoryBackup> backup_ ABSL_GUARDED_BY(mutex_);
+  std::shared_ptr<const engine::Engine> backup_ ABSL_GUARDED_BY(mutex_);
 
   Mutex events_mutex_;  // Never held while blocking.
   std::set<std::string> claimers_ ABSL_GUARDED_BY(events_mutex_);

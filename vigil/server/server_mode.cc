@@ -272,6 +272,7 @@ absl::Status RunServer(ServerHost host, const SentinelConfig& beside, const Proc
     }
     membership.BeforeClose(**node);
     if (stops) return CloseAndSave(*std::move(node), *served, membership, host.config, process);
+    membership.Retire(*std::move(node));
   }
   return absl::OkStatus();
 }

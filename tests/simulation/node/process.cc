@@ -165,7 +165,9 @@ replication::MemberState Process::OpenState() {
     const NodeId id{world_.random.Next() | 1};
     const replication::Identity identity{
         .group = "g", .name = name_, .members = members, .boot = boot};
-    if (const absl::Status s = placed->route.backup->Restore(engine, identity, id); !s.ok())
+    if (const absl::Status s =
+            replication::RestoreFromMemory(*placed->route.backup, engine, identity, id);
+        !s.ok())
       world_.checks.Fail(absl::StrCat(name_, ": ", s.ToString()));
   }
   if (engine.ReadMeta(kMemberMeta).empty()) {

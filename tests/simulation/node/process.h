@@ -104,6 +104,8 @@ class Process final : public Host {
   VirtualMonitor& monitor() { return *parts_->monitor; }
   CachePath& caches() { return *parts_->caches; }  // if the profile has them
   engine::Engine& engine() { return *parts_->engine; }
+  // The data stay readable after the death of the process.
+  std::shared_ptr<const engine::Engine> shared_engine() const { return parts_->engine; }
   const NodeClock& clock() const { return clock_; }
   // Checks that the log and the data are what LogTree has for this position.
   void CheckData();
@@ -157,7 +159,7 @@ class Process final : public Host {
   // Each part uses only those above it.
   struct Parts {
     LogTap tap;
-    std::unique_ptr<engine::Engine> engine;
+    std::shared_ptr<engine::Engine> engine;
     std::unique_ptr<DiskWorker> disk;
     std::unique_ptr<Member> member;
     std::unique_ptr<WritePath> writes;

@@ -584,6 +584,24 @@ TEST_P(Deployment, AFirewallThatRejectsForLessThanDownAfterCausesNoFailover) {
   EXPECT_TRUE(BecomesOneGroupWith("new"));
 }
 
+TEST_P(Deployment, AFirewallCausesNoFailoverAmongRestartedServersThatNoSentinelHasReached) {
+  Deploy();
+  for (Server* replica : {&b(), &c()}) {
+    for (VirtualWitness& sentinel : sentinels_) {
+      world_.network.Cut(sentinel.machine(), replica->machine());
+      world_.network.Cut(replica->machine(), sentinel.machine());
+    }
+    replica->Kill(), replica->Start();
+    Run(5);
+  }
+  for (Server* replica : {&b(), &c()}) {
+    world_.network.Reject(replica->machine(), a().machine());
+    world_.network.Reject(a().machine(), replica->machine());
+  }
+  for (int i = 0; i < 100; ++i, Run(0.1))
+    ASSERT_TRUE(a().Set("new") && !b().Set("split") && !c().Set("split")) << i;
+}
+
 TEST_P(Deployment, AKilledMasterIsReplacedAtOnceIfASentinelRunsOnItsHost) {
   Deploy();
   a().Kill();

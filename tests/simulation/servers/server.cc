@@ -5,7 +5,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/storage/log_search.h"
-#include "replication/memory_backup.h"
 #include "sentinel/failover/rejoin.h"
 #include "vigil/internal/config/server_route.h"
 
@@ -85,8 +84,7 @@ void Server::Tick() {
   if (phase_ == Phase::kClosing) return;
   const auto again = [this] { node_.Post(absl::Milliseconds(200), [this] { Tick(); }); };
   if (driver_->wants_reopen()) {
-    if (world_.profile.memory_only && driver_->abandons_data())
-      backup_ = replication::MemoryBackup::Of(node_.engine()).value();
+    if (world_.profile.memory_only && driver_->abandons_data()) backup_ = node_.shared_engine();
     node_.Kill("reopen");
     return Open();
   }

@@ -118,8 +118,8 @@ class Server final : private redis::PlacementDriver::Host {
     std::string refusal;
     std::string alarm;
   } shown_;
-  std::shared_ptr<const replication::MemoryBackup> backup_;  // from before a move
-  NodeId detaching_;  // the identity that the node is giving up
+  std::shared_ptr<const engine::Engine> backup_;  // from before a move
+  NodeId detaching_;                              // the identity that the node is giving up
   int steps_to_crash_ = 0;
 };
 

@@ -82,6 +82,17 @@ TEST(Placement, ReplicaOfNoOneMakesNoEmptyMasterInTheMiddleOfAMove) {
   EXPECT_EQ(ServerB().Request("", Server("b", 0, {Is(&ServerFacts::is_moving)})), kRefuse);
 }
 
+TEST(Placement, ReplicaOfNoOneAfterAFullStopOverlooksNoNewerData) {
+  const auto request = [](const Trait& trait) {
+    ServerFacts newer = Server("c", 1, {kOrphan, Members("abc"), trait});
+    newer.position = {1, 1};
+    return ServerB().Request("", Server("b", 1, {kOrphan, Members("abc")}), {newer});
+  };
+  EXPECT_EQ(request(Is(&ServerFacts::has_sound_data)), kRefuse);  // with replica-priority 0
+  EXPECT_EQ(request(Is(&ServerFacts::loading)), kRefuse);
+  EXPECT_EQ(request(Is(&ServerFacts::has_sound_data, false)), kTakeOver);
+}
+
 TEST(Placement, AFileWithoutReplicaOfDoesNotOutrankTheSavedMaster) {
   for (const bool was_ordered : {false, true}) {
     const NodeRoute route = Placement({.name = "b",

@@ -19,6 +19,7 @@ NodeFacts ToNodeFacts(const replication::MemberView& view) {
                   .id = view.id.value,
                   .votes = group.Find(view.id) != nullptr,
                   .listed = group.Names(view.id),
+                  .has_sound_data = view.healthy && !view.old_copy,
                   .promotable = view.priority > 0 && view.healthy && !view.old_copy,
                   .position = {view.position.epoch.number, view.position.index}};
   if (view.role == replication::Role::kMaster) {

@@ -4,7 +4,6 @@
 #include "engine/rocksdb/storage.h"
 #include "engine/storage/log_search.h"
 #include "replication/identity.h"
-#include "replication/memory_backup.h"
 #include "vigil/internal/config/option_files.h"
 #include "vigil/internal/config/server_route.h"
 #include "vigil/internal/control/group_probe.h"
@@ -61,10 +60,11 @@ bool MayHaveWrites(const Node& node) {
   });
 }
 
-absl::StatusOr<std::shared_ptr<const replication::MemoryBackup>> CloseAndBackUp(Node& node) {
-  // After any other result the node has stopped, so its data no longer change.
-  if (absl::Status s = node.Close(); absl::IsDeadlineExceeded(s)) return s;
-  return replication::MemoryBackup::Of(*PartsOf(node).engine);
+std::shared_ptr<const engine::Engine> CloseAndKeepData(std::unique_ptr<Node> node) {
+  NodeParts& parts = PartsOf(*node);
+  node->Close().IgnoreError();  // The node has logged the error.
+  parts.Stop().IgnoreError();   // Waits for the end of a Close() that has timed out.
+  return {std::shared_ptr<Node>(std::move(node)), parts.engine.get()};
 }
 
 ExtraWrites ExtraWritesIn(const std::string& data_dir, const Node* node) {

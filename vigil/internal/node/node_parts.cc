@@ -412,7 +412,8 @@ absl::Status NodeParts::OpenReplicator() {
                                  .may_rename = shared_port != nullptr};
   if (const auto backup = shared_port ? shared_port->route().backup : nullptr) {
     const NodeId id{RandomFromSystem()};
-    if (absl::Status s = backup->Restore(*engine, identity, id); !s.ok()) return s;
+    if (absl::Status s = replication::RestoreFromMemory(*backup, *engine, identity, id); !s.ok())
+      return s;
   }
   if (shared_port && !options.is_private())
     identity.lineage_tag = LineageTagOf(shared_port->route(), replication::WasRestored(*engine));

@@ -381,7 +381,7 @@ Step Placement::TakeOverAfterStop(const Turn& turn) {
     if (const ServerFacts* const any = AnswerOf(turn.probes, address); any && any->loading)
       return Reject(turn, "the server " + address + " is loading its data. Try again afterwards");
     const ServerFacts* const peer = ProvenAnswerOf(turn.probes, address);
-    if (peer && peer->lineage == turn.own.lineage && peer->promotable &&
+    if (peer && peer->lineage == turn.own.lineage && peer->has_sound_data &&
         peer->position > turn.own.position)
       return Reject(turn, "the server " + address + " has newer data. Send it this command");
   }

@@ -64,9 +64,11 @@ class PortSwitch final : public SharedPort {
   // Sets the values that the node reads through route() and note(). Returns true if `route` differs
   // from the previous value.
   bool Set(const NodeRoute& route, std::string note) {
+    NodeRoute former;  // It may own a backup, which takes long to free.
     const MutexLock lock(mutex_);
     note_ = std::move(note);
-    return std::exchange(route_, route) != route;
+    former = std::exchange(route_, route);
+    return former != route;
   }
   void SetRemovedCommands(std::set<std::string> commands) {
     const MutexLock lock(mutex_);
