@@ -600,6 +600,11 @@ class Django(CacheTest):
         self.assertEqual((cache.get_or_set("k", read_before_a_change), cache.get("k")), ("old", None))
         self.assertEqual((asyncio.run(cache.aget_or_set("k", read_before_a_change)), cache.get("k")), ("old", None))
 
+    def test_get_or_set_waits_for_the_group_only_after_a_miss(self):
+        cache = self.backend()
+        self.assertEqual((cache.get_or_set("k", 1), asyncio.run(cache.aget_or_set("l", 2))), (1, 2))
+        self.assertEqual((cache.get_or_set("k", 3), self.calls_of("cache.update")), (1, 2))
+
     def test_get_or_set_keeps_its_contract(self):
         cache = self.backend()
         self.assertEqual((cache.get_or_set("none", None), cache.get_or_set("none", 1), cache.get("none", 1)), (None,) * 3)

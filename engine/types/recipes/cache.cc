@@ -189,7 +189,7 @@ void CacheUpdateEntry(Invocation& op) {
   const KeyRef cache = op.Locate(1);
   if (!MayUseCaches(op)) return;
   op.Fail(op.limits().CheckKey(key.key));
-  if (kind < kAdd || kind > kDelete)
+  if (kind < kAdd || kind > kExists)
     op.Fail(absl::InvalidArgumentError("the kind of the update is unknown"));
   CacheEntry entry;
   const auto value = entry.DecodeHeader(op.Peek(key));
@@ -206,7 +206,7 @@ void CacheUpdateEntry(Invocation& op) {
         "the value is not an integer, or the sum does not fit into 64 bits"));
   if (!op.ok()) return;
   op.out.Add(is_present, sum);
-  if (kind != kDelete && is_present == (kind == kAdd)) return;
+  if (kind == kExists || (kind != kDelete && is_present == (kind == kAdd))) return;
 
   if (kind == kDelete || (kind != kIncrement && number <= 0)) {
     if (op.draft().Read(key).exists) op.Delete(key);

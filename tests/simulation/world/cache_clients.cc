@@ -373,8 +373,10 @@ void CacheClients::ChangeSource(Application& application) {
                             .timeout = kCacheTimeout},
                            static_cast<int64_t>(engine::CacheUpdateKind::kIncrement), 0);
   update.AddKey({ref.cache->clear_key, {engine::kCacheDatabase}});
-  if (world_.random.Uniform(4) == 0 && application.process.caches().CheckDeliverable().ok())
+  if (world_.random.Uniform(4) == 0 && application.process.caches().CheckDeliverable().ok()) {
+    ref.service->FlushFill(updated);
     application.process.caches().Send(update.command(), [](const auto&) {});
+  }
   // With a small bound most writes are Sets, or else a Clear would soon replace the failed ones.
   const uint64_t kind = world_.random.Uniform(world_.profile.few_kept_invalidations ? 36 : 12);
   const std::string name = kind == 0 ? ref.cache->clear_key

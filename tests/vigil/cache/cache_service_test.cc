@@ -670,13 +670,14 @@ TEST_F(BackedOffFills, FillsThatEndClaimsCannotFloodTheLink) {
   EXPECT_EQ(status().pending_fills, 6u);
 }
 
-TEST_F(BackedOffFills, AnUpdateSendsOnlyTheFillOfItsKeyAndCloseSendsABatch) {
+TEST_F(BackedOffFills, AnUpdateSendsTheFillOfItsKeyAndCloseSendsABatch) {
   service_->FlushFill(cache_->entry_prefix + "2");
+  EXPECT_EQ(node_.messages.size(), 1u);
   node_.AnswerAll();
-  EXPECT_EQ(status().pending_fills, 2u);
   service_->FlushFills();
   node_.AnswerAll();
   EXPECT_EQ(status().pending_fills, 0u);
+  EXPECT_EQ(status().dropped_fills, 0u);
 }
 
 TEST_F(CacheInVirtualTime, BatchesOfFillsBeginSmallAndDoubleWithEachSuccess) {
@@ -693,15 +694,15 @@ TEST_F(CacheInVirtualTime, BatchesOfFillsBeginSmallAndDoubleWithEachSuccess) {
   EXPECT_THAT(fills, ElementsAre(1, 2, 4, 8, 1));
 }
 
-TEST_F(CacheInVirtualTime, TheFillOfAnUpdateDoesNotTravelBehindOthersThatMayFillTheWindow) {
+TEST_F(CacheInVirtualTime, TheFillOfAnUpdateWaitsNeitherForABatchInFlightNorBehindOthers) {
   node_.delays_fills = true;
-  Get("first");
-  node_.AnswerAll();
+  Get("in flight");
   Get("other");
   Get("updated");
+  service_->FlushFill(cache_->entry_prefix + "in flight");
   service_->FlushFill(cache_->entry_prefix + "updated");
-  ASSERT_EQ(node_.messages.size(), 1u);
-  const std::string batch(node_.messages[0].command->value);
+  ASSERT_EQ(node_.messages.size(), 2u);
+  const std::string batch(node_.messages[1].command->value);
   EXPECT_THAT(batch, HasSubstr("updated"));
   EXPECT_THAT(batch, testing::Not(HasSubstr("other")));
 }

@@ -432,6 +432,15 @@ std::optional<std::vector<Fill>> CacheCore::TakeFills(size_t bytes_max, absl::Du
   return batch;
 }
 
+std::optional<Fill> CacheCore::CopyUnsentFill(std::string_view key,
+                                              const std::optional<LogEnd>& end) {
+  const Fill* const fill = pending_.Find({key});
+  if (fill == nullptr || size_limit_.answer.IsOversized(fill->entry->encoded_bytes()) ||
+      HidesEntry(MarksOf(*fill), end.value_or(LogEnd{})) || !pending_.BeginCopy({key}))
+    return std::nullopt;
+  return *fill;
+}
+
 void CacheCore::OnFillsAnswered(const std::optional<FillsAnswer>& answer, uint64_t record,
                                 bool is_in_doubt, MonoTime mono) {
   size_limit_.is_asked = false;

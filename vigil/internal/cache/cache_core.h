@@ -190,8 +190,9 @@ class CacheCore {
   // Returns when the next batch is due. Returns the infinite future if there is nothing to send, or
   // while a batch is in flight.
   MonoTime FillsDueAt() const;
-  // Notes that a caller waits until the master has the fill of version 0 of `key`, if there is one.
-  void ExpediteFill(std::string_view key) { pending_.MakeUrgent({key}); }
+  // Returns the fill of version 0 of `key` if the master may lack it, and could store it. The caller
+  // sends it at once, and ignores the answer.
+  std::optional<Fill> CopyUnsentFill(std::string_view key, const std::optional<LogEnd>& end);
   // Makes the next batch due at once, even during a back-off.
   void ExpediteFills() { next_batch_.due_at = pause_.until = pause_.urgent_at = {}; }
   // Records the master's answer to the batch in flight, or nullopt after an error. `record` is the log

@@ -364,20 +364,12 @@ void CacheService::SendFills() {
 
   is_sending = true;
   const bool sent = CatchBadAlloc([&] {
-    const WallTime now = backend_.clock().Wall();
-    std::string bytes;
-    for (const Fill& fill : fills) {
-      internal::TupleWriter(bytes).Add(EncodedFill{
-          fill.key, fill.entry->Encode(), fill.entry->cell_expiry().ms, fill.ends_claim, now.ms});
-    }
-    internal::Request request = FillsRequest(fills.empty() ? LogEnd{} : fills[0].stamp.end, bytes);
-    request.command().timeout = kBackgroundTimeout;
-    backend_.Send(request.command(), [self = shared_from_this(), count = fills.size()](
-                                         const absl::StatusOr<Outcome>& outcome) {
-      CatchBadAlloc([&] {
-        self->WithBackend([&](CacheBackend&) { self->OnFillsAnswered(count, outcome); });
-      });
-    });
+    Send(fills,
+         [self = shared_from_this(), count = fills.size()](const absl::StatusOr<Outcome>& outcome) {
+           CatchBadAlloc([&] {
+             self->WithBackend([&](CacheBackend&) { self->OnFillsAnswered(count, outcome); });
+           });
+         });
   });
   is_sending = false;
   const MonoTime due = WithCore([&](CacheCore& core) {
@@ -387,14 +379,30 @@ void CacheService::SendFills() {
   ScheduleTick(std::max(due, mono + absl::Milliseconds(1)));
 }
 
+void CacheService::Send(absl::Span<const Fill> fills, Done<Outcome> done) {
+  const WallTime now = backend_.clock().Wall();
+  std::string bytes;
+  for (const Fill& fill : fills) {
+    internal::TupleWriter(bytes).Add(EncodedFill{
+        fill.key, fill.entry->Encode(), fill.entry->cell_expiry().ms, fill.ends_claim, now.ms});
+  }
+  internal::Request request = FillsRequest(fills.empty() ? LogEnd{} : fills[0].stamp.end, bytes);
+  request.command().timeout = kBackgroundTimeout;
+  backend_.Send(request.command(), std::move(done));
+}
+
 void CacheService::FlushFills() {
   WithCore(std::mem_fn(&CacheCore::ExpediteFills));
   WithBackend([&](CacheBackend&) { SendFills(); });
 }
 
+// The next batch may have to wait for an answer or a pause, and the caller's write would overtake it.
 void CacheService::FlushFill(std::string_view key) {
-  WithCore([&](CacheCore& core) { core.ExpediteFill(key); });
-  WithBackend([&](CacheBackend&) { SendFills(); });
+  WithBackend([&](CacheBackend& backend) {
+    const std::optional<LogEnd> end = backend.log_end();
+    if (const auto fill = WithCore([&](CacheCore& core) { return core.CopyUnsentFill(key, end); }))
+      Send({*fill}, [](const auto&) {});
+  });
 }
 
 void CacheService::OnFillsAnswered(size_t count, const absl::StatusOr<Outcome>& outcome) {

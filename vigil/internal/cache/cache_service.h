@@ -107,7 +107,7 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
   void Abandon(Load& load);
   // Sends a batch of pending fills, without waiting for more fills or for the end of a back-off.
   void FlushFills();
-  // Sends the pending fill of `key`, if there is one, as soon as a fill that ends a claim.
+  // Sends the pending fill of `key`, if there is one, ahead of the caller's next write.
   void FlushFill(std::string_view key);
 
   // --- Invalidations. The caller sends the write between BeginInvalidation() and
@@ -137,6 +137,7 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
   void SendClaim(const Load& load, uint64_t owner, absl::Duration length, bool renews,
                  Done<Outcome> done);
   void SendFills();
+  void Send(absl::Span<const Fill> fills, Done<Outcome> done);
   void OnFillsAnswered(size_t count, const absl::StatusOr<Outcome>& outcome);
   void Redeliver();
   void ScheduleTick(MonoTime time);

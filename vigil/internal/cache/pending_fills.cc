@@ -46,10 +46,14 @@ void PendingFills::Add(Fill fill, bool is_local, size_t bytes_max) {
   AssertInvariants(*slot);
 }
 
-void PendingFills::MakeUrgent(VersionedKey key) {
-  const Fill* const fill = Find(key);
-  const auto found = fill ? unsent_.find(fill->stamp.sequence) : unsent_.end();
-  if (found != unsent_.end()) urgent_.insert(*found);
+bool PendingFills::BeginCopy(VersionedKey key) {
+  Slot& slot = *by_key_.at(key);
+  const uint64_t sequence = slot.fill.stamp.sequence;
+  if (!unsent_.contains(sequence) ||
+      std::ranges::binary_search(batch_, sequence, {}, &Sent::sequence))
+    return false;
+  slot.may_be_stored = true;
+  return true;
 }
 
 void PendingFills::VisitUnsent(bool only_urgent, absl::FunctionRef<Visit(const Fill&)> visit) {

@@ -58,9 +58,10 @@ class PendingFills {
   // Does nothing if the key has a fill of a later load.
   void Add(Fill fill, bool is_local, size_t bytes_max);
 
-  // An unsent fill is urgent if somebody waits for it. That includes each fill that ends a claim.
-  // MakeUrgent() does nothing if `key` has no unsent fill.
-  void MakeUrgent(VersionedKey key);
+  // Returns true if the fill of `key` is unsent and not in flight. The caller then sends a copy outside
+  // the batches. The fill stays unsent, because that copy may get lost. REQUIRES: `key` has a fill.
+  bool BeginCopy(VersionedKey key);
+  // An unsent fill is urgent if it ends a claim, because other processes may wait for it.
   bool has_urgent() const { return !urgent_.empty(); }
 
   // VisitUnsent() calls `visit` for each unsent fill, oldest load first. A fill stays unsent until

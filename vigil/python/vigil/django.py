@@ -5,6 +5,7 @@ LOCATION names the cache. OPTIONS are those of vigil.Node, which is always share
 
 from __future__ import annotations
 
+import contextlib
 import hashlib
 import logging
 import math
@@ -80,6 +81,25 @@ class _Load:
         if self._has_begun and self._entry is None:
             raise error  # The default itself has raised the error.
         return self.value()
+
+
+class _AwaitedLoads(_cache.Cache):
+    """The cache of get_or_set. After a miss it waits until the other machines have the value, as after a set."""
+
+    def get_many(self, keys, loader):
+        values = super().get_many(keys, loader)
+        self._await_others(*keys)
+        return values
+
+    async def get_many_async(self, keys, loader):
+        values = await super().get_many_async(keys, loader)
+        await in_executor(self._await_others, *keys)
+        return values
+
+    def _await_others(self, key):
+        caches = self._node._caches
+        with contextlib.suppress(Error):  # In an outage this machine caches the value alone.
+            caches.update(self._name, key, ("EXISTS",), caches.host_seconds)
 
 
 def _batches(items):
@@ -278,8 +298,8 @@ class Cache(_Backend):
         if self._reader() is None:
             return None
         # Sites rely on all callers of get_or_set getting one value, such as a random token.
-        return _cache.Cache(self.node, self._name, once_per_group=True, max_staleness=self._max_staleness,
-                            codec=_IN_TUPLE)
+        return _AwaitedLoads(self.node, self._name, once_per_group=True, max_staleness=self._max_staleness,
+                             codec=_IN_TUPLE)
 
     def _add_to(self, key, delta):
         if isinstance(total := self._update(key, "INCRBY", delta), Error):

@@ -276,18 +276,18 @@ void CacheMInvalidate(Call& call) {
         [&](const auto& cache, size_t i) { return cache.Invalidate((*keys)[i]); });
 }
 
-// CACHE.UPDATE name key (ADD ms value | INCRBY increment | TOUCH ms | DELETE) [TIMEOUT ms]
+// CACHE.UPDATE name key (ADD ms value | INCRBY increment | TOUCH ms | DELETE | EXISTS) [TIMEOUT ms]
 void CacheUpdate(Call& call) {
   using enum engine::CacheUpdateKind;
-  constexpr std::string_view kKinds[] = {"add", "incrby", "touch", "delete"};
+  constexpr std::string_view kKinds[] = {"add", "incrby", "touch", "delete", "exists"};
   const int64_t code =
       std::ranges::find_if(kKinds, [&](auto word) { return Is(call[3], word); }) - kKinds;
   const auto kind = static_cast<engine::CacheUpdateKind>(code);
-  const size_t end = kind == kAdd ? 6 : kind == kDelete ? 4 : 5;
-  if (kind > kDelete || call.size() < end) return call.reply.Error(kSyntaxError);
+  const size_t end = kind == kAdd ? 6 : kind >= kDelete ? 4 : 5;
+  if (kind > kExists || call.size() < end) return call.reply.Error(kSyntaxError);
   int64_t number = 0;
   CacheOptions options = WriteOptionsOf(call);
-  if ((kind != kDelete && !ParseArgument(call, 4, &number)) ||
+  if ((end > 4 && !ParseArgument(call, 4, &number)) ||
       !ParseKeywords(call, end, {{"timeout", &options.timeout}}) || !CheckTimeout(call, options) ||
       !AdmitUnlessStandby(call))
     return;
