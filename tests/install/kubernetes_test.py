@@ -151,25 +151,39 @@ class Kubernetes(programs.ProgramTest):
             self.create(COLLECTIONS[re.search(r"^kind: (\w+)", text, re.M)[1]], text)
         self.until(lambda: len(self.items("Pod")) == 3)
 
-        def set_ready(number, ready):
+        def set_ready(name, ready):
             status = {"phase": "Running", "conditions": [{"type": "Ready", "status": str(ready)}]}
-            self.call(f"{COLLECTIONS['Pod']}/shop-{number}/status", json.dumps({"status": status}), patch=True)
+            self.call(f"{COLLECTIONS['Pod']}/{name}/status", json.dumps({"status": status}), patch=True)
 
-        def evict(name):  # as restart-pods does
-            return self.call(f"{COLLECTIONS['Pod']}/{name}/eviction", json.dumps(
-                {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name}}))[0]
-
-        for number in range(3):
-            set_ready(number, number != 0)
+        for name in "shop-0", "shop-1", "shop-2":
+            set_ready(name, name != "shop-2")
         before = [pod["metadata"]["uid"] for pod in self.items("Pod")]
         self.call(COLLECTIONS["StatefulSet"] + "/shop",
                   json.dumps({"spec": {"template": {"metadata": {"annotations": {"release": "2"}}}}}), patch=True)
         self.until(lambda: self.items("StatefulSet")[0]["status"].get("observedGeneration") == 2)
-        self.assertEqual(evict("shop-2"), 429)
+
+        (self.directory / "kubectl").symlink_to(shutil.which("new-kubectl"))
+        script = subprocess.Popen(
+            [MANIFEST.with_name("restart-pods"), "test"], stdout=subprocess.PIPE, text=True,
+            env=os.environ | {"PATH": f"{self.directory}:{os.environ['PATH']}", "HOME": str(self.directory),
+                              "KUBECONFIG": str(self.directory / "kubeconfig")})
+        self.addCleanup(script.communicate)
+        self.addCleanup(script.kill)
+        self.assertEqual(script.stdout.readline(), "shop-0 waits until all other pods are ready\n")
         self.assertEqual([pod["metadata"]["uid"] for pod in self.items("Pod")], before)
-        set_ready(0, True)
-        self.until(lambda: evict("shop-2") == 201)
-        self.until(lambda: "release" in self.items("Pod")[-1]["metadata"]["annotations"])
+
+        def has_ended():
+            pods = self.items("Pod")
+            new = [pod["metadata"]["name"] for pod in pods if pod["status"]["phase"] == "Pending"]
+            self.assertGreaterEqual(len(pods) - len(new), 2)
+            for name in new:
+                set_ready(name, True)
+            return script.poll() is not None
+
+        set_ready("shop-2", True)
+        self.until(has_ended)
+        self.assertEqual(script.returncode, 0)
+        self.assertEqual([pod["metadata"]["annotations"]["release"] for pod in self.items("Pod")], ["2"] * 3)
 
 
 @unittest.skipUnless(shutil.which("new-docker-compose"), "needs .ci/setup slow_tools, with conda")
