@@ -126,6 +126,9 @@ class Store : public WriteCommands {
   // conflicts, Update pauses between attempts. It never blocks other writers, so on a hot key every
   // attempt may conflict. Use a procedure for such keys. If the outcome is unknown, elements that
   // the body has popped may be gone.
+  //
+  // On a client, each command of the body takes a round trip, and brings along the earlier writes
+  // of its key. For many writes, a Batch or a procedure is far faster.
   //   kAborted             every attempt until the time-out conflicted with another
   //                        writer; nothing was applied
   //   kFailedPrecondition  also: the body has called a node or a client; or it used a

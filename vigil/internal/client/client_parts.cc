@@ -185,8 +185,7 @@ absl::StatusOr<Receipt> ClientParts::Update(Items<KeyName> keys, Transaction::Bo
     return Call({}, request, deadline - clock_.Mono());
   };
   // True if the transaction is read-only and has met no conflict, so that no commit is sent. The
-  // commit would only check that the keys read so far are unchanged, and the master has already
-  // checked that with each read.
+  // master has checked with each read that the transaction sees one snapshot.
   bool confirmed = false;
   return ProposeUntilAccepted(
       [&](int) {

@@ -13,28 +13,30 @@ namespace vigil {
 RemoteTransaction::RemoteTransaction(Items<KeyName> keys, const TransactOptions& options,
                                      CallMaster call)
     : RunningTransaction(options), options_(options), call_(call) {
-  for (const KeyName& key : keys) keys_.push_back({std::string(key.name), key.database});
+  for (const KeyName& key : keys) {
+    keys_.insert({std::string(key.name), key.database});
+    key_bytes_ += sizeof(admin::NamedKey) + key.name.size();
+  }
 }
 
 absl::StatusOr<Proposal> RemoteTransaction::Run(Body body) && {
   // Do not prefetch the keys of recipes (locks, queues and so on) or caches. The body rarely reads
   // them, and fetching them would make the transaction conflict with every change to them.
-  std::vector<admin::NamedKey> reads = keys_;
+  std::vector<admin::NamedKey> reads(keys_.begin(), keys_.end());
   std::erase_if(reads, [](auto& key) {
     return key.database == kProtectedDatabase || key.database == engine::kCacheDatabase;
   });
-  if (!Step({.reads = reads})) return failure_;
+  if (!Step({.reads = reads}, {keys_})) return failure_;
   const absl::Status result_status = body(*this);
   const bool stale = absl::IsAborted(failure_);
   if (!stale && !failure_.ok()) return failure_;
   if (!stale && !misuse().ok()) return misuse();
-  return Proposal{std::move(last_.proposal), last_.now, last_.point, result_status, ack(), stale};
+  return Proposal{proposal_.Encode(), last_.now, last_.point, result_status, ack(), stale};
 }
 
 absl::StatusOr<admin::DryRunReply> RemoteTransaction::Ask(const admin::DryRunRequest& request) {
-  size_t bytes = request.proposal.size();
+  size_t bytes = key_bytes_ + proposal_.bytes();
   if (request.step != nullptr) bytes += BytesOf(*request.step);
-  for (const admin::NamedKey& key : keys_) bytes += sizeof key + key.key.size();
   if (bytes > admin::kRequestBytesMax) {
     return engine::TooLargeError(absl::StrCat(
         "the keys and writes of the transaction have ", bytes, " bytes; allowed for a client: ",
@@ -55,13 +57,18 @@ absl::StatusOr<admin::DryRunReply> RemoteTransaction::Ask(const admin::DryRunReq
   return std::move(reply);
 }
 
-bool RemoteTransaction::Step(admin::DryRunRequest request) {
+bool RemoteTransaction::Step(admin::DryRunRequest request,
+                             const PartitionedProposal::Slice& slice) {
   if (!failure_.ok()) return false;
-  request.keys = keys_;
+  for (const admin::NamedKey& key : slice.keys) {
+    if (keys_.contains(key)) request.keys.push_back(key);
+  }
   request.all_keys = options_.all_keys;
-  request.proposal = last_.proposal;
+  request.proposal = slice.commands;
   if (last_.now != absl::Time()) request.now = last_.now;
   absl::StatusOr<admin::DryRunReply> reply = Ask(request);
+  if (reply.ok() && !proposal_.Merge(slice, reply->proposal))
+    reply = absl::AbortedError("a write of the transaction has another effect than before");
   failure_ = reply.status();
   if (!reply.ok()) return false;
   last_ = *std::move(reply);
@@ -73,7 +80,7 @@ bool RemoteTransaction::Step(admin::DryRunRequest request) {
 RemoteTransaction::Fetched& RemoteTransaction::Fetch(std::string_view key,
                                                      const ReadOptions& options) {
   const admin::NamedKey name{std::string(key), options.database};
-  if (!fetched_.contains(name)) Step({.reads = {name}});
+  if (!fetched_.contains(name)) Step({.reads = {name}}, proposal_.SliceFor({name}));
   return fetched_[name];
 }
 
@@ -104,11 +111,16 @@ absl::Status RemoteTransaction::ExecuteCommand(const Command& command, Outcome& 
   // Fetch the written keys in the same step, so that a later read of those keys cannot fail.
   admin::DryRunRequest request{.step = CopyCommand(command),
                                .versions = {command.versions.begin(), command.versions.end()}};
+  PartitionedProposal::Keys keys;
   ForEachKey(command, [&](const KeyName& key) {
-    if (writes && !RunsOnMaster(command))
-      request.reads.push_back({std::string(key.name), key.database});
+    keys.insert({std::string(key.name), key.database});
   });
-  if (!Step(std::move(request))) return failure_;
+  // A command that runs only at the commit reads nothing now, so it needs no earlier command.
+  const bool runs_now = !RunsOnMaster(command);
+  if (writes && runs_now) request.reads.assign(keys.begin(), keys.end());
+  if (!Step(std::move(request),
+            runs_now ? proposal_.SliceFor(keys) : PartitionedProposal::Slice{keys}))
+    return failure_;
   if (!last_.refusal.ok()) return engine::WithReason(engine::ToReason(last_.reason), last_.refusal);
   outcome.tuple.assign(last_.outcome);
   return absl::OkStatus();

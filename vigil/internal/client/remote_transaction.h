@@ -5,12 +5,12 @@
 //
 //   Run ─▶ fetches the declared keys
 //     body: Get ─────────────▶   what was fetched
-//           a write, a handle ─▶ master: the proposal so far + this step
+//           a write, a handle ─▶ master: this step + the proposal of its keys
 //                             ◀─ its result, and the keys that it has written
 //   ◀─ the Proposal (write/proposal.h)
 //
-// Each step checks that nothing the run has read has changed, so the body sees a consistent
-// snapshot. After a step has failed, reads keep returning the values that were fetched earlier.
+// Each step checks that its keys are unchanged since the run first read them, so the body sees a
+// consistent snapshot (partitioned_proposal.h). After a step has failed, reads keep returning the values that were fetched earlier.
 // They do not report the keys as missing, because a read cannot return an error and the body may
 // rely on a key that it has already seen.
 //
@@ -27,6 +27,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
+#include "vigil/internal/client/partitioned_proposal.h"
 #include "vigil/internal/rpc/admin_message.h"
 #include "vigil/internal/write/proposal.h"
 #include "vigil/internal/write/transaction_impl.h"
@@ -62,8 +63,9 @@ class RemoteTransaction final : public RunningTransaction {
 
   absl::Status ExecuteCommand(const Command& command, Outcome& outcome) override;
   Fetched& Fetch(std::string_view key, const ReadOptions& options);
-  // Sends one step to the master. Returns false if this step or an earlier step has failed.
-  bool Step(admin::DryRunRequest request);
+  // Sends one step to the master, with the earlier commands in `slice`. Returns false if this step or
+  // an earlier step has failed.
+  bool Step(admin::DryRunRequest request, const PartitionedProposal::Slice& slice);
   absl::StatusOr<admin::DryRunReply> Ask(const admin::DryRunRequest& request);
   template <typename Result>
   Result Refuse() {
@@ -73,7 +75,9 @@ class RemoteTransaction final : public RunningTransaction {
 
   const TransactOptions& options_;
   const CallMaster call_;
-  std::vector<admin::NamedKey> keys_;
+  PartitionedProposal::Keys keys_;  // The declared keys.
+  size_t key_bytes_ = 0;
+  PartitionedProposal proposal_;
   std::map<admin::NamedKey, Fetched> fetched_;
   admin::DryRunReply last_;
   absl::Status failure_;  // The error of the first step that failed.

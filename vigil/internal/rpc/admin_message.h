@@ -245,9 +245,9 @@ struct DryRunReply {
 struct DryRunRequest {
   static constexpr Method kMethod{"DryRun", Access::kWrite};
   using Reply = DryRunReply;
-  std::vector<NamedKey> keys = {};  // The keys that the transaction has declared.
+  std::vector<NamedKey> keys = {};  // The declared keys that this step uses.
   bool all_keys = false;
-  std::string proposal = {};           // Copied from the previous DryRunReply.
+  std::string proposal = {};           // The earlier commands on which this step depends.
   std::optional<absl::Time> now = {};  // Copied from the previous reply. Nullopt in the first step.
   SharedCommand step = {};
   std::vector<NamedKey> reads = {};

@@ -1,5 +1,5 @@
 // The master's side of a client's transaction (client/remote_transaction.h). For each step, the
-// master replays the transaction's earlier commands and then executes the new step, all without
+// master replays the earlier commands that the step brings, and then executes the new step, all without
 // applying anything. The master therefore keeps no state and holds no lock between two steps.
 #ifndef VIGIL_INTERNAL_RPC_DRY_RUN_H_
 #define VIGIL_INTERNAL_RPC_DRY_RUN_H_
