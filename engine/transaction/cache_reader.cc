@@ -33,6 +33,7 @@ bool CacheReader::Read(std::string_view key, uint64_t cache, WallTime now, std::
   CellPin large;
   std::string_view large_value;  // copied after the lock is released
   bool may_be_cleared = false;
+  bool is_final = false;  // True if nothing remains to be done after the lock is released.
   const uint64_t hash = data_.Hash(kCacheDatabase, key);
   const bool found = data_.ReadHash(hash, [&](Shard& shard) {
     Cell* const cell = shard.Find(hash, kCacheDatabase, key, now);
@@ -44,16 +45,19 @@ bool CacheReader::Read(std::string_view key, uint64_t cache, WallTime now, std::
     load_index = entry.load_index;
     for (size_t i = 0; i < entry.tag_count; ++i) tags.emplace_back(entry.tag(i));
     may_be_cleared = data_.LastClearBound(cache) > load_index;
+    is_final = !may_be_cleared && entry.tag_count == 0;
     if (wanted == WantedPart::kHeader) return true;
     if (entry.value.size() <= kCopiedLockedMax) {
       value = std::string(entry.value);
     } else {
+      is_final = false;
       large = CellPin(*cell);
       large_value = entry.value;
     }
     return true;
   });
-  if (!found || (may_be_cleared && Mark({CacheScope::kCache, cache}) > load_index)) return false;
+  if (!found || is_final) return found;
+  if (may_be_cleared && Mark({CacheScope::kCache, cache}) > load_index) return false;
   if (MarkOfTags({tags.data(), tags.size()}) > load_index) return false;
   if (large.get() != nullptr) value = large_value;
   return true;

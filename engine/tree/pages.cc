@@ -32,7 +32,7 @@ uint64_t Pages::Salt() {
   return head.salt;
 }
 
-Pages::Ref Pages::Find(uint64_t number) {
+[[gnu::flatten]] Pages::Ref Pages::Find(uint64_t number) {
   if (IsInHead(number) || head.id == 0) return {number};
   run_.CountWork(page_bytes_max());
   const PageKey name(head.id, number);
@@ -40,7 +40,7 @@ Pages::Ref Pages::Find(uint64_t number) {
   return {number, locks.Find(PageDatabaseOf(key_.database), name).stored};
 }
 
-std::string_view Pages::Read(const Ref& page) {
+[[gnu::flatten]] std::string_view Pages::Read(const Ref& page) {
   if (IsInHead(page.number)) {
     Unpatch();
     const std::string_view leaf = head.roots[page.number - 1].leaf;

@@ -112,7 +112,7 @@ bool CacheCore::HidesEntry(const Marks& marks, const LogEnd& end) const {
 PendingValue CacheCore::FindPending(VersionedKey key, WallTime now) {
   const Fill* const fill = pending_.Find(key);
   if (fill == nullptr || fill->entry->expires_at <= now ||
-      HasInvalidatedSince(MarksOf(*fill), fill->stamp.sequence))
+      (!invalidations_.empty() && HasInvalidatedSince(MarksOf(*fill), fill->stamp.sequence)))
     return {};
   pending_.Touch(key);
   return {fill->entry, fill->stamp.end, fill->loaded_at, fill->is_contested};
@@ -124,8 +124,9 @@ bool CacheCore::ServesStale(std::string_view key, const CacheOptions& options,
   const auto running = loads_.find({key, options.version});
   const bool may_join = running != loads_.end() && mono < running->second->hung_at &&
                         IsCurrent(*running->second, seen);
+  const uint64_t hash = backoffs_.empty() ? 0 : HashOfCacheKey(key);
   return now < value.UsableUntil(options) &&
-         SkipsLoad(HashOfCacheKey(key), value, value.Revalidates(options, now), may_join, mono);
+         SkipsLoad(hash, value, value.Revalidates(options, now), may_join, mono);
 }
 
 void CacheCore::Prepare(KeyRead& read) {

@@ -79,7 +79,7 @@ bool MustYield(const CacheBackend& backend) {
 
 // --- Reads
 
-bool CacheHandle::TryHit(const HitRequest& read, absl::Status& result) const {
+[[gnu::flatten]] bool CacheHandle::TryHit(const HitRequest& read, absl::Status& result) const {
   if (store == nullptr) return vigil::TryHit(*ref, cache_node(), read, result);
   return data != nullptr && vigil::TryHit(*ref, ref->service->backend(), *data, read, result);
 }
