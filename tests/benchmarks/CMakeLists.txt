@@ -44,6 +44,7 @@ vigil_program(engine_benchmark SOURCES rows/engine_*.cc LINK vigil_benchmark pro
 
 vigil_program(replication_benchmark
   SOURCES rows/replication_*.cc member_process.cc replicated.cc peers/grpc_echo.cc
+    peers/etcd_group.cc
   LINK vigil_benchmark vigil_recipes vigil_proto gRPC::grpc++)
 vigil_program(benchmark_member SOURCES member_main.cc member_writer.cc LINK vigil_benchmark)
 add_dependencies(replication_benchmark benchmark_member)
@@ -98,6 +99,20 @@ if(TARGET vigil-server)
     vigil_run(collections_benchmark_quick slow collections_benchmark --quick)
     set_tests_properties(collections_benchmark_quick PROPERTIES RUN_SERIAL TRUE)
     vigil_run(redis_benchmark_quick slow redis_benchmark --quick)
+  endif()
+endif()
+
+if(TARGET vigil_c AND TARGET vigil-server)
+  vigil_program(features_benchmark SOURCES rows/features_*.cc member_process.cc replicated.cc
+    LINK vigil_benchmark vigil_recipes vigil_redis)
+  vigil_program(benchmark_c SOURCES c_main.cc LINK vigil_benchmark_harness vigil_c)
+  add_dependencies(features_benchmark benchmark_member benchmark_c vigil-host)
+  target_compile_definitions(features_benchmark PRIVATE
+    VIGIL_C_BINARY="$<TARGET_FILE:benchmark_c>"
+    VIGIL_C_LIBRARY="$<TARGET_FILE:vigil_c>" VIGIL_PYTHON="${VIGIL_PYTHON_WITH_REDIS}"
+    VIGIL_FEATURES_SCRIPT="${CMAKE_CURRENT_SOURCE_DIR}/rows/features_python.py")
+  if(VIGIL_BUILD_TESTS)
+    vigil_run(features_benchmark_quick slow features_benchmark --quick)
   endif()
 endif()
 

@@ -38,10 +38,13 @@ struct Work {
   int threads = 1;
   int write_percent = 100;
   bool quorum = false;
+  bool safe = false;   // kInSyncDurable, the default Ack of such a group
   int in_flight = 0;   // if not 0, a write is so many asynchronous ones
   bool cache = false;  // each call reads through a cache, whose loader takes no time
   int seconds = 0;
-  auto Fields() { return std::tie(threads, write_percent, quorum, in_flight, cache, seconds); }
+  auto Fields() {
+    return std::tie(threads, write_percent, quorum, safe, in_flight, cache, seconds);
+  }
 };
 
 struct Worked {

@@ -108,7 +108,9 @@ Worked ReadThroughCache(Node& node, const Work& work) {
 Worked DoWork(Node& node, const Work& work) {
   if (work.cache) return ReadThroughCache(node, work);
   const std::string value = ApplicationValue();
-  const SetOptions options{.ack = work.quorum ? Ack::kQuorum : Ack::kMemory};
+  const SetOptions options{.ack = work.safe     ? Ack::kInSyncDurable
+                                  : work.quorum ? Ack::kQuorum
+                                                : Ack::kMemory};
   const auto read = [&](int, const std::string& key) { Must(node.Get(key)); };
   return RunWork(work, read, [&](int, const std::string& key) {
     if (work.in_flight == 0) {

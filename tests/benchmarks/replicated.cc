@@ -50,6 +50,7 @@ Replicated::Replicated(int replicas, const std::string& parent, bool on_disk, co
   }
   for (int i = 0; i < proxies; ++i) proxies_.emplace_back(ports[i], ports[members + i], round_trip);
   Options options = member::ToOptions(all[0]);
+  options.default_ack = Ack::kMemory;  // as in the peers. A row names any other Ack.
   options.logger = [](LogSeverity severity, std::string_view line) {
     if (severity == LogSeverity::kWarning) std::cerr << line << std::endl;
   };

@@ -67,6 +67,15 @@ TEST(Table, ReportsMissedTargets) {
   EXPECT_NE(text.find("Set 17"), std::string::npos) << text;
 }
 
+TEST(Table, BeginsWithTheWorstRatio) {
+  const std::string text =
+      Table({Make({Bound::kOursAtMost, 2}, {.ours = 3, .note = "last"}),
+             Make({Bound::kRatioAtLeast, 1}, {.ours = 1, .peer = 2, .note = "second"}),
+             Make({Bound::kRatioAtMost, 1}, {.ours = 3, .peer = 1, .note = "first"})});
+  EXPECT_LT(text.find("first"), text.find("second")) << text;
+  EXPECT_LT(text.find("second"), text.find("last")) << text;
+}
+
 TEST(Report, CrossesAPipe) {
   const auto all = [](const std::string&) { return true; };
   Report sent(all);

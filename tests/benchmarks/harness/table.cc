@@ -40,9 +40,20 @@ std::string Wanted(const Target& target) {
   return "";
 }
 
+// How many times better than its peer a row is. A row that bounds no ratio sorts last.
+double Advantage(const Row& row) {
+  const Bound bound = row.spec.target.bound;
+  const std::optional<double> ratio = row.Ratio();
+  if (ratio && bound == Bound::kRatioAtMost) return 1 / *ratio;
+  const bool is_rate =
+      bound == Bound::kRatioAtLeast || bound == Bound::kRatioAbove || bound == Bound::kTimesLower;
+  return ratio && is_rate ? *ratio : HUGE_VAL;
+}
+
 }  // namespace
 
-std::string Table(const std::vector<Row>& rows) {
+std::string Table(std::vector<Row> rows) {
+  std::ranges::stable_sort(rows, {}, Advantage);
   size_t width = 3;
   for (const Row& row : rows) width = std::max(width, row.spec.name.size());
   const int name_width = static_cast<int>(width);

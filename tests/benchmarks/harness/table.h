@@ -9,7 +9,8 @@
 
 namespace vigil::bench {
 
-std::string Table(const std::vector<Row>& rows);
+// The row with the worst ratio comes first.
+std::string Table(std::vector<Row> rows);
 
 }  // namespace vigil::bench
 

@@ -87,7 +87,7 @@ absl::StatusOr<std::unique_ptr<Redis>> Redis::Start(const std::string& dir,
   return std::unique_ptr<Redis>(new Redis(std::move(impl)));
 }
 
-std::unique_ptr<Redis> Redis::Connect(int port) const {
+std::unique_ptr<Redis> Redis::Connect(int port) {
   auto impl = std::make_unique<Impl>();
   impl->context.reset(redisConnect("127.0.0.1", port));
   return std::unique_ptr<Redis>(new Redis(std::move(impl)));
@@ -128,6 +128,17 @@ void Redis::SetMany(const std::vector<std::string_view>& keys, std::string_view 
 void Redis::RunLines(std::string_view inline_commands) {
   redisAppendFormattedCommand(impl_->context.get(), inline_commands.data(), inline_commands.size());
   for (auto n = std::ranges::count(inline_commands, '\n'); n > 0; --n) impl_->Read();
+}
+
+void Redis::Run(const std::vector<std::vector<std::string_view>>& commands) {
+  std::string bytes;
+  for (const std::vector<std::string_view>& words : commands) {
+    absl::StrAppend(&bytes, "*", words.size(), "\r\n");
+    for (const std::string_view word : words)
+      absl::StrAppend(&bytes, "$", word.size(), "\r\n", Abseil(word), "\r\n");
+  }
+  redisAppendFormattedCommand(impl_->context.get(), bytes.data(), bytes.size());
+  for (size_t i = 0; i < commands.size(); ++i) impl_->Read();
 }
 
 std::string Redis::Command(const std::vector<std::string>& words) {

@@ -29,8 +29,8 @@ class Redis {
   ~Redis();
 
   pid_t pid() const;
-  // One more connection, to its TCP `port`. It must end before the server does.
-  std::unique_ptr<Redis> Connect(int port) const;
+  // A connection to any server's TCP `port`. It must end before the server does.
+  static std::unique_ptr<Redis> Connect(int port);
 
   std::optional<std::string> Get(std::string_view key);
 
@@ -43,6 +43,7 @@ class Redis {
   std::vector<bool> GetMany(const std::vector<std::string_view>& keys);
   void SetMany(const std::vector<std::string_view>& keys, std::string_view value);
   void RunLines(std::string_view inline_commands);
+  void Run(const std::vector<std::vector<std::string_view>>& commands);
 
  private:
   struct Impl;

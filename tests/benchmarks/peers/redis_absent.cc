@@ -17,9 +17,10 @@ std::optional<std::string> Redis::Get(std::string_view) { return {}; }
 std::vector<bool> Redis::GetMany(const std::vector<std::string_view>&) { return {}; }
 void Redis::SetMany(const std::vector<std::string_view>&, std::string_view) {}
 std::string Redis::Command(const std::vector<std::string>&) { return {}; }
-std::unique_ptr<Redis> Redis::Connect(int) const { return nullptr; }
+std::unique_ptr<Redis> Redis::Connect(int) { return nullptr; }
 pid_t Redis::pid() const { return 0; }
 void Redis::RunLines(std::string_view) {}
+void Redis::Run(const std::vector<std::vector<std::string_view>>&) {}
 void Redis::AwaitLink() {}
 
 }  // namespace vigil::bench

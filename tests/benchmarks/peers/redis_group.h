@@ -40,7 +40,7 @@ class RedisGroup {
       servers_.push_back(Must(Redis::Start(dir, words)));
       if (i > 0) servers_.back()->AwaitLink();
     }
-    for (int user = 0; user < users; ++user) users_.push_back(servers_[0]->Connect(port_));
+    for (int user = 0; user < users; ++user) users_.push_back(Redis::Connect(port_));
   }
 
   int port() const { return port_; }
@@ -54,9 +54,10 @@ class RedisGroup {
   std::string Load(const std::string& script) {
     return servers_[0]->Command({"SCRIPT", "LOAD", script});
   }
-  // The script and its WAIT share a round trip.
+  // The script and its WAITAOF share a round trip.
   void Run(int user, const std::string& script, const std::string& arguments) {
-    users_[user]->RunLines(absl::StrCat("EVALSHA ", script, " 0 ", arguments, "\r\nWAIT 1 0\r\n"));
+    users_[user]->RunLines(
+        absl::StrCat("EVALSHA ", script, " 0 ", arguments, "\r\nWAITAOF 1 1 0\r\n"));
   }
 
  private:

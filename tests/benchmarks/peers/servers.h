@@ -20,6 +20,10 @@ inline std::vector<std::string> PeerServers() {
   return peers;
 }
 
+// WAITAOF needs Redis 7.2, which is newer than Debian's.
+inline constexpr char kNoWaitAof[] = "it needs the Redis of .ci/setup peers";
+inline bool PeerHasWaitAof() { return PeerServers().front() != "redis-server"; }
+
 }  // namespace vigil::bench
 
 #endif  // VIGIL_TESTS_BENCHMARKS_PEERS_SERVERS_H_

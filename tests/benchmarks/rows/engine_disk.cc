@@ -19,6 +19,7 @@
 namespace vigil::bench {
 namespace {
 
+constexpr char kPrivateWrite[] = "default_write_private_store";
 constexpr char kWriters[] = "set_disk_32_writers_vs_rocksdb";
 constexpr char kAsyncWriters[] = "set_disk_32_async_writers_vs_rocksdb";
 constexpr char kLoad[] = "load_10m_keys";
@@ -26,16 +27,16 @@ constexpr char kReplay[] = "load_10m_keys_from_log";
 
 constexpr int kThreads = 32;
 
-// Returns the durable writes per second of 32 threads, each of which waits for its own write.
+// Returns the durable writes per second of `writers` threads, each of which waits for its own write.
 template <typename Set>
-double DurableRate(const Set& set, const Keys& keys, double seconds) {
+double DurableRate(const Set& set, const Keys& keys, double seconds, int writers = kThreads) {
   const Values values;
   std::atomic<bool> stop{false};
   std::atomic<size_t> next{0};
   std::atomic<uint64_t> writes{0};
   std::vector<std::thread> threads;
   const Stopwatch watch;
-  for (int t = 0; t < kThreads; ++t) {
+  for (int t = 0; t < writers; ++t) {
     threads.emplace_back([&] {
       uint64_t mine = 0;
       for (; !stop; ++mine) {
@@ -114,6 +115,22 @@ void Writers(const Settings& settings, Report& report) {
   if (report.Wanted(kAsyncWriters)) add(kAsyncWriters, [&] { return async.Rate(seconds); });
 }
 
+void PrivateWrite(const Settings& settings, Report& report) {
+  const Keys keys = Keys::Uniform(100'000, 100'000, 1);
+  const TempDir our_dir(settings.dir);
+  const TempDir peer_dir(settings.dir);
+  const std::unique_ptr<Node> node = Must(Node::Open({.data_dir = our_dir.path()}));
+  RocksdbMap rocksdb(peer_dir.path());
+  const auto rate = [&](auto set) {
+    return DurableRate(set, keys, settings.Choose(1.0, 0.2), 1) / 1e3;
+  };
+  const Medians rates = Alternate(
+      settings.Choose(3, 1),
+      [&] { return rate([&](auto key, auto value) { Must(node->Set(key, value).status()); }); },
+      [&] { return rate([&](auto key, auto value) { rocksdb.Set(key, value); }); });
+  report.Add(kPrivateWrite, {.ours = rates.ours, .peer = rates.peer});
+}
+
 constexpr size_t kLoadKeyBytes = 16;
 
 // Fills a directory and closes the node. With `state` it first writes a snapshot; new keys alone
@@ -182,7 +199,13 @@ std::vector<Measurement> DiskRows() {
                           .unit = "M keys/s",
                           .what = "the same after a crash before the first checkpoint",
                           .target = {}};
-  return {{.rows = {writers, async_writers}, .measure = Writers},
+  const RowSpec private_write = {
+      .name = kPrivateWrite,
+      .unit = "k Sets/s",
+      .what = "Set with default options in a private store, 1 thread; peer: RocksDB, sync = true",
+      .target = {Bound::kRatioAtLeast, 1}};
+  return {{.rows = {private_write}, .measure = PrivateWrite},
+          {.rows = {writers, async_writers}, .measure = Writers},
           {.rows = {load},
            .measure = [](const Settings& s, Report& r) { LoadAtStart(s, r, /*state=*/true); }},
           {.rows = {replay},

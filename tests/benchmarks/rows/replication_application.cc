@@ -11,6 +11,7 @@
 #include "tests/benchmarks/application.h"
 #include "tests/benchmarks/harness/alternating.h"
 #include "tests/benchmarks/harness/must.h"
+#include "tests/benchmarks/peers/etcd_group.h"
 #include "tests/benchmarks/peers/redis_group.h"
 #include "tests/benchmarks/replicated.h"
 #include "tests/benchmarks/rows/replication_rows.h"
@@ -19,7 +20,7 @@ namespace vigil::bench {
 namespace {
 
 struct ApplicationRow {
-  const char* name;
+  std::string_view name;
   const char* what;
   Work work;
   double ratio_min = 0;  // 0: no target
@@ -43,26 +44,36 @@ constexpr ApplicationRow kApplicationRows[] = {
      "8 threads; one call in twenty writes",
      {.threads = 8, .write_percent = 5},
      6.5},
-    {"application_async", "64 asynchronous writes at a time (a pipeline)", {.in_flight = 64}},
+    {"application_async", "64 asynchronous writes at a time (a pipeline)", {.in_flight = 64}, 0.6},
 };
 constexpr ApplicationRow kNearbyRows[] = {
-    {"application_8_writers_1ms", "8 threads write", {.threads = 8}},
-    {"application_8_quorum_writers_1ms",
+    {"application_8_writers", "8 threads write", {.threads = 8}},
+    {"application_8_quorum_writers",
      "8 threads write with kQuorum (WAIT 1)",
      {.threads = 8, .quorum = true}},
-    {"application_half_writes_1ms",
+    {"application_half_writes",
      "8 threads; half of the calls write",
      {.threads = 8, .write_percent = 50}},
-    {"application_few_writes_1ms",
+    {"application_few_writes",
      "8 threads; one call in twenty writes",
      {.threads = 8, .write_percent = 5}},
 };
 constexpr ApplicationRow kDistantRows[] = {
-    {"application_8_writers_4ms", "8 threads write", {.threads = 8}, 0.8},
-    {"application_8_quorum_writers_4ms",
+    {"application_8_writers", "8 threads write", {.threads = 8}, 0.8},
+    {"application_8_quorum_writers",
      "8 threads write with kQuorum (WAIT 1)",
      {.threads = 8, .quorum = true},
      1.5},
+};
+constexpr int kSafeThreadsMax = 64;
+constexpr ApplicationRow kSafeRows[] = {
+    {"default_write_1_thread", "1 thread writes", {.safe = true}, 1.3},
+    {"default_write_8_threads", "8 threads write", {.threads = 8, .safe = true}, 1.2},
+    {"default_write_64_threads", "64 threads write", {.threads = 64, .safe = true}, 2},
+    {"default_write_few_writes",
+     "8 threads; one call in twenty writes",
+     {.threads = 8, .write_percent = 5, .safe = true},
+     6},
 };
 constexpr char kOneReader[] = "1 thread reads through a Cache (GET; after a miss SET)";
 constexpr char kEightReaders[] = "8 threads read through a Cache (GET; after a miss SET)";
@@ -71,8 +82,8 @@ constexpr ApplicationRow kCacheRows[] = {
     {"cache_8_threads", kEightReaders, {.threads = 8, .cache = true}, 5},
 };
 constexpr ApplicationRow kDistantCacheRows[] = {
-    {"cache_1_thread_1ms", kOneReader, {.cache = true}, 30},
-    {"cache_8_threads_1ms", kEightReaders, {.threads = 8, .cache = true}, 10},
+    {"cache_1_thread", kOneReader, {.cache = true}, 30},
+    {"cache_8_threads", kEightReaders, {.threads = 8, .cache = true}, 10},
 };
 
 using Rows = std::span<const ApplicationRow>;
@@ -105,45 +116,83 @@ Worked RedisWork(RedisGroup& redis, Work work) {
   const auto read = [&](int user, const std::string& key) { redis.connection(user).Get(key); };
   const auto write = [&](int user, const std::string& key) {
     const std::string set = absl::StrCat("SET ", key, " ", value, "\r\n");
-    std::string lines = work.quorum ? set + "WAIT 1 0\r\n" : set;
+    std::string lines = set + (work.safe ? "WAITAOF 1 1 0\r\n" : work.quorum ? "WAIT 1 0\r\n" : "");
     for (int i = 1; i < work.in_flight; ++i) lines += set;
     redis.connection(user).RunLines(lines);
   };
   return RunWork(work, read, write);
 }
 
+Worked EtcdWork(const EtcdGroup& etcd, Work work) {
+  work.threads *= kProcesses;
+  const std::string value = ApplicationValue();
+  return RunWork(
+      work, [&](int, const std::string& key) { etcd.Get(key); },
+      [&](int, const std::string& key) { etcd.Put(key, value); });
+}
+
+// The rows of a measurement with a round trip have it in their names.
+std::string NameOf(const ApplicationRow& row, absl::Duration round_trip) {
+  std::string name(row.name);
+  return round_trip == absl::ZeroDuration() ? name : name + "_" + absl::FormatDuration(round_trip);
+}
+
 double HitPercent(const Worked& worked) {
   return 100 - 100 * worked.loads_per_second / worked.per_second;
 }
 
-void Compare(Rows rows, Replicated& group, RedisGroup& redis, const Settings& settings,
-             Report& report) {
-  group.AwaitInSync();
+struct Contest {
+  Replicated& group;
+  RedisGroup& redis;
+  absl::Duration round_trip;
+  const EtcdGroup* etcd = nullptr;  // If set, the better of Redis and etcd is the peer.
+};
+
+void Compare(Rows rows, const Contest& contest, const Settings& settings, Report& report) {
+  contest.group.AwaitInSync();
   for (const ApplicationRow& row : rows) {
-    if (!report.Wanted(row.name)) continue;
+    const std::string name = NameOf(row, contest.round_trip);
+    if (!report.Wanted(name)) continue;
     Work work = row.work;
-    work.seconds = settings.Choose(2, 1);
-    Worked ours, peer;  // of the last round
-    const auto run_ours = [&] { return (ours = OurWork(group, work)).per_second / 1e3; };
-    const auto run_peer = [&] { return (peer = RedisWork(redis, work)).per_second / 1e3; };
+    work.seconds = 1;
+    Worked ours, redis, etcd;  // of the last round
+    const auto run_ours = [&] { return (ours = OurWork(contest.group, work)).per_second / 1e3; };
+    const auto run_peer = [&] {
+      redis = RedisWork(contest.redis, work);
+      if (contest.etcd != nullptr) etcd = EtcdWork(*contest.etcd, work);
+      return std::max(redis.per_second, etcd.per_second) / 1e3;
+    };
     const Medians rates = Alternate(settings.Choose(3, 1), run_ours, run_peer);
     Numbers numbers{.ours = rates.ours, .peer = rates.peer};
     if (work.cache) {
       numbers.note =
-          absl::StrFormat("%.1f %% hits; the peer %.1f %%", HitPercent(ours), HitPercent(peer));
+          absl::StrFormat("%.1f %% hits; the peer %.1f %%", HitPercent(ours), HitPercent(redis));
+    } else if (contest.etcd != nullptr) {
+      numbers.note = absl::StrFormat("in the last round, Redis %.2f and etcd %.2f",
+                                     redis.per_second / 1e3, etcd.per_second / 1e3);
     }
-    report.Add(row.name, numbers);
+    report.Add(name, numbers);
   }
 }
 
 void MeasureStore(Rows rows, absl::Duration round_trip, const Settings& settings, Report& report) {
+  const bool is_safe = rows[0].work.safe;
+  if (is_safe && !PeerHasWaitAof()) {
+    for (const ApplicationRow& row : rows) report.LeaveOut(NameOf(row, round_trip), kNoWaitAof);
+    return;
+  }
   Replicated group(kProcesses, settings.dir, /*on_disk=*/true, {}, round_trip);
-  RedisGroup redis(settings.dir, kProcesses * kThreadsMax, round_trip);
+  RedisGroup redis(settings.dir, kProcesses * (is_safe ? kSafeThreadsMax : kThreadsMax), round_trip,
+                   {"--appendfsync", is_safe ? "always" : "everysec"});
+  const std::unique_ptr<EtcdGroup> etcd =
+      is_safe ? EtcdGroup::Start(settings.dir, round_trip) : nullptr;
   std::vector<std::string> keys;
-  for (int i = 0; i < kApplicationKeys; ++i)
-    Must(group.master().Set(keys.emplace_back(ApplicationKey(i)), ApplicationValue()));
+  for (int i = 0; i < kApplicationKeys; ++i) {
+    Must(group.master().Set(keys.emplace_back(ApplicationKey(i)), ApplicationValue(),
+                            {.ack = Ack::kMemory}));
+  }
   redis.master().SetMany({keys.begin(), keys.end()}, ApplicationValue());
-  Compare(rows, group, redis, settings, report);
+  Compare(rows, {group, redis, round_trip, etcd.get()}, settings, report);
 }
 
 // Fills both caches by the same requests. They go straight to the masters, and to Redis in
@@ -173,7 +222,7 @@ void MeasureCache(Rows rows, absl::Duration round_trip, const Settings& settings
                    {"--appendonly", "no", "--maxmemory", absl::StrCat(kCacheMib, "mb"),
                     "--maxmemory-policy", "allkeys-lfu"});
   WarmUp(group.master(), redis.master(), settings.Choose(500'000, 10'000));
-  Compare(rows, group, redis, settings, report);
+  Compare(rows, {group, redis, round_trip}, settings, report);
 }
 
 Measurement Describe(decltype(MeasureStore) measure, Rows rows, absl::Duration round_trip = {}) {
@@ -183,9 +232,11 @@ Measurement Describe(decltype(MeasureStore) measure, Rows rows, absl::Duration r
                                   : "";
   for (const ApplicationRow& row : rows) {
     measurement.rows.push_back(
-        {row.name,
+        {NameOf(row, round_trip),
          "k calls/s",
-         absl::StrCat("in each of two replicas: ", row.what, network, "; peer: Redis over TCP"),
+         absl::StrCat("in each of two replicas: ", row.what, network,
+                      row.work.safe ? "; peer: the better of etcd and Redis with WAITAOF"
+                                    : "; peer: Redis over TCP"),
          {row.ratio_min == 0 ? Bound::kNone : Bound::kRatioAtLeast, row.ratio_min}});
   }
   return measurement;
@@ -194,7 +245,9 @@ Measurement Describe(decltype(MeasureStore) measure, Rows rows, absl::Duration r
 }  // namespace
 
 std::vector<Measurement> ApplicationRows() {
-  return {Describe(MeasureStore, kApplicationRows),
+  return {Describe(MeasureStore, kSafeRows),
+          Describe(MeasureStore, kSafeRows, absl::Milliseconds(1)),
+          Describe(MeasureStore, kApplicationRows),
           Describe(MeasureStore, kNearbyRows, absl::Milliseconds(1)),
           Describe(MeasureStore, kDistantRows, absl::Milliseconds(4)),
           Describe(MeasureCache, kCacheRows),

@@ -1,4 +1,4 @@
-// Rows about the queue and the lock, beside the same steps as Lua scripts with WAIT 1; and about a
+// Rows about the queue and the lock, beside the same steps as Lua scripts with WAITAOF; and about a
 // lock with many waiters, beside one with few.
 #include <atomic>
 #include <functional>
@@ -39,13 +39,18 @@ double RoundsRate(int users, int seconds,
 }
 
 void Recipes(const Settings& settings, Report& report) {
+  if (!PeerHasWaitAof()) {
+    for (const char* row : {kJobsRow, kLocksRow}) report.LeaveOut(row, kNoWaitAof);
+    return;
+  }
+  constexpr Ack kAck = Ack::kInSyncDurable;  // the default of such a group
   Replicated group(2, settings.dir, /*on_disk=*/true);
   Node& replica = group.master();
   Must(replica.admin().Failover(group.replica(0).options().name()));
-  RedisGroup redis(settings.dir, kUsers);
+  RedisGroup redis(settings.dir, kUsers, {}, {"--appendfsync", "always"});
   const auto add = [&](const char* row, auto ours, auto peer) {
     if (!report.Wanted(row)) return;
-    const int seconds = settings.Choose(2, 1);
+    const int seconds = 1;
     const Medians rates = Alternate(
         settings.Choose(3, 1), [&] { return RoundsRate(kUsers, seconds, ours); },
         [&] { return RoundsRate(kUsers, seconds, peer); });
@@ -53,7 +58,7 @@ void Recipes(const Settings& settings, Report& report) {
   };
 
   const std::string data(100, 'j');
-  const Queue queue(replica, "q");
+  const Queue queue(replica, "q", {.ack = kAck});
   const std::string push = redis.Load(
       "redis.call('hset', 'jobs', ARGV[1], ARGV[2]) redis.call('rpush', "
       "'ready', ARGV[1])");
@@ -86,7 +91,7 @@ void Recipes(const Settings& settings, Report& report) {
   add(
       kLocksRow,
       [&](int user, const std::string&) {
-        Must(Must(Lock(replica, absl::StrCat(user)).TryAcquire()).Release());
+        Must(Must(Lock(replica, absl::StrCat(user), {.ack = kAck}).TryAcquire()).Release());
       },
       [&](int user, const std::string& name) {
         for (const std::string& script : {lock, unlock})
@@ -118,10 +123,11 @@ void LockLine(const Settings& settings, Report& report) {
 
 std::vector<Measurement> RecipeRows() {
   const auto row = [](const char* name, const char* unit, const std::string& what) {
-    return RowSpec{name,
-                   unit,
-                   what + ", 16 threads on a replica of three, kQuorum; peer: Lua and WAIT 1",
-                   {Bound::kRatioAtLeast, 1}};
+    return RowSpec{
+        name,
+        unit,
+        what + ", 16 threads on a replica of three, the default Ack; peer: Lua and WAITAOF",
+        {Bound::kRatioAtLeast, 1}};
   };
   const auto line = [](const char* name) {
     return RowSpec{name,
