@@ -360,6 +360,7 @@ uint64_t Engine::appended_bytes() const { return parts_->log.appended_bytes(); }
 void Engine::PersistNow() { parts_->log.PersistNow(); }
 void Engine::ArmFollower() { parts_->log.ArmFollower(); }
 void Engine::WakeFollower() { parts_->log.WakeFollower(); }
+void Engine::OnSync(std::function<bool()> listener) { parts_->log.OnSync(std::move(listener)); }
 void Engine::WakeOnPersisted(uint64_t index) { parts_->log.WakeOnPersisted(index); }
 
 std::optional<LogSlice> Engine::ReadRecentLog(uint64_t from, size_t bytes_max) const {

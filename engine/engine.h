@@ -249,6 +249,10 @@ class Engine {
   void ArmFollower();
   void WakeFollower();
   void WakeOnPersisted(uint64_t index);
+  // Calls `listener` on the sync thread after each requested sync. If it returns true, it has handled
+  // the new durable_index(), and progress() is not notified. The listener must not wait for another
+  // requested sync. Replacing the listener waits for a running call.
+  void OnSync(std::function<bool()> listener);
   std::optional<LogSlice> ReadRecentLog(uint64_t from, size_t bytes_max) const;
   // Each of these signals is notified when one of the values named beside it changes.
   Signal& appended() const;   // last_index

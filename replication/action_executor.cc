@@ -92,7 +92,7 @@ class ActionExecutor {
 
   void Execute(ReplicateDurably&) {
     const uint64_t last = engine_.last_index();
-    publisher_.waiters().WantDurable(last);
+    publisher_.waiters().Want({.index = last, .durable = true});
     ports_.links.SendLogNow();
     outcomes_.push_back(ReplicationBegun{last});
   }

@@ -1,6 +1,6 @@
 // CommitWaiters: when a replica's acknowledgement changes the CommitPoint, wakes only the waiting
 // writers that the change affects. About half of all acknowledgements do not advance the commit
-// index. These wake writers only if one has called WantHeld, WantDurable or WantInSync.
+// index. These wake writers only if Want() has named the watermark that they advance.
 //
 // Thread-safe.
 #ifndef VIGIL_REPLICATION_COMMIT_WAITERS_H_
@@ -21,12 +21,12 @@ class CommitWaiters {
   // `marks` must outlive this object.
   explicit CommitWaiters(FeedMarks& marks) : durable_wanted_(marks.sync) {}
 
-  // A writer calls WantHeld before waiting for a number of replicas to acknowledge `index`, and
-  // WantDurable before waiting for a quorum to sync `index`.
-  void WantHeld(uint64_t index) { Raise(held_wanted_, index); }
-  void WantDurable(uint64_t index) { Raise(durable_wanted_, index); }
-  // A writer calls WantInSync before waiting for the in-sync replicas to apply `index`.
-  void WantInSync(uint64_t index) { Raise(in_sync_wanted_, index); }
+  // A writer calls this before it waits.
+  void Want(const Awaited& awaited) {
+    if (awaited.held) Raise(held_wanted_, awaited.index);
+    if (awaited.durable) Raise(durable_wanted_, awaited.index);
+    if (awaited.in_sync) Raise(in_sync_wanted_, awaited.index);
+  }
   uint64_t in_sync_wanted() const { return in_sync_wanted_; }
   void ForgetWanted() { held_wanted_ = durable_wanted_ = in_sync_wanted_ = 0; }
   IndexSignal& moved() const { return moved_; }

@@ -35,6 +35,7 @@ void CoreLoop::Start(std::function<void()> on_tick, std::function<bool()> is_wat
     const MutexLock turn(turn_);  // Network threads may already be running the core.
     driver_.dropped().Recover();
   }
+  engine_.OnSync([this] { return ReportSync(); });
   thread_ = Thread("vigil-repl", [this, on_tick] {
     while (!CatchBadAlloc([&] { Run(on_tick); })) std::this_thread::sleep_for(kRetryWithoutMemory);
   });
@@ -45,6 +46,7 @@ void CoreLoop::Stop() {
   inbox_.Close();  // Wakes the threads that are blocked on a full inbox.
   engine_.progress().Notify();
   thread_.Join();
+  engine_.OnSync(nullptr);
   const MutexLock last_turn(turn_);  // Wait for any network thread that is running the core.
 }
 
@@ -112,6 +114,17 @@ void CoreLoop::TakeTurn() {
     turn_.Unlock();
     if (events == kEventsPerTurnMax || stopped_) return engine_.progress().Notify();
   }
+}
+
+// Returns false if the loop's own thread must run: for the sync, or for an event whose network thread
+// has failed to get `turn_` meanwhile. The sync thread takes no events, because they may take long.
+bool CoreLoop::ReportSync() {
+  if (!turn_.TryLock()) return false;
+  if (!stopped_ &&
+      !CatchBadAlloc([this]() ABSL_NO_THREAD_SAFETY_ANALYSIS { driver_.ReportProgress(); }))
+    engine_.FailForLackOfMemory();
+  turn_.Unlock();
+  return inbox_.waiting() == 0;
 }
 
 // Processes one event. Returns false if the inbox is empty or memory has run out.

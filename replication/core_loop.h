@@ -2,8 +2,9 @@
 // "turn", and passes events from the inbox to the CoreDriver.
 //
 // A network thread that receives a message takes the turn itself if the turn is free, because
-// waking another thread would take longer than handling most messages. The loop's own thread
-// handles all other events, and generates the ticks.
+// waking another thread would take longer than handling most messages. Likewise, the engine's sync
+// thread reports the end of a sync itself. The loop's own thread handles all other events, and
+// generates the ticks.
 //
 // The loop's thread also watches the log for new records, on behalf of the core and all replicas.
 // Waking it for each record would cost a writer more than the write itself. So while records keep
@@ -68,6 +69,7 @@ class CoreLoop {
   void Run(const std::function<void()>& on_tick);
   CoreSummary RunTurn(bool ticks, MonoTime until);
   MonoTime FollowLog(const CoreSummary& core);
+  bool ReportSync();
   bool ProcessNext() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
 
   engine::Engine& engine_;

@@ -192,27 +192,31 @@ void Replicator::DiscountIfHanging(WriteTerms& terms) const {
   terms.lacks_replicas = true;
 }
 
-void Replicator::AskHeld(uint64_t index) {
-  publisher_.waiters().WantHeld(index);
-  links_.SendLogNow();
+void Replicator::Want(const Awaited& awaited) {
+  publisher_.waiters().Want(awaited);
+  if (awaited.disk || awaited.durable) due_.sync = true;
+  if (awaited.quorum) due_.send_to_quorum = true;
+  if (awaited.held || awaited.durable || awaited.in_sync) due_.send_to_all = true;
+  // The core must see this request even if no replica answers. A record that has yet to be committed
+  // makes the core run anyway.
+  const bool commits = awaited.quorum || awaited.durable;
+  if (awaited.in_sync && (!commits || commit_point().index >= awaited.index))
+    engine_.progress().Notify();
 }
 
-void Replicator::AskInSync(uint64_t index) {
-  publisher_.waiters().WantInSync(index);
-  links_.SendLogNow();
-  engine_.progress().Notify();  // The core must see the request even if no replica answers.
+void Replicator::Flush() {
+  const auto take = [](std::atomic<bool>& due) { return due && due.exchange(false); };
+  // The replicas come first, because their answers have the longer way.
+  if (take(due_.send_to_all)) links_.SendLogNow();
+  if (take(due_.send_to_quorum)) SendToQuorum();
+  if (take(due_.sync)) engine_.RequestSync(engine_.last_index());
 }
 
-void Replicator::AskQuorum() {
+void Replicator::SendToQuorum() {
   // With replicas, the Feeder also flushes the local log. Without replicas, flush it here.
   if (commit_point().replicas > 0) return links_.SendToQuorumNow();
   engine_.WakeOnPersisted(engine_.last_index());
   engine_.PersistNow();
-}
-
-void Replicator::AskDurable(uint64_t index) {
-  publisher_.waiters().WantDurable(index);
-  links_.SendLogNow();
 }
 
 // --- For readers

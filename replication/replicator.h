@@ -120,17 +120,11 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   CommitPoint commit_point() const { return snapshot().commit_point(); }
   // Returns the final commit point of the last epoch in which this node was master.
   EndedEpoch ended_epoch() const { return snapshot().ended_epoch(); }
-  // Call one of these before waiting on commit_moved(). Use AskHeld to wait for a number of
-  // replicas to acknowledge `index`. Use AskDurable to wait for a quorum to sync `index`, which
-  // also asks the replicas to sync.
-  void AskHeld(uint64_t index);
-  void AskDurable(uint64_t index);
-  // Call this before waiting for CommitPoint::in_sync to reach `index`. It immediately sends the log
-  // to all replicas, including those without a vote.
-  void AskInSync(uint64_t index);
-  // Call this before waiting for the current log to be committed. It immediately sends the log to
-  // the fastest replicas and writes it to the local disk.
-  void AskQuorum();
+  // A writer calls Want() and then Flush() before it waits on commit_moved(), or for the disk. Flush()
+  // starts the sync and sends the log, for all earlier calls of Want(). So the writes of a batch can
+  // share one sync and one message. Writes that want only a quorum go to the fastest replicas.
+  void Want(const Awaited& awaited);
+  void Flush();
   // Sends the current log to all replicas without the usual batching delay.
   void ReplicateNow() { links_.SendLogNow(); }
   // The records that are appended between these two calls share a message, unless a writer waits for
@@ -152,9 +146,8 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   }
   // Identifies this start of the node. Never 0.
   uint64_t nonce() const { return nonce_; }
-  // Notified when the epoch or the index of commit_point() has changed, or a value that AskHeld,
-  // AskDurable or AskInSync asked for. If only the index has changed, only the waiters whose records are now
-  // committed wake up.
+  // Notified when the epoch or the index of commit_point() has changed, or a value that Want() has
+  // named. If only the index has changed, only the waiters whose records are now committed wake up.
   IndexSignal& commit_moved() const { return publisher_.waiters().moved(); }
 
   // --- For readers.
@@ -254,9 +247,16 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   };
 
   void DiscountIfHanging(WriteTerms& terms) const;
+  void SendToQuorum();
 
   Patience patience_;
   std::atomic<uint64_t> last_fence_{0};
+  // What the next Flush() must do.
+  struct {
+    std::atomic<bool> sync{false};
+    std::atomic<bool> send_to_all{false};
+    std::atomic<bool> send_to_quorum{false};
+  } due_;
   engine::Engine& engine_;
   const Clock& clock_;
   const Logger logger_;

@@ -300,8 +300,14 @@ void Log::EndSync(const Mark& mark) {
   SetDurable(mark);
   sync_waiters_.End();
   persisted_signal_.Notify();
-  progress_signal_.Notify();
   durable_signal_.Notify();
+  const MutexLock lock(on_sync_mu_);
+  if (!on_sync_ || !on_sync_()) progress_signal_.Notify();
+}
+
+void Log::OnSync(std::function<bool()> listener) {
+  const MutexLock lock(on_sync_mu_);
+  on_sync_ = std::move(listener);
 }
 
 void Log::Fail(const absl::Status& cause) {

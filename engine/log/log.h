@@ -21,6 +21,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -30,6 +31,7 @@
 #include "engine/concurrency/clock.h"
 #include "engine/concurrency/fair_mutex.h"
 #include "engine/concurrency/limit.h"
+#include "engine/concurrency/mutex.h"
 #include "engine/concurrency/signal.h"
 #include "engine/concurrency/wait_meter.h"
 #include "engine/concurrency/worker.h"
@@ -148,6 +150,7 @@ class Log {
   // that EndSync() wakes only the threads in sync_waiters() that wait for this sync.
   Mark BeginSync();
   void EndSync(const Mark& mark);
+  void OnSync(std::function<bool()> listener);  // See Engine::OnSync().
   // Calls LogQuota::Grant(), and wakes the writers that are waiting for quota.
   void GrantQuota(int64_t warning, int64_t end);
   LogQuota& quota() { return quota_; }
@@ -268,6 +271,8 @@ class Log {
   mutable Signal progress_signal_;
   mutable Signal durable_signal_;
   mutable SyncWaiters sync_waiters_;
+  Mutex on_sync_mu_;  // Held while the listener runs.
+  std::function<bool()> on_sync_ ABSL_GUARDED_BY(on_sync_mu_);
 };
 
 }  // namespace vigil::engine

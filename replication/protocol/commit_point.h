@@ -22,7 +22,7 @@ struct CommitPoint {
   // held_by[n - 1] is the highest index that at least n voting replicas hold.
   std::array<uint64_t, kMembersMax - 1> held_by{};
   // Every in-sync replica has applied the log up to this index. It advances only as far as writes
-  // have asked for (Replicator::AskInSync).
+  // have asked for (Awaited::in_sync).
   uint64_t in_sync = 0;
   uint64_t fill_window = 0;  // FillWindow::bytes().
   // The nodes to which the master sends its log: the other members, and the linked nodes without a vote.
@@ -54,6 +54,16 @@ struct FollowedLog {
 struct EndedEpoch {
   CommitPoint group;
   uint64_t durable = 0;  // The last index that this node had synced.
+};
+
+// What a writer is about to wait for.
+struct Awaited {
+  uint64_t index = 0;    // The writer's record.
+  bool disk = false;     // This node's disk has synced the record.
+  bool quorum = false;   // CommitPoint::index.
+  bool held = false;     // CommitPoint::held_by.
+  bool durable = false;  // CommitPoint::durable.
+  bool in_sync = false;  // CommitPoint::in_sync.
 };
 
 }  // namespace vigil::replication

@@ -35,6 +35,7 @@ Feeder::Feeder(std::shared_ptr<Link> link, Feed feed, size_t message_bytes, engi
     : link_(std::move(link)),
       engine_(engine),
       clock_(clock),
+      marks_(marks),
       sent_at_(clock.Mono()),
       window_(feed.window_bytes),
       source_(std::move(feed), message_bytes, engine, marks) {
@@ -188,7 +189,9 @@ FeedSource::Wanted Feeder::TakeWanted() {
   // If a caller is waiting, also write the local log now. Most callers wait for a quorum, which
   // includes this node.
   const bool awaited = awaited_.exchange(false);
-  if (awaited && engine_.persisted_index() < engine_.last_index()) engine_.PersistNow();
+  // A sync that covers the log writes it, too.
+  if (awaited && std::max<uint64_t>(engine_.persisted_index(), marks_.sync) < engine_.last_index())
+    engine_.PersistNow();
   const bool asks_for_ack = unasked_since_.load() != MonoTime::InfiniteFuture();
   return {.read = read_mark(),
           .commit = paced_.exchange(false),

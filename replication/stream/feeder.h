@@ -103,6 +103,7 @@ class Feeder {
   const std::shared_ptr<Link> link_;
   engine::Engine& engine_;
   const Clock& clock_;
+  const FeedMarks& marks_;
   std::atomic<bool> closed_{false};
   std::atomic<bool> votes_{true};
 

@@ -165,7 +165,8 @@ TEST(Replicator, AnOnlyVoterThatNobodyWatchesCommitsWhenItIsAsked) {
     group.Bootstrap();
     for (int i = 0; i < 100; ++i) {
       const uint64_t last = group[0].Set("key", "value");
-      group[0].replicator->AskQuorum();
+      group[0].replicator->Want({.quorum = true});
+      group[0].replicator->Flush();
       ASSERT_TRUE(group[0].AwaitCommit(last, absl::Seconds(30)));
     }
   }

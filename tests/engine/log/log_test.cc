@@ -135,6 +135,18 @@ TEST(Log, TheWriterIsWokenOnceForAllRecordsSinceItsLastCheck) {
   }
 }
 
+TEST(Log, ASyncWakesTheFollowerUnlessTheListenerHasHandledIt) {
+  Log log(LogRing(0), /*memory_bytes=*/1000, /*memory_only=*/false);
+  const auto sync = [&](std::function<bool()> listener) {
+    log.OnSync(std::move(listener));
+    log.EndSync(log.BeginSync());
+    return log.progress().Seen();
+  };
+  EXPECT_EQ(sync([] { return true; }), 0u);
+  EXPECT_EQ(sync([] { return false; }), 1u);
+  EXPECT_EQ(sync(nullptr), 2u);
+}
+
 TEST(Log, TheDiskWakesTheFollowerOnlyForRecordsThatWereAskedFor) {
   Log log(LogRing(0), /*memory_bytes=*/1000, /*memory_only=*/false);
   log.OpenGate({});

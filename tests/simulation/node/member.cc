@@ -72,15 +72,9 @@ void Member::ReplicaOf(const ReplicaOfRequest& request,
   Submit<ReplicaOfAsked>({.replica_of = std::move(answer)}, request);
 }
 
-void Member::AskDurable(uint64_t index) {
-  publisher_.waiters().WantDurable(index);
-  links_.SendLogNow();
-}
-
-void Member::AskInSync(uint64_t index) {
-  publisher_.waiters().WantInSync(index);
-  links_.SendLogNow();
-  Wake();
+void Member::Want(const replication::Awaited& awaited) {
+  publisher_.waiters().Want(awaited);
+  if (awaited.in_sync) Wake();
 }
 
 void Member::AskRead(MonoTime deadline, ReadAnswered answer) {
@@ -186,7 +180,7 @@ void Member::OnRole() {
   host_.OnRoleChanged();
 }
 
-// Also after each step: the simulation's writers do not call AskHeld().
+// Also after each step.
 void Member::OnCommit() {
   const CommitPoint now = publisher_.snapshot().commit_point();
   if (host_.dead() || std::exchange(commit_point_, now) == now) return;

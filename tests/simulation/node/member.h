@@ -81,8 +81,8 @@ class Member final : public replication::MemberPort,
   bool isolated() const { return publisher_.snapshot().isolated(); }
   replication::WriteTerms write_terms() const { return publisher_.snapshot().write_terms(); }
   replication::EndedEpoch ended_epoch() const { return publisher_.snapshot().ended_epoch(); }
-  void AskDurable(uint64_t index);
-  void AskInSync(uint64_t index);
+  void Want(const replication::Awaited& awaited);
+  void SendLogNow() { links_.SendLogNow(); }
   void HoldFills(uint64_t after, uint64_t last) {
     links_.marks().fills.Add(after, last, clock_.Mono());
   }

@@ -122,7 +122,7 @@ std::optional<ForwardReply> ServePath::Apply(const ForwardRequest& request, bool
     with_.writes.Await(*written, [](const auto&) {});  // for the disk to take it
     return attempt.reply;
   }
-  if (written->ack.to_group == Ack::kQuorum) with_.writes.AskQuorum();
+  if (!written->ack.reached()) with_.writes.Flush();
   const bool at_once = written->ack.reached();
   const auto reply = std::make_shared<ForwardReply>();
   with_.writes.Await(*written, [this, attempt, request, respond, at_once,

@@ -88,6 +88,20 @@ void WritePath::Await(const Written& written, AckQueue::Done done) {
   Advance();
 }
 
+void WritePath::Want(const replication::Awaited& awaited) {
+  member_.Want(awaited);
+  unflushed_.disk |= awaited.disk || awaited.durable;
+  unflushed_.quorum |= awaited.quorum;
+  unflushed_.held |= awaited.durable || awaited.in_sync;
+}
+
+void WritePath::Flush() {
+  const replication::Awaited due = std::exchange(unflushed_, {});
+  if (due.held) member_.SendLogNow();
+  if (due.quorum) host_.Post({}, [this] { disk_.FlushNow(); });
+  if (due.disk) disk_.RequestSync(engine_.last_index());
+}
+
 void WritePath::Advance() {
   if (queue_.empty()) return;
   for (AckQueue::Answer& answer : queue_.Advance(writer_.progress(), clock_.Mono()))

@@ -54,9 +54,7 @@ class WritePath final : private ReplicationPort {
   // Answers the writes that have reached their Ack, or their time-out.
   void Advance();
 
-  void AskQuorum() override {
-    host_.Post({}, [this] { disk_.FlushNow(); });
-  }
+  void Flush() override;
 
   Writer& writer() { return writer_; }
 
@@ -86,10 +84,7 @@ class WritePath final : private ReplicationPort {
   absl::Status NotMaster() const override {
     return absl::FailedPreconditionError("not the master");
   }
-  void RequestSync(uint64_t index) override { disk_.RequestSync(index); }
-  void AskHeld(uint64_t) override {}  // Member reports every acknowledgement
-  void AskDurable(uint64_t index) override { member_.AskDurable(index); }
-  void AskInSync(uint64_t index) override { member_.AskInSync(index); }
+  void Want(const replication::Awaited& awaited) override;
   void HoldFills(uint64_t after, uint64_t last) override { member_.HoldFills(after, last); }
   void AwaitCommits(MonoTime, absl::FunctionRef<bool()> done) override { done(); }
 
@@ -99,6 +94,7 @@ class WritePath final : private ReplicationPort {
   const NodeClock& clock_;
   const bool expects_takeovers_;
   const bool has_many_followers_;
+  replication::Awaited unflushed_;
   Writer writer_;
   AckQueue queue_;
   Subscription append_procedure_;

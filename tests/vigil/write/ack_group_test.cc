@@ -330,7 +330,7 @@ TEST(RefusedWrites, AreCountedByReasonTogetherWithThoseOfTheEngine) {
 }
 
 // A master that steps down between two questions of a writer.
-class SteppingDown final : public ReplicationPort {
+class SteppingDown : public ReplicationPort {
  public:
   replication::WriteTerms write_terms() const override { return {.epoch = {1, NodeId{9}}}; }
   replication::CommitPoint commit_point() const override { return {}; }
@@ -343,11 +343,8 @@ class SteppingDown final : public ReplicationPort {
   absl::Status NotMaster() const override {
     return absl::FailedPreconditionError("not the master");
   }
-  void RequestSync(uint64_t) override {}
-  void AskHeld(uint64_t) override {}
-  void AskInSync(uint64_t) override {}
-  void AskDurable(uint64_t) override {}
-  void AskQuorum() override {}
+  void Want(const replication::Awaited&) override {}
+  void Flush() override {}
   void AwaitCommits(MonoTime, absl::FunctionRef<bool()>) override {}
 };
 
@@ -357,6 +354,32 @@ TEST(RefusedWrites, AMasterThatStepsDownDoesNotBlameTheNumberOfReplicas) {
   SteppingDown port;
   const WriteAdmission admission(*group[0].engine, port, clock, {});
   EXPECT_EQ(admission.CheckAck(Ack::Replicas(2)).status(), port.NotMaster());
+}
+
+TEST(DeferredWrites, TheWritesOfABatchShareOneFlush) {
+  struct Port final : SteppingDown {
+    replication::WriteTerms write_terms() const override {
+      return {.epoch = {1, NodeId{9}}, .strict = true};
+    }
+    void Want(const replication::Awaited& awaited) override { wanted.push_back(awaited); }
+    void Flush() override { ++flushes; }
+    std::vector<replication::Awaited> wanted;
+    int flushes = 0;
+  } port;
+  EngineGroup group(PatientWithoutSyncs());
+  group.Bootstrap();
+  const SystemClock clock;
+  Writer writer(*group[0].engine, port, clock, {});
+  for (const bool defer_send : {true, true, false}) {
+    EXPECT_EQ(port.flushes, 0);
+    internal::Request set = internal::SetRequest("k", "v", {.ack = Ack::kInSyncDurable});
+    Outcome outcome;
+    ASSERT_EQ(writer.Apply(set.command(), {.defer_send = defer_send}, outcome).status(),
+              absl::OkStatus());
+  }
+  EXPECT_EQ(port.flushes, 1);
+  ASSERT_EQ(port.wanted.size(), 3u);
+  EXPECT_TRUE(port.wanted[2].durable && port.wanted[2].in_sync) << "one message asks for both";
 }
 
 // --- min_replicas_to_write

@@ -58,9 +58,10 @@ void ForwardServer::Serve(const ForwardBatch& batch, Respond respond) {
     if (served.needs_disk) engine_.Persist().IgnoreError();
   }
   if (!AnswerWithLog(batch, served)) (*served.respond)(std::move(served.answer));
-  if (served.waits_for_quorum) replicator_.AskQuorum();
+  if (!served.waits) return;
+  replicator_.Flush();
   // Send the replies whose wait has already ended. After Stop(), no other thread would send them.
-  if (served.waits) SendLateReplies();
+  SendLateReplies();
 }
 
 void ForwardServer::ServeOne(const ForwardRequest& request, bool completes_quorum, Served& served) {
@@ -110,7 +111,6 @@ absl::StatusOr<AckWaiter::Permit> ForwardServer::AcquirePermit(bool for_client) 
 void ForwardServer::Await(AckWaiter::Permit permit, ForwardedAttempt attempt,
                           const Written& written, Served& served) {
   served.waits = true;
-  served.waits_for_quorum |= written.ack.to_group == Ack::kQuorum;
   auto reached = [this, attempt = std::move(attempt), respond = served.respond,
                   from_client =
                       served.from_client](const absl::StatusOr<Receipt>& receipt) mutable {

@@ -78,7 +78,6 @@ class ForwardServer final : public ForwardHandler {
     bool needs_log = false;   // True if the sender waits for a record of this batch to reach it.
     bool needs_disk = false;  // True if the sender also needs the master to persist the record.
     bool waits = false;       // True if a reply waits for its Ack.
-    bool waits_for_quorum = false;
     bool from_client = false;
   };
 

@@ -35,8 +35,8 @@ namespace vigil {
 class ForwardedAttempt {
  public:
   // Executes `request`. Returns the write whose Ack the reply must wait for, or nullopt if the
-  // reply is complete. To have quorum writes sent to the replicas, the caller must call
-  // Replicator::AskQuorum() once per batch. `now` is the master's wall-clock time.
+  // reply is complete. If a write waits, the caller must call
+  // Replicator::Flush() once per batch. `now` is the master's wall-clock time.
   // `register_session` returns false if there are too many sessions.
   std::optional<Written> Apply(const ForwardRequest& request, Writer& writer, WallTime now,
                                absl::FunctionRef<bool()> register_session);

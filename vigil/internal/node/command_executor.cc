@@ -155,7 +155,7 @@ AsyncOperation CommandExecutor::Begin(const Command& command, Done<Outcome> done
 
 AsyncOperation CommandExecutor::AnswerAtAck(AckWaiter::Permit permit, const Written& written,
                                             Done<Receipt> done, AckDelivery delivery) {
-  if (written.ack.to_group == Ack::kQuorum) acks_->OncePerBatch([this] { port_.AskQuorum(); });
+  if (!written.ack.reached()) acks_->OncePerBatch([this] { port_.Flush(); });
   return OperationOf(acks_, acks_->Await(std::move(permit), written.ack, written.deadline.at(),
                                          std::move(done), delivery));
 }

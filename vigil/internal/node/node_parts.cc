@@ -86,7 +86,8 @@ void AwaitQuorumBeforeClose(const engine::Engine& engine, replication::Replicato
   constexpr absl::Duration kPollInterval = absl::Milliseconds(50);
   const Epoch epoch = replicator.master_epoch();
   const uint64_t last = engine.last_index();
-  replicator.AskQuorum();
+  replicator.Want({.index = last, .quorum = true});
+  replicator.Flush();
   while (clock.Mono() < deadline) {
     const uint64_t seen = replicator.commit_moved().Seen();
     const replication::CommitPoint at = replicator.commit_point();

@@ -34,11 +34,8 @@ class ReplicatorPort final : public ReplicationPort {
   Lineage lineage() const override { return replicator_.log_end().lineage; }
   absl::Status NotMaster() const override { return not_master_(); }
 
-  void RequestSync(uint64_t index) override { engine_.RequestSync(index); }
-  void AskHeld(uint64_t index) override { replicator_.AskHeld(index); }
-  void AskDurable(uint64_t index) override { replicator_.AskDurable(index); }
-  void AskInSync(uint64_t index) override { replicator_.AskInSync(index); }
-  void AskQuorum() override { replicator_.AskQuorum(); }
+  void Want(const replication::Awaited& awaited) override { replicator_.Want(awaited); }
+  void Flush() override { replicator_.Flush(); }
   void BeginBatch() override { replicator_.BeginBatch(); }
   void EndBatch() override { replicator_.EndBatch(); }
   void HoldFills(uint64_t after, uint64_t last) override { replicator_.HoldFills(after, last); }

@@ -53,9 +53,14 @@ void AckWaiter::Began(Permit& permit) {
 void AckWaiter::Answer(Permit permit, Done done, absl::StatusOr<Receipt> result,
                        AckDelivery delivery) {
   AckQueue::Answer answer{std::move(done), std::move(result), delivery};
-  MutexLock lock(mu_);
-  Add(answer);
-  Began(permit);
+  {
+    MutexLock lock(mu_);
+    Queue(answer);
+    const bool posts = BeginDelivering();
+    Began(permit);
+    if (!posts) return;
+  }
+  PostDeliver();  // After releasing mu_, as in Moved(). Stop() waits for `delivering_`.
 }
 
 uint64_t AckWaiter::Await(Permit permit, PendingAck ack, MonoTime deadline, Done done,
@@ -115,13 +120,7 @@ void AckWaiter::Poll() {
   if (!queue_.empty()) {
     ++polls_;
     // The progress is read under the lock, and thus after every Add(), as Advance() requires.
-    for (AckQueue::Answer& each : queue_.Advance(progress_(), clock_.Mono())) {
-      if (each.delivery == AckDelivery::kInline) {
-        Call(each);
-      } else {
-        answers_.push_back(std::move(each));
-      }
-    }
+    for (AckQueue::Answer& each : queue_.Advance(progress_(), clock_.Mono())) Queue(each);
   }
   waited_for_ = !queue_.empty();
 }
@@ -169,9 +168,13 @@ MonoTime AckWaiter::Run() {
   }
 }
 
-void AckWaiter::Add(AckQueue::Answer& answer) {
+void AckWaiter::Queue(AckQueue::Answer& answer) {
   if (answer.delivery == AckDelivery::kInline) return Call(answer);
   answers_.push_back(std::move(answer));
+}
+
+void AckWaiter::Add(AckQueue::Answer& answer) {
+  Queue(answer);
   if (BeginDelivering()) PostDeliver();
 }
 

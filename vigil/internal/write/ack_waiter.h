@@ -143,6 +143,8 @@ class AckWaiter final : public Cancellable {
   // Returns true if the caller must call PostDeliver().
   bool BeginDelivering() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Began(Permit& permit) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Queue() calls an inline answer, and keeps any other for Deliver(). Add() also posts Deliver().
+  void Queue(AckQueue::Answer& answer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Add(AckQueue::Answer& answer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Deliver();
   void Call(AckQueue::Answer& answer);

@@ -34,12 +34,9 @@ class ReplicationPort {
   virtual absl::Status NotMaster() const = 0;
 
   // These methods request the sync or the acknowledgements that a write is about to wait for. See
-  // the methods of the same names in Engine and Replicator.
-  virtual void RequestSync(uint64_t index) = 0;
-  virtual void AskHeld(uint64_t index) = 0;
-  virtual void AskDurable(uint64_t index) = 0;
-  virtual void AskInSync(uint64_t index) = 0;
-  virtual void AskQuorum() = 0;
+  // the methods of the same names in Replicator.
+  virtual void Want(const replication::Awaited& awaited) = 0;
+  virtual void Flush() = 0;
 
   // Hints that the records between the two calls should be replicated in one message.
   virtual void BeginBatch() {}

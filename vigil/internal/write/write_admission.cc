@@ -51,7 +51,8 @@ absl::StatusOr<Epoch> WriteAdmission::Admit(const Command& command, OnFull on_fu
     port_.AwaitCommits(deadline.at(), [&] {
       epoch = TryAdmit(command, from_source);
       if (!at_bound()) return true;
-      port_.AskQuorum();
+      port_.Want({.quorum = true});
+      port_.Flush();
       return false;
     });
   }

@@ -361,25 +361,21 @@ void Writer::RequestAck(const Ack& wanted, uint64_t index, bool defer_send, Pend
   assert(!internal::DependsOnOffer(wanted));
   pending.to_in_sync = internal::AwaitsInSync(wanted);
   pending.is_in_sync_ack = pending.to_in_sync && IsQuorum(wanted);
-  if (pending.to_in_sync) port_.AskInSync(index);
   const Ack ack = internal::WithInSync(wanted, false);
   pending.to_disk = ack.level() == Ack::kDisk || SyncsAll();
   if (internal::IsCombined(ack)) {
     pending.combined = ack;
     pending.to_group = IsQuorum(ack) ? Ack(ack.level()) : Ack::Replicas(ack.replicas());
-    if (IsQuorum(ack)) port_.AskHeld(index);
   } else if (ack != Ack::kDisk) {
     pending.to_group = ack;
   }
-  if (pending.to_disk) port_.RequestSync(index);
-  if (pending.to_group.level() == Ack::kReplicas) {
-    port_.AskHeld(index);
-  } else if (pending.to_group == Ack::kQuorumDurable) {
-    port_.AskDurable(index);
-    port_.RequestSync(index);
-  } else if (pending.to_group == Ack::kQuorum && !defer_send) {
-    port_.AskQuorum();
-  }
+  port_.Want({.index = index,
+              .disk = pending.to_disk,
+              .quorum = pending.to_group == Ack::kQuorum,
+              .held = ack.replicas() > 0,
+              .durable = pending.to_group == Ack::kQuorumDurable,
+              .in_sync = pending.to_in_sync});
+  if (!defer_send) port_.Flush();
 }
 
 AckProgress Writer::progress() const {

@@ -49,8 +49,8 @@ struct WriteMode {
   // If not 0, the write is applied only while the engine's gate has this number (see
   // TransactionScope::gate).
   uint64_t gate = 0;
-  // If true, the caller must call AskQuorum() on the port for a write with Ack::kQuorum. Until
-  // then, the write is replicated at the pace of writes that wait for no Ack.
+  // If true, the caller must call Flush() on the port for a write that waits for its Ack. Until
+  // then, the write is replicated and synced at the pace of writes that wait for no Ack.
   bool defer_send = false;
   // True for a transaction that this node copies from an external Redis server.
   bool from_source = false;
@@ -98,7 +98,7 @@ class Writer {
   absl::StatusOr<Written> Apply(const Command& command, const WriteMode& mode,
                                 absl::FunctionRef<absl::StatusOr<uint64_t>(const Admitted&)> write);
   // Prepares to wait for the Ack of a record that is already in the log, whichever master wrote it.
-  // The caller must call AskQuorum(), as with WriteMode::defer_send. Returns the same errors as for
+  // The caller must call Flush() on the port, as with WriteMode::defer_send. Returns the same errors as for
   // a write that is refused before it is applied. REQUIRES: `ack` is settled.
   absl::StatusOr<Written> Rejoin(uint64_t index, Ack ack, absl::Duration timeout);
 
