@@ -239,6 +239,7 @@ absl::StatusOr<std::unique_ptr<LogHistory>> LogHistory::Open(const std::string& 
   if (is_old ? (**db)->GetLatestSequenceNumber() < mark.sequence
              : SyncedMark::Content{superblock->serial, *last_index} < mark.content)
     return absl::DataLossError(absl::StrCat("'", dir, "' is damaged: it lacks synced writes"));
+  if (absl::Status s = IsDataDir(dir) ? CheckLogIsWhole(dir) : absl::OkStatus(); !s.ok()) return s;
   return std::make_unique<RocksDbHistory>(dir, *std::move(lock), *std::move(db),
                                           *std::move(superblock), *last_index, is_old);
 }

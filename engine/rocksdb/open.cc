@@ -432,6 +432,11 @@ absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(const std::string& dir,
   return std::move(opened.db);
 }
 
+absl::Status CheckLogIsWhole(const std::string& dir) {
+  const Opened whole = OpenWith(dir, {}, WALRecoveryMode::kAbsoluteConsistency, /*read_only=*/true);
+  return whole.status.IsCorruption() ? CheckBreak(dir, {}) : absl::OkStatus();
+}
+
 absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDbReadOnly(const std::string& dir) {
   if (absl::Status s = CheckTableFormats(dir); !s.ok()) return s;
   if (absl::Status s = CheckManifest(dir); !s.ok()) return s;

@@ -96,6 +96,10 @@ absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(const std::string& dir,
 // REQUIRES: no node has the directory open.
 absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDbReadOnly(const std::string& dir);
 
+// Makes OpenRocksDb()'s check of a broken log, but changes nothing. Returns kDataLoss if the break may
+// hide synced writes. REQUIRES: `dir` is a data directory, which no node has open.
+absl::Status CheckLogIsWhole(const std::string& dir);
+
 }  // namespace vigil::engine
 
 #endif  // VIGIL_ENGINE_ROCKSDB_OPEN_H_

@@ -288,6 +288,14 @@ TEST(NodeFormats, AnOldDataDirThatLacksSyncedWritesIsNotMigrated) {
   ExpectFormatsRefused(copy.Path("b"), absl::StatusCode::kDataLoss, "lacks synced writes");
 }
 
+TEST(NodeFormats, AnOldDataDirWithABrokenLogAndADamagedMarkIsNotMigrated) {
+  const CopyOfFormats copy("0.3");
+  engine::FlipBits(copy.Path("b/000019.log"),
+                   std::filesystem::file_size(copy.Path("b/000019.log")) - 20);
+  engine::FlipBits(copy.Path("b/SYNCED"), 0);
+  ExpectFormatsRefused(copy.Path("b"), absl::StatusCode::kDataLoss, "the log is broken");
+}
+
 TEST(NodeFormats, ADamagedOldBackupIsNotMigrated) {
   const CopyOfFormats copy("0.2");
   engine::FlipBits(copy.Path("backup/000013.sst"), 100);
