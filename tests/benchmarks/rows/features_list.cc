@@ -15,6 +15,11 @@ constexpr size_t kLargeKeys = 100;  // The keys that hold large values.
 constexpr size_t kSmall = 100;
 constexpr size_t kLarge = 100'000;
 constexpr size_t kRange = 100;
+// The peer's rate limiter, and the SHA-1 by which it is called.
+constexpr char kTake[] =
+    "local n = redis.call('incr', KEYS[1]) if n == 1 then redis.call('expire', KEYS[1], 1) end "
+    "return n";
+constexpr char kTakeSha[] = "1ac8ce91a0942c1041f57e659fcc1e424b451ca8";
 
 // Large values have keys of their own, so that the other features keep finding small ones.
 std::string_view KeyFor(size_t bytes, size_t i) {
@@ -161,9 +166,6 @@ std::vector<Feature> CollectionFeatures() {
 }
 
 std::vector<Feature> OtherFeatures() {
-  static constexpr char kTake[] =
-      "local n = redis.call('incr', KEYS[1]) if n == 1 then redis.call('expire', KEYS[1], 1) end "
-      "return n";
   return {
       {"increment", "Increment", [](Store& store, size_t) { Must(store.Increment("counter")); },
        [](size_t) {
@@ -200,7 +202,7 @@ std::vector<Feature> OtherFeatures() {
              RateLimiter(store, "limit", {.limit = 100, .ack = Ack::kMemory}).Take(KeyNumbered(i)));
        },
        [](size_t i) {
-         return Commands{{"EVAL", kTake, "1", KeyNumbered(i).substr(2)}};
+         return Commands{{"EVALSHA", kTakeSha, "1", KeyNumbered(i).substr(2)}};
        }},
   };
 }
@@ -224,6 +226,7 @@ std::string_view ValueOfSize(size_t bytes) {
 
 Commands Preparation() {
   Commands commands = SetsOf(0, kKeys);
+  commands.push_back({"SCRIPT", "LOAD", kTake});
   for (size_t i = 0; i < kKeys; ++i) {
     const std::string_view key = KeyNumbered(i);
     commands.push_back({"HSET", "hash", key, key});

@@ -1,5 +1,6 @@
 // The suite "features": each feature through each interface, on one thread, beside Redis over TCP.
-// All writes have kMemory, which is what Redis' OK promises.
+// All writes have kMemory. Only the port replies after writing its log, as the peer's append-only file
+// does, so the other interfaces get a peer without such a file.
 #include <cstdlib>
 #include <functional>
 #include <memory>
@@ -33,8 +34,11 @@ double SecondsPerRound(const Settings& settings) { return settings.Choose(0.1, 0
 
 // Returns a function that repeats `call` for a round, and returns its thousands of calls a second.
 std::function<double()> RateOf(Call call, const Settings& settings) {
+  // No two rows share a number, so that no row finds the members that an earlier row has added.
+  static size_t first_call = 0;
+  first_call += 1'000'000;
   return
-      [call = std::move(call), seconds = SecondsPerRound(settings), calls = size_t{0}]() mutable {
+      [call = std::move(call), seconds = SecondsPerRound(settings), calls = first_call]() mutable {
         const size_t before = calls;
         const Stopwatch watch;
         while (calls == before || watch.seconds() < seconds) call(calls++);
@@ -52,7 +56,7 @@ void Compare(const std::string& row, const std::function<double()>& our_rate, co
 // A node's port, and a connection to it. The node gets the data of Preparation().
 struct PreparedPort {
   explicit PreparedPort(Node& node)
-      : server(Must(RedisServer::Start(node, {.port = 0}))),
+      : server(Must(RedisServer::Start(node, {.port = 0, .append_only = true}))),
         connection(Redis::Connect(server->port())) {
     connection->Run(Preparation());
   }
@@ -91,8 +95,7 @@ void MeasureAlone(const Settings& settings, Report& report) {
   const TempDir peer_dir(settings.dir);
   const int port = Must(process::FreePorts(1))[0];
   const std::unique_ptr<Redis> server =
-      Must(Redis::Start(peer_dir.path(), {"--port", absl::StrCat(port), "--dir", peer_dir.path(),
-                                          "--appendonly", "yes"}));
+      Must(Redis::Start(peer_dir.path(), {"--port", absl::StrCat(port)}));
   const std::unique_ptr<Redis> redis = Redis::Connect(port);
   redis->Run(Preparation());
   Options options{.data_dir = our_dir.path()};
@@ -103,15 +106,13 @@ void MeasureAlone(const Settings& settings, Report& report) {
   CompareC(*redis, settings, report);
 }
 
-void MeasureGroup(const Settings& settings, Report& report) {
+void MeasurePort(const Settings& settings, Report& report) {
   Replicated group(2, settings.dir, /*on_disk=*/true);
   RedisGroup peers(settings.dir, 1);
   Redis& redis = peers.connection(0);
   redis.Run(Preparation());
-  Node& node = group.master();
-  const PreparedPort port(node);
+  const PreparedPort port(group.master());
   group.AwaitInSync();
-  CompareAll("master", node, redis, settings, report);
   for (const Feature& feature : Features()) {
     if (!feature.is_on_port) continue;
     Compare(
@@ -119,6 +120,17 @@ void MeasureGroup(const Settings& settings, Report& report) {
         RateOf([&](size_t i) { port.connection->Run(feature.commands(i)); }, settings),
         [&](size_t i) { redis.Run(feature.commands(i)); }, settings, report);
   }
+}
+
+void MeasureGroup(const Settings& settings, Report& report) {
+  Replicated group(2, settings.dir, /*on_disk=*/true);
+  RedisGroup peers(settings.dir, 1, {}, {"--appendonly", "no"});
+  Redis& redis = peers.connection(0);
+  redis.Run(Preparation());
+  Node& node = group.master();
+  const PreparedPort prepared(node);
+  group.AwaitInSync();
+  CompareAll("master", node, redis, settings, report);
   Must(node.admin().Failover(group.replica(0).options().name()));
   CompareAll("replica", node, redis, settings, report);
   const std::unique_ptr<Client> client =
@@ -157,8 +169,8 @@ std::vector<Measurement> FeatureRows() {
     for (const char* feature : {"get", "set", "hash_set", "cache_hit"})
       python.rows.push_back(Spec(feature, "100 bytes; peer: redis-py", interface));
   }
-  return {Describe({"private", "c"}, MeasureAlone),
-          Describe({"master", "port", "replica", "client"}, MeasureGroup), python};
+  return {Describe({"private", "c"}, MeasureAlone), Describe({"port"}, MeasurePort),
+          Describe({"master", "replica", "client"}, MeasureGroup), python};
 }
 
 }  // namespace

@@ -42,8 +42,8 @@ def compare(interface, node, peer, seconds):
 
 def main(program, parent, seconds):
     with (tempfile.TemporaryDirectory(dir=parent) as folder,
-          subprocess.Popen([program, "--port", "0", "--unixsocket", "redis", "--dir", folder, "--save", "",
-                            "--appendonly", "yes"], stdout=subprocess.PIPE, text=True) as server):
+          subprocess.Popen([program, "--port", "0", "--unixsocket", "redis", "--dir", folder, "--save", ""],
+                           stdout=subprocess.PIPE, text=True) as server):
         try:
             next(line for line in server.stdout if "ready to accept" in line.lower())
             peer = redis.Redis(unix_socket_path=folder + "/redis")

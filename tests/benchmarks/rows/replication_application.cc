@@ -167,7 +167,9 @@ void Compare(Rows rows, const Contest& contest, const Settings& settings, Report
     if (work.cache) {
       numbers.note =
           absl::StrFormat("%.1f %% hits; the peer %.1f %%", HitPercent(ours), HitPercent(redis));
-    } else if (contest.etcd != nullptr) {
+    } else if (work.safe && contest.etcd == nullptr) {
+      numbers.note = "etcd is not installed";
+    } else if (work.safe) {
       numbers.note = absl::StrFormat("in the last round, Redis %.2f and etcd %.2f",
                                      redis.per_second / 1e3, etcd.per_second / 1e3);
     }
