@@ -197,6 +197,18 @@ TEST(Client, AnUpdateDoesNotBeginAfterItsTimeOutHasPassedInTheQueue) {
   EXPECT_FALSE(client->Exists("k").value());
 }
 
+TEST(Client, ASortByAPatternSeesTheWritesOfItsUpdate) {
+  LiveGroup group(1);
+  const auto client = ClientAt(AddressOfNode(group, 0));
+  ASSERT_TRUE(client->List("ids").PushBack("1").ok());
+  const auto body = [](Transaction& t) -> absl::StatusOr<std::string> {
+    t.Set("name:1", "new").IgnoreError();
+    t.Key("ids").SortInto("names", {.get = {"name:*"}}).IgnoreError();
+    return t.List("names").Get(0);
+  };
+  EXPECT_EQ(client->Update({}, body, {.all_keys = true}).value().value, "new");
+}
+
 TEST(Client, SaysWhyItCannotConnect) {
   LiveGroup group(1);
   const std::string nobody = absl::StrCat("127.0.0.1:", process::FreePorts(1).value()[0]);

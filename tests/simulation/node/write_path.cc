@@ -90,6 +90,7 @@ void WritePath::Await(const Written& written, AckQueue::Done done) {
 
 void WritePath::Want(const replication::Awaited& awaited) {
   member_.Want(awaited);
+  unflushed_.index = std::max(unflushed_.index, awaited.index);
   unflushed_.disk |= awaited.disk || awaited.durable;
   unflushed_.quorum |= awaited.quorum;
   unflushed_.held |= awaited.durable || awaited.in_sync;
@@ -99,7 +100,7 @@ void WritePath::Flush() {
   const replication::Awaited due = std::exchange(unflushed_, {});
   if (due.held) member_.SendLogNow();
   if (due.quorum) host_.Post({}, [this] { disk_.FlushNow(); });
-  if (due.disk) disk_.RequestSync(engine_.last_index());
+  if (due.disk) disk_.RequestSync(due.index);
 }
 
 void WritePath::Advance() {

@@ -674,10 +674,9 @@ TEST_F(BackedOffFills, AnUpdateSendsTheFillOfItsKeyAndCloseSendsABatch) {
   service_->FlushFill(cache_->entry_prefix + "2");
   EXPECT_EQ(node_.messages.size(), 1u);
   node_.AnswerAll();
+  EXPECT_TRUE(node_.messages.empty());
   service_->FlushFills();
-  node_.AnswerAll();
-  EXPECT_EQ(status().pending_fills, 0u);
-  EXPECT_EQ(status().dropped_fills, 0u);
+  EXPECT_EQ(node_.messages.size(), 1u);
 }
 
 TEST_F(CacheInVirtualTime, BatchesOfFillsBeginSmallAndDoubleWithEachSuccess) {

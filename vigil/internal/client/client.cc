@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <atomic>
 #include <map>
-#include <unordered_map>
 #include <utility>
 #include <variant>
 
@@ -66,7 +65,7 @@ class ClientImpl final : public Client {
         admin::GetManyRequest{std::vector<std::string>(keys.begin(), keys.end()), options.database},
         timeout_);
     if (!reply.ok()) return reply.status();
-    std::unordered_map<std::string_view, ValueView> found(reply->found.size());
+    std::map<std::string_view, ValueView> found;
     for (const auto& [key, value] : reply->found)
       found[key] = {value.data, value.version, value.expires_at};
     Values values = internal::Access::NewValues(keys.size());

@@ -9,6 +9,8 @@
 namespace vigil {
 
 PartitionedProposal::Slice PartitionedProposal::SliceFor(const Keys& keys) const {
+  // Such a transaction has all_keys, and so need not declare the keys of its earlier commands.
+  if (is_joined_) return {keys, Encode(), writes_.size()};
   Slice slice{keys};
   std::set<const Partition*> partitions;
   std::vector<size_t> writes;

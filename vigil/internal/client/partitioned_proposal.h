@@ -29,7 +29,7 @@ class PartitionedProposal {
   using Keys = std::set<admin::NamedKey>;
   // The part of the proposal that one step needs.
   struct Slice {
-    Keys keys;  // Includes every key that `commands` name.
+    Keys keys;  // The keys that the step must declare.
     std::string commands = {};
     size_t writes = 0;  // The number of writes among `commands`.
   };
@@ -37,6 +37,9 @@ class PartitionedProposal {
   // Returns the slice for a step that reads or writes `keys`. If one of them has not been read yet,
   // the slice has the checks of all keys, so that the step sees the same snapshot as the earlier ones.
   Slice SliceFor(const Keys& keys) const;
+  // Makes each later slice the whole proposal. Call this before a step that uses keys without naming
+  // them, as a sort by a pattern does. Later steps may have to replay that step.
+  void JoinAll() { is_joined_ = true; }
   // Adds the new checks and writes of `answer`, which is the master's proposal after a step with
   // `slice`. Returns false if the answer lacks a write of the slice.
   [[nodiscard]] bool Merge(const Slice& slice, std::string_view answer);
@@ -56,6 +59,7 @@ class PartitionedProposal {
   std::vector<std::string> writes_;
   std::map<admin::NamedKey, std::shared_ptr<Partition>> partitions_;  // Has the written keys.
   size_t bytes_ = 0;
+  bool is_joined_ = false;
 };
 
 }  // namespace vigil

@@ -111,6 +111,7 @@ absl::Status RemoteTransaction::ExecuteCommand(const Command& command, Outcome& 
   // Fetch the written keys in the same step, so that a later read of those keys cannot fail.
   admin::DryRunRequest request{.step = CopyCommand(command),
                                .versions = {command.versions.begin(), command.versions.end()}};
+  if (options_.all_keys && UsesAnyKey(command)) proposal_.JoinAll();
   PartitionedProposal::Keys keys;
   ForEachKey(command, [&](const KeyName& key) {
     keys.insert({std::string(key.name), key.database});

@@ -127,7 +127,7 @@ absl::StatusOr<Written> Transactions::RunOnMaster(Call& call, absl::Duration tim
   return ports_.commands.writer().Apply(command,
                                         {.on_full = waits ? OnFull::kWait : OnFull::kRefuse,
                                          .gate = *gate,
-                                         .defer_send = !waits,
+                                         .defer_send = on_full == OnFull::kRefuse,
                                          .from_source = call.from_source},
                                         [&](const Admitted& admitted) {
                                           call.gate = admitted.gate;

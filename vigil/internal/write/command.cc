@@ -106,6 +106,11 @@ bool RunsOnMaster(const Command& command) {
   return rule != nullptr && rule->has(engine::Rule::kOnMaster);
 }
 
+bool UsesAnyKey(const Command& command) {
+  const engine::Rule* const rule = engine::FindRule(command.rule);
+  return rule != nullptr && rule->has(engine::Rule::kAnyKey);
+}
+
 absl::Status Conclude(const Command& command, const absl::StatusOr<Receipt>& receipt,
                       Outcome& outcome) {
   if (receipt.ok()) outcome.receipt = *receipt;

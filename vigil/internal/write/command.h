@@ -50,6 +50,8 @@ bool MayGoUnseen(const Command& command);
 // (engine::Rule::kOnMaster). A replica or client first runs a transaction without applying it, to
 // collect its reads and writes. That run merely records such a command, and gives it no result.
 bool RunsOnMaster(const Command& command);
+// Returns true if the command uses keys that it does not name (engine::Rule::kAnyKey).
+bool UsesAnyKey(const Command& command);
 
 // Completes `outcome` and returns the status for the caller. `receipt` is the result of waiting for
 // the write to become as durable as the caller asked for (its Ack).
