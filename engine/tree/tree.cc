@@ -132,7 +132,7 @@ Element Tree::ElementOf(const LeafEntry& entry) const {
 
 // --- Reading
 
-std::optional<std::string_view> Tree::Find(std::string_view key) const {
+[[gnu::flatten]] std::optional<std::string_view> Tree::Find(std::string_view key) const {
   const LeafRange at = Seek(key);
   if (!at.found()) return std::nullopt;
   return ElementOf(at.entry).value;

@@ -1,5 +1,6 @@
 #include "tests/simulation/node/write_path.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "vigil/types/list.h"
