@@ -16,7 +16,7 @@
 //   - Up to 24 calls that wait for an element are notified at once. Further calls poll ten times a
 //     second.
 //   - Update fetches the string values of its keys, up to 16 MiB. Each write in the body, and each
-//     call of a handle, is a round trip that carries the writes so far, up to 1 MiB
+//     call of a handle, is a round trip. All keys and writes together may have 1 MiB
 //     (Reason::kTooLarge). Such a call fails after a conflict with another writer. Return that
 //     error from the body, and the body runs again. Operations on whole databases are refused
 //     (kFailedPrecondition). Update needs ClientAccess::kReadWrite, even with read_only.

@@ -75,7 +75,7 @@ def main():
             return subprocess.run([*SANDBOX, sys.executable, "-B", *sys.argv, directory], check=False).returncode
     fleet, rows = Fleet(*sys.argv[1:]), []
     fleet.is_large = True
-    for count in 3, 12, 30, 100:
+    for count in 3, 12, 30:
         while len(fleet.replicas) < count:
             fleet.scale(min(count, len(fleet.replicas) + 5))
         rows.append(measure(fleet))
