@@ -98,7 +98,7 @@ struct Version {
   // Lets absl::StrCat print the index. The constraint selects absl::AlphaNum without its header.
   template <typename AlphaNum>
   requires requires(const AlphaNum& text) { text.Piece(); }
-  operator AlphaNum() const { return {index}; }
+  operator AlphaNum() const { return AlphaNum(index); }
 
   uint64_t index;
   // An opaque number, or 0 for a plain index. Keep both members to store or send a version.
