@@ -209,6 +209,22 @@ TEST(Client, ASortByAPatternSeesTheWritesOfItsUpdate) {
   EXPECT_EQ(client->Update({}, body, {.all_keys = true}).value().value, "new");
 }
 
+TEST(Client, AnUpdateWhoseCommandsUseUpItsTimeOutSaysSo) {
+  LiveGroup group(1);
+  const auto client = ClientAt(AddressOfNode(group, 0));
+  ASSERT_TRUE(client->Set("k", "old").ok());
+  const auto endless = [](Transaction& t) {
+    absl::Status status = t.Set("k", "new").status();
+    while (status.ok()) status = t.Hash("h").Size().status();
+    return status;
+  };
+  const absl::Status late =
+      client->Update({"k", "h"}, endless, {.timeout = absl::Seconds(1)}).status();
+  EXPECT_TRUE(absl::IsUnavailable(late)) << late;
+  EXPECT_THAT(late.ToString(), ::testing::HasSubstr("use a Batch or a procedure"));
+  EXPECT_EQ(client->Get("k").value().data, "old");
+}
+
 TEST(Client, SaysWhyItCannotConnect) {
   LiveGroup group(1);
   const std::string nobody = absl::StrCat("127.0.0.1:", process::FreePorts(1).value()[0]);

@@ -43,7 +43,16 @@ absl::StatusOr<admin::DryRunReply> RemoteTransaction::Ask(const admin::DryRunReq
         admin::kRequestBytesMax, ". Nothing was applied; use a Batch or a procedure"));
   }
   absl::StatusOr<admin::Reply> answer = call_(request);
+  if (absl::IsUnavailable(answer.status()) && steps_ > 0) {
+    // A long body uses up the time-out, and the error of its last step blames the master.
+    return engine::WithReason(
+        engine::ReasonIn(answer.status()),
+        absl::UnavailableError(absl::StrCat(
+            answer.status().message(), "; nothing was applied. The transaction had made ", steps_,
+            " round trips. If those have used up its time-out, use a Batch or a procedure")));
+  }
   if (!answer.ok()) return answer.status();
+  ++steps_;
   auto& reply = std::get<admin::DryRunReply>(*answer);
   if (reply.found.size() != request.reads.size())
     return absl::InternalError("the master's answer is incomplete");

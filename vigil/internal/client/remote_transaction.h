@@ -77,6 +77,7 @@ class RemoteTransaction final : public RunningTransaction {
   const CallMaster call_;
   PartitionedProposal::Keys keys_;  // The declared keys.
   size_t key_bytes_ = 0;
+  size_t steps_ = 0;  // How many steps the master has answered.
   PartitionedProposal proposal_;
   std::map<admin::NamedKey, Fetched> fetched_;
   admin::DryRunReply last_;
