@@ -458,6 +458,18 @@ unflushed.write("complete")
         self.assertEqual(end_container(start_job('set("early", "new")', 200, 200)), (0, 0))
         self.assertEqual(site.get_many(["late", "early", "kept"]), {"early": "new", "kept": "old"})
 
+    def test_the_first_get_or_set_of_a_new_cache_node_reaches_its_group(self):
+        addresses = programs.free_addresses(2)
+        self.options = {"group": "g", "peers": addresses[0], "secret": "s" * 32, "open_timeout": 200, "host_timeout": 60}
+        site = self.backend(socket_dir=self.directory / "site", listen=addresses[0])
+        until(lambda: not site.set_many({"ready": 1}))
+        self.run_python(f"""
+import vigil.django
+vigil._cache_client._JOIN_SECONDS = 200
+vigil.django.Cache("site", dict(OPTIONS=dict({self.options}, socket_dir="new", listen="{addresses[1]}"))).get_or_set("k", 1)
+""")
+        self.assertEqual((site.get("k"), site.add("k", 2)), (1, False))
+
     def test_no_page_fails_or_waits_while_the_group_is_being_founded(self):
         own, silent = programs.free_addresses(1)[0], self.enterContext(socket.create_server(("127.0.0.1", 0)))
         self.assertEqual(self.run_python(f"""

@@ -87,11 +87,13 @@ class _AwaitedLoads(_cache.Cache):
     """The cache of get_or_set. After a miss it waits until the other machines have the value, as after a set."""
 
     def get_many(self, keys, loader):
+        self._node._caches.await_group()  # A new node would keep the value for itself.
         values = super().get_many(keys, loader)
         self._await_others(*keys)
         return values
 
     async def get_many_async(self, keys, loader):
+        await in_executor(self._node._caches.await_group)
         values = await super().get_many_async(keys, loader)
         await in_executor(self._await_others, *keys)
         return values
