@@ -155,14 +155,15 @@ void Compare(Rows rows, const Contest& contest, const Settings& settings, Report
     if (!report.Wanted(name)) continue;
     Work work = row.work;
     work.seconds = 1;
-    Worked ours, redis, etcd;  // of the last round
+    Worked ours, redis;              // of the last round
+    std::vector<double> etcd_rates;  // The first is that of the warm-up.
     const auto run_ours = [&] { return (ours = OurWork(contest.group, work)).per_second / 1e3; };
-    const auto run_peer = [&] {
-      redis = RedisWork(contest.redis, work);
-      if (contest.etcd != nullptr) etcd = EtcdWork(*contest.etcd, work);
-      return std::max(redis.per_second, etcd.per_second) / 1e3;
+    const auto run_peers = [&] {
+      if (contest.etcd != nullptr)
+        etcd_rates.push_back(EtcdWork(*contest.etcd, work).per_second / 1e3);
+      return (redis = RedisWork(contest.redis, work)).per_second / 1e3;
     };
-    const Medians rates = Alternate(settings.Choose(3, 1), run_ours, run_peer);
+    const Medians rates = Alternate(settings.Choose(3, 1), run_ours, run_peers);
     Numbers numbers{.ours = rates.ours, .peer = rates.peer};
     if (work.cache) {
       numbers.note =
@@ -170,8 +171,9 @@ void Compare(Rows rows, const Contest& contest, const Settings& settings, Report
     } else if (work.safe && contest.etcd == nullptr) {
       numbers.note = "etcd is not installed";
     } else if (work.safe) {
-      numbers.note = absl::StrFormat("in the last round, Redis %.2f and etcd %.2f",
-                                     redis.per_second / 1e3, etcd.per_second / 1e3);
+      const double etcd = Median({etcd_rates.begin() + 1, etcd_rates.end()});
+      numbers.peer = std::max(rates.peer, etcd);
+      numbers.note = absl::StrFormat("Redis %.2f and etcd %.2f", rates.peer, etcd);
     }
     report.Add(name, numbers);
   }
