@@ -16,7 +16,8 @@
 
 namespace vigil {
 class CacheService;
-struct ClientRuntime;  // Defined in client/client_runtime.h.
+struct ClientRuntime;   // Defined in client/client_runtime.h.
+class ReplicationPort;  // Defined in write/replication_port.h.
 }  // namespace vigil
 
 #pragma GCC visibility push(default)
@@ -24,7 +25,6 @@ namespace vigil {
 
 class CacheNode;
 class Client;
-class ReplicationPort;
 struct ClientOptions;
 
 // The result of HookedNode::Transact.
