@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "engine/command/requests.h"
-#include "vigil/internal/write/command.h"
 
 namespace vigil {
 

@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "vigil/internal/rpc/admin_message.h"
+#include "vigil/internal/write/command.h"
 
 namespace vigil {
 
