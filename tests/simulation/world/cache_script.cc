@@ -114,6 +114,8 @@ void Scripts::ReadCachesBesideAFault(Process& master) {
     };
     return Await("script: the reads do not end", read, absl::Milliseconds(50));
   };
+  // A node's own writes confirm it, too. Without them, it depends on its probes alone.
+  if (world_.random.Uniform(2) == 0) clients_.Stop();
   BreakReplica(faulty, master);
   if (!read_for(kLeastStaleness + absl::Seconds(1))) return;
   Isolate({});
