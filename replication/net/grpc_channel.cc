@@ -83,7 +83,7 @@ struct UnaryChannel::Pending {
 };
 
 UnaryChannel::UnaryChannel(GrpcLoop& loop, const Credentials& credentials, size_t message_bytes_max,
-                           grpc::ChannelArguments arguments)
+                           MakeArguments arguments)
     : loop_(loop),
       credentials_(credentials),
       message_bytes_max_(message_bytes_max),
@@ -98,7 +98,8 @@ uint64_t UnaryChannel::Call(const std::string& address, std::string path, std::s
   {
     MutexLock lock(mu_);
     if (closed_) return 0;
-    call = &AddCall(PeerAt(address), std::move(path), std::move(request), timeout, std::move(done));
+    call = &AddCall(PeerAt(address, timeout), std::move(path), std::move(request), timeout,
+                    std::move(done));
   }
   const uint64_t number = call->number;  // The call may have ended when Begin() returns.
   Begin(*call);
@@ -193,7 +194,8 @@ void UnaryChannel::Close() {
   peers_.clear();
 }
 
-std::shared_ptr<UnaryChannel::Peer> UnaryChannel::PeerAt(const std::string& address) {
+std::shared_ptr<UnaryChannel::Peer> UnaryChannel::PeerAt(const std::string& address,
+                                                         absl::Duration timeout) {
   const MonoTime now = SystemClock().Mono();
   std::erase_if(peers_,
                 [now](const auto& each) { return now - each.second->called_at > kUnusedPeerKept; });
@@ -205,7 +207,7 @@ std::shared_ptr<UnaryChannel::Peer> UnaryChannel::PeerAt(const std::string& addr
       (now - peer->made_at > kFailingPeerKept &&
        peer->connection.IsIn(GRPC_CHANNEL_TRANSIENT_FAILURE))) {
     peer = std::make_shared<Peer>(GrpcConnection(loop_.resolver(), address, std::move(credentials),
-                                                 message_bytes_max_, arguments_));
+                                                 message_bytes_max_, arguments_(timeout)));
   }
   peer->called_at = now;
   return peer;
@@ -261,7 +263,8 @@ bool UnaryChannel::Redial(Pending& call) {
   {
     MutexLock lock(mu_);
     if (call.caller.cancelled()) return false;
-    const std::shared_ptr<Peer> peer = PeerAt(call.peer->connection.address());
+    const std::shared_ptr<Peer> peer =
+        PeerAt(call.peer->connection.address(), call.caller.deadline() - SystemClock().Mono());
     next = new Pending{.number = call.number,
                        .peer = peer,
                        .path = call.path,

@@ -44,11 +44,14 @@ namespace vigil::replication {
 class UnaryChannel {
  public:
   using Done = std::function<void(const GrpcConnection& used, UnaryResult)>;
+  // Returns the arguments for a new connection, given the timeout of the call that needs it.
+  using MakeArguments = std::function<grpc::ChannelArguments(absl::Duration timeout)>;
 
-  // The channel reconnects when the credentials change. `message_bytes_max` and `arguments` are
-  // passed to MakeChannel().
-  UnaryChannel(GrpcLoop& loop, const Credentials& credentials, size_t message_bytes_max,
-               grpc::ChannelArguments arguments = {});
+  // The channel reconnects when the credentials change. `message_bytes_max` and the result of
+  // `arguments` are passed to MakeChannel().
+  UnaryChannel(
+      GrpcLoop& loop, const Credentials& credentials, size_t message_bytes_max,
+      MakeArguments arguments = [](absl::Duration) { return grpc::ChannelArguments(); });
   ~UnaryChannel();
 
   // Starts a call without blocking. `done` is called once, on a thread of the loop with no lock
@@ -71,7 +74,8 @@ class UnaryChannel {
   struct Peer;
   struct Pending;
 
-  std::shared_ptr<Peer> PeerAt(const std::string& address) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  std::shared_ptr<Peer> PeerAt(const std::string& address, absl::Duration timeout)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   Pending& AddCall(std::shared_ptr<Peer> peer, std::string path, std::string request,
                    absl::Duration timeout, Done done) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Returns true if `peer` is silent, and none of its calls can be transferring a large message.
@@ -89,7 +93,7 @@ class UnaryChannel {
   GrpcLoop& loop_;
   const Credentials& credentials_;
   const size_t message_bytes_max_;
-  const grpc::ChannelArguments arguments_;
+  const MakeArguments arguments_;
   Mutex mu_;
   CondVar ended_;
   std::map<std::string, std::shared_ptr<Peer>> peers_ ABSL_GUARDED_BY(mu_);

@@ -108,7 +108,7 @@ struct Options {
   absl::Duration ping_timeout() const { return 4 * ping_period(); }
   // How long a group may need to claim a node that has started: three pings that show a former
   // connection to be dead, a ping that shows the node to be empty, and a ping with the introduction.
-  // An attempt to connect that began too early lasts a second, whatever the time-outs are.
+  // An attempt to connect that began too early lasts at least a second.
   absl::Duration claim_wait() const {
     return std::clamp(5 * ping_timeout(), absl::Milliseconds(1500), absl::Seconds(10));
   }

@@ -2,6 +2,7 @@
 
 #include <grpcpp/grpcpp.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -53,13 +54,18 @@ Failure FailureOf(const absl::Status& why) {
   return Failure::kOther;
 }
 
-grpc::ChannelArguments ArgumentsForPings() {
+grpc::ChannelArguments ArgumentsForPings(absl::Duration timeout) {
   grpc::ChannelArguments arguments;
   // Retry a refused connection at nearly every ping. By default gRPC waits a second or more.
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 20);
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 100);
-  // Despite its name, this argument sets how long one attempt to connect may take.
-  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, 1000);
+  // Despite its name, this argument sets how long one attempt to connect may take. A patient
+  // question gives a busy peer more time for the handshake. But the attempt must fail before the
+  // question does, or the resolver would never learn to try the name's next endpoint.
+  const absl::Duration attempt =
+      std::clamp(timeout - absl::Seconds(1), absl::Seconds(1), absl::Seconds(4));
+  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS,
+                   static_cast<int>(absl::ToInt64Milliseconds(attempt)));
   // Questions are too small to need a larger flow-control window, and gRPC's bandwidth probes would
   // outnumber the pings.
   arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);
@@ -69,7 +75,7 @@ grpc::ChannelArguments ArgumentsForPings() {
 class GrpcTransport final : public Transport {
  public:
   GrpcTransport(GrpcLoop& loop, const Credentials& credentials)
-      : loop_(loop), channel_(loop, credentials, kMessageBytesMax, ArgumentsForPings()) {}
+      : loop_(loop), channel_(loop, credentials, kMessageBytesMax, ArgumentsForPings) {}
   ~GrpcTransport() override { channel_.Close(); }
 
   void Ask(const std::string& address, const Question& question, absl::Duration timeout,

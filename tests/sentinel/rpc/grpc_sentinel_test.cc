@@ -209,6 +209,15 @@ TEST_F(GrpcSentinelTest, OneClosedConnectionIsOneRefusal) {
   EXPECT_NE(Ask(Ping{}, absl::Milliseconds(100)).failure, Failure::kRefused);
 }
 
+// The listener is too busy to begin the handshake.
+TEST_F(GrpcSentinelTest, AnAttemptToConnectEndsASecondBeforeItsQuestion) {
+  const auto listener = ListenOnUnixSocket(path_);
+  ASSERT_EQ(listener.status(), absl::OkStatus());
+  std::future<AskResult> result = BeginAsk(Ping{}, absl::Milliseconds(2500));
+  EXPECT_EQ(result.wait_for(std::chrono::milliseconds(1200)), std::future_status::timeout);
+  EXPECT_NE(Await(std::move(result)).failure, Failure::kTimeout);
+}
+
 TEST_F(GrpcSentinelTest, AnUnreachableAddressIsNoDeath) {
   address_ = "unix:" + folder_.path() + "/nowhere/socket";
   const AskResult result = Ask(Ping{});
