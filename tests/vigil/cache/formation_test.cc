@@ -735,6 +735,41 @@ TEST(Formation, InAFleetOfAHundredANodeWithoutAGroupAsksEveryTwoSeconds) {
   EXPECT_EQ(replica.probes, 5 * 99);
 }
 
+TEST(Formation, InAFleetOfAHundredALateAnswerHalvesTheProbesButALateFailureDoesNot) {
+  for (const bool is_answer : {false, true}) {
+    Replica replica{NinetyNine(Says({49}))};
+    replica.Pass(5);
+    replica.formation.OnProbed(/*request=*/1, "0", is_answer ? Says({49}) : Silent());
+    replica.probes = 0;
+    replica.Pass(20);
+    EXPECT_EQ(replica.probes, (is_answer ? 5 : 10) * 99);
+    EXPECT_EQ(replica.note().vote, 49u);
+  }
+}
+
+TEST(Formation, InAFleetOfAHundredAMajorityThatBacksOffKeepsItsWait) {
+  Replica replica{NinetyNine(Silent())};
+  for (int i = 0; i < 50; ++i) replica.peers[std::to_string(i)] = Elector(51 + i);
+  replica.Pass(1);
+  replica.formation.OnProbed(/*request=*/1, "0", Elector());
+  EXPECT_EQ(replica.Pass(119), "");
+  EXPECT_EQ(replica.Pass(15), "found");
+}
+
+TEST(Formation, InAFleetOfAHundredHearsayOutlastsTwoSurveysOfANodeThatBacksOff) {
+  Replica replica{NinetyNine(Says({49}))};
+  replica.peers["0"] = Says({.id = 49, .listed = {"heard"}});
+  replica.Pass(1);
+  replica.formation.OnProbed(/*request=*/1, "0", Says({49}));
+  replica.Pass(10);
+  for (replica.probes = 0; replica.probes == 0;) replica.Pass(0.1);
+  replica.peers["0"] = Says({49});
+  replica.Pass(9);
+  EXPECT_THAT(replica.last_query.more, ElementsAre("heard"));
+  replica.Pass(4);
+  EXPECT_THAT(replica.last_query.more, IsEmpty());
+}
+
 TEST(Formation, InAFleetOfAHundredAMemberAsksInTurnAndStillFindsAnotherGroup) {
   for (int other = 0; other < 99; other += 7) {
     Replica replica;

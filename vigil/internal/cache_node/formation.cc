@@ -14,6 +14,11 @@ constexpr absl::Duration kSettledSurveyPeriod = absl::Seconds(2);
 // Each node asks all others, so the probes of a fleet grow with the square of its size. A node
 // therefore takes this much time for each listed address, within the two periods above.
 constexpr absl::Duration kSearchTimePerAddress = absl::Milliseconds(30);
+// Once an answer has arrived after its survey, a node backs off to this pace until it has a group.
+// The probes of a large fleet could otherwise take all the CPU that the founder and joiners need.
+constexpr absl::Duration kBackedOffTimePerAddress = absl::Milliseconds(80);
+// One lost survey must not exceed FoundingWait::kGapMax.
+constexpr absl::Duration kBackedOffPeriodMax = absl::Seconds(4);
 // A quorum confirms each node once a second.
 constexpr absl::Duration kQuorumValidity = absl::Seconds(2);
 // A node that joins a group without a quorum loses kOutageMax, so an invitation expires sooner.
@@ -306,17 +311,23 @@ bool Formation::KeepSample(std::set<std::string>& addresses) {
 absl::Duration Formation::SurveyPeriod() const {
   if (HasQuorum()) return kSettledSurveyPeriod;
   const size_t count = state_ == State::kLocal ? inner_.sample : inner_.listed;
+  if (inner_.backs_off)
+    return std::clamp(kBackedOffTimePerAddress * count, kSearchPeriod, kBackedOffPeriodMax);
   return std::clamp(kSearchTimePerAddress * count, kSearchPeriod, kSettledSurveyPeriod);
 }
 
 void Formation::OnProbed(uint64_t request, const std::string& address,
                          const sentinel::AskResult& result) {
-  if (inner_.survey && request == inner_.survey_request) inner_.survey->OnProbed(address, result);
+  if (inner_.survey && request == inner_.survey_request) {
+    inner_.survey->OnProbed(address, result);
+  } else if (state_ == State::kLocal && inner_.surveyed_at && result.answer.ok()) {
+    inner_.backs_off = true;
+  }
 }
 
 void Formation::Conclude(const PeerSurvey& survey, MonoTime now) {
   has_surveyed_ |= inner_.is_complete && !inner_.is_resolving;
-  unlisted_.OnHeard(survey.Hearsay(), *inner_.surveyed_at);
+  unlisted_.OnHeard(survey.Hearsay(), SurveyPeriod(), *inner_.surveyed_at);
   if (state_ != State::kLocal) RenewLease(survey, now);
   if (is_closing_) return;
   // The answers are outdated if this process was paused meanwhile.

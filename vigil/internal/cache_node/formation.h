@@ -205,6 +205,7 @@ class Formation {
     size_t listed = 0;          // How many other addresses were listed for the last survey.
     size_t sample = 0;          // How many addresses that survey has asked.
     bool is_complete = false;   // False if that survey has left out an address.
+    bool backs_off = false;     // True if an answer has missed its survey, which shows an overload.
     std::optional<MonoTime> surveyed_at;  // The beginning of the last survey.
     // Set if the node was master when that survey began: the followers that it has not asked.
     std::optional<size_t> followers;

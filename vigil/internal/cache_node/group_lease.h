@@ -54,7 +54,7 @@ class FoundingWait {
   // Each wait exceeds its lease by twice kNameLagMax.
   static constexpr absl::Duration kShort = absl::Minutes(2);
   static constexpr absl::Duration kLong = absl::Minutes(11);
-  // A few lost probes must not restart the wait. A node that joins a group stays there for at least
+  // One lost survey must not restart the wait. A node that joins a group stays there for at least
   // this long, so a shorter gap between two surveys cannot hide that the majority has ended.
   static constexpr absl::Duration kGapMax = absl::Seconds(10);
 

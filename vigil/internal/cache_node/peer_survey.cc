@@ -162,7 +162,7 @@ std::string PeerSurvey::ObstacleToFounding(absl::Duration wait) const {
   if (wait > absl::ZeroDuration()) {
     return absl::StrCat("a silent peer may have one, so this node waits another ",
                         absl::FormatDuration(absl::Ceil(wait, absl::Seconds(1))),
-                        " before it founds one", silence, kAdviceOnSilence);
+                        " before it founds one, unless all answer", silence, kAdviceOnSilence);
   }
   for (const auto& [address, answer] : answers_) {
     if (answer.note.id < id_) return "it waits for " + address + " to found or join one";

@@ -45,7 +45,11 @@ struct PeerListing {
 
 class PeerSurvey {
  public:
-  static constexpr absl::Duration kProbeTimeout = absl::Seconds(1);
+  // An address that has not answered within this time is silent in this survey.
+  static constexpr absl::Duration kDuration = absl::Seconds(1);
+  // A probe outlasts its survey, so that a busy peer can still complete the connection and the login
+  // for the next survey. Repeating that work after each second would keep a large fleet overloaded.
+  static constexpr absl::Duration kProbeTimeout = absl::Seconds(5);
 
   static sentinel::Question Probe(const std::string& group);
 
@@ -53,7 +57,7 @@ class PeerSurvey {
   PeerSurvey(uint64_t id, PeerListing listing, MonoTime now);
 
   void OnProbed(const std::string& address, const sentinel::AskResult& result);
-  bool HasEnded(MonoTime now) const { return awaited_.empty() || now >= began_ + kProbeTimeout; }
+  bool HasEnded(MonoTime now) const { return awaited_.empty() || now >= began_ + kDuration; }
 
   // Returns the addresses that the peers' name servers list.
   std::set<std::string> Hearsay() const;

@@ -11,6 +11,7 @@
 #ifndef VIGIL_INTERNAL_CACHE_NODE_UNLISTED_PEERS_H_
 #define VIGIL_INTERNAL_CACHE_NODE_UNLISTED_PEERS_H_
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <string>
@@ -23,12 +24,13 @@ namespace vigil {
 
 class UnlistedPeers {
  public:
-  // An address outlasts two of the slowest surveys, so that the list is steady enough for a vote.
-  static constexpr absl::Duration kHearsayValidity = absl::Seconds(5);
+  static constexpr absl::Duration kHearsayValidityMin = absl::Seconds(5);
 
-  void OnHeard(const std::set<std::string>& addresses, MonoTime now) {
+  // An address outlasts two further surveys, so that the list is steady enough for a vote.
+  void OnHeard(const std::set<std::string>& addresses, absl::Duration survey_period, MonoTime now) {
+    const MonoTime until = now + std::max(kHearsayValidityMin, 2.5 * survey_period);
     std::erase_if(heard_until_, [&](const auto& each) { return each.second <= now; });
-    for (const std::string& address : addresses) heard_until_[address] = now + kHearsayValidity;
+    for (const std::string& address : addresses) heard_until_[address] = until;
   }
 
   // `voters` are the other voters of this node's group.
