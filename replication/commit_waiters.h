@@ -53,6 +53,7 @@ class CommitWaiters {
 
   bool IsWanted(const CommitPoint& before, const CommitPoint& now) const {
     if (now.durable != before.durable && durable_wanted_ > before.durable) return true;
+    if (now.stored != before.stored && durable_wanted_ > before.stored) return true;
     const uint64_t wanted = held_wanted_;
     for (size_t i = 0; i < now.held_by.size(); ++i) {
       if (now.held_by[i] != before.held_by[i] && wanted > before.held_by[i]) return true;

@@ -458,6 +458,7 @@ Voters Sentinel::voters() const {
   const replication::Configuration& group = topology_.configuration();
   return {.are_all_known = topology_.KnowsAllVoters(),
           .one_lacks_disk = topology_.AVoterLacksDisk(),
+          .one_has_disk = topology_.AVoterHasDisk(),
           .are_witnessed_pair =
               group.size() == 2 && !group.joint() && arbitration_.witness_votes().quorum() > 0};
 }

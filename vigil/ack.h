@@ -17,7 +17,8 @@ namespace vigil {
 //
 //   The store                                       The write waits for
 //   a group in which every voter has a data_dir     kInSyncDurable
-//   any other group                                 kInSync
+//   any other group                                 kInSync, and the disks of those members of
+//                                                   the majority that have a data_dir
 //   a private store with a data_dir                 kDisk
 //   a private store without one                     kMemory
 //   FailoverMode::kAvailable, or two voters         kMemory
@@ -89,8 +90,8 @@ class Ack {
 
   constexpr Level level() const {
     if ((waits_ & (kAllOffered | kOfferedDisks)) != 0) return kDefault;
-    if (waits_ == kNodesInSync && durability_ == kQuorum) return kInSync;
-    if (waits_ == kNodesInSync && durability_ == kQuorumDurable) return kInSyncDurable;
+    if ((waits_ & kNodesInSync) != 0 && durability_ == kQuorum) return kInSync;
+    if ((waits_ & kNodesInSync) != 0 && durability_ == kQuorumDurable) return kInSyncDurable;
     return durability_;
   }
   // Returns the number of replicas that a kReplicas or combined Ack waits for, and 0 for other
@@ -106,7 +107,8 @@ class Ack {
   friend struct internal::Command;
 
   // What a write waits for in addition to `durability_`. See engine/command/acks.h.
-  static constexpr int kNodesInSync = 1, kAllOffered = 2, kOfferedDisks = 4, kUnnamed = 8;
+  static constexpr int kNodesInSync = 1, kAllOffered = 2, kOfferedDisks = 4, kUnnamed = 8,
+                       kDisksIfAny = 16;
 
   constexpr Ack(Level durability, int waits)
       : durability_(durability), waits_(static_cast<uint16_t>(waits)), replicas_(0) {}

@@ -22,6 +22,7 @@ struct AckAccess {
   static constexpr int kNodesInSync = Ack::kNodesInSync;
   static constexpr int kAllOffered = Ack::kAllOffered;
   static constexpr int kOfferedDisks = Ack::kOfferedDisks;
+  static constexpr int kDisksIfAny = Ack::kDisksIfAny;
   static constexpr int kResolvedWaits = kNodesInSync | kAllOffered | kOfferedDisks;
 
   static constexpr Ack Make(Ack::Level durability, int replicas, int waits) {
@@ -40,6 +41,11 @@ constexpr Ack AckOf(Ack::Level durability, int replicas) {
   return AckAccess::Make(durability, replicas, 0);
 }
 
+constexpr Ack WithWait(Ack ack, int wait, bool awaits) {
+  const int others = AckAccess::Waits(ack) & ~wait;
+  return AckAccess::Make(DurabilityOf(ack), ack.replicas(), awaits ? others | wait : others);
+}
+
 // These get and set whether a write also waits until every in-sync replica has applied it
 // (replication/core/in_sync_replicas.h). In the available mode, a cache's write does so without a
 // quorum, which no public level expresses.
@@ -47,9 +53,16 @@ constexpr bool AwaitsInSync(Ack ack) {
   return (AckAccess::Waits(ack) & AckAccess::kNodesInSync) != 0;
 }
 constexpr Ack WithInSync(Ack ack, bool awaits = true) {
-  const int others = AckAccess::Waits(ack) & ~AckAccess::kNodesInSync;
-  return AckAccess::Make(DurabilityOf(ack), ack.replicas(),
-                         awaits ? others | AckAccess::kNodesInSync : others);
+  return WithWait(ack, AckAccess::kNodesInSync, awaits);
+}
+
+// These get and set whether a member with a directory counts towards the write's quorum only once it
+// has synced the write. Only a master's offer asks for that, and no receipt reports it.
+constexpr bool AwaitsDisksIfAny(Ack ack) {
+  return (AckAccess::Waits(ack) & AckAccess::kDisksIfAny) != 0;
+}
+constexpr Ack WithDisksIfAny(Ack ack, bool awaits = true) {
+  return WithWait(ack, AckAccess::kDisksIfAny, awaits);
 }
 
 constexpr bool AwaitsDisk(Ack ack) {
@@ -93,8 +106,9 @@ constexpr bool DependsOnOffer(Ack ack) {
 }
 // Returns what `ack` waits for in every group.
 constexpr Ack WithoutOffer(Ack ack) {
-  return AckAccess::Make(DurabilityOf(ack), ack.replicas(),
-                         AckAccess::Waits(ack) & AckAccess::kNodesInSync);
+  return AckAccess::Make(
+      DurabilityOf(ack), ack.replicas(),
+      AckAccess::Waits(ack) & (AckAccess::kNodesInSync | AckAccess::kDisksIfAny));
 }
 
 // Returns the Ack that a call waits for. This is `ack`, unless `ack` is kDefault. The result is then
@@ -113,8 +127,9 @@ constexpr Ack Resolve(Ack ack, Ack default_ack, Ack of_call = kOfferedAck) {
 constexpr Ack Settle(Ack ack, Ack offer) {
   const int waits = AckAccess::Waits(ack);
   if ((waits & AckAccess::kAllOffered) != 0) return AckForBoth(WithoutOffer(ack), offer);
-  const bool awaits_disks = (waits & AckAccess::kOfferedDisks) != 0 && AwaitsDisk(offer);
-  return AckForBoth(WithoutOffer(ack), awaits_disks ? Ack::kDisk : Ack::kMemory);
+  if ((waits & AckAccess::kOfferedDisks) == 0) return WithoutOffer(ack);
+  if (AwaitsDisksIfAny(offer)) return WithDisksIfAny(WithoutOffer(ack));
+  return AckForBoth(WithoutOffer(ack), AwaitsDisk(offer) ? Ack::kDisk : Ack::kMemory);
 }
 
 }  // namespace vigil::internal

@@ -112,6 +112,10 @@ void MasterCore::OnLinked(NodeId id, MonoTime now, bool continues) {
   point_.followers = replicas_.size();
 }
 
+void MasterCore::SetMemoryOnly(NodeId id) {
+  (id == self_ ? memory_only_ : replicas_.at(id).memory_only) = true;
+}
+
 void MasterCore::CountStream(NodeId id, bool formed, absl::Duration patience, MonoTime now) {
   ReplicaProgress& replica = replicas_.at(id);
   const absl::Duration lasted = now - std::exchange(replica.linked_at, now);
@@ -214,6 +218,12 @@ bool MasterCore::Recompute() {
     return member.id == self_ ? local_durable_ : replicas_.at(member.id).durable;
   });
   point_.durable = std::max(point_.durable, OfThisEpoch(durable));
+  const uint64_t stored = configuration_.Agreed([&](const Member& member) {
+    if (member.id == self_) return memory_only_ ? local_held_ : local_durable_;
+    const ReplicaProgress& replica = replicas_.at(member.id);
+    return replica.memory_only ? replica.held : replica.durable;
+  });
+  point_.stored = std::max(point_.stored, OfThisEpoch(stored));
   const uint64_t commit = OfThisEpoch(configuration_.Agreed([&](const Member& member) {
     return member.id == self_ ? local_held_ : replicas_.at(member.id).held;
   }));

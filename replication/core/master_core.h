@@ -35,7 +35,8 @@ namespace vigil::replication {
 
 struct ReplicaProgress {
   bool linked = false;
-  bool formed = false;  // True if the replica is formed, and not in a full sync or a rewind.
+  bool formed = false;       // True if the replica is formed, and not in a full sync or a rewind.
+  bool memory_only = false;  // True if the replica has no directory.
   uint64_t held = 0;
   uint64_t durable = 0;
   // The index that the replica must reach to count as caught up: the commit index at the time when
@@ -89,6 +90,8 @@ class MasterCore {
   // replica stays formed. Otherwise the replica counts as unformed until it reports otherwise on
   // this stream.
   void OnLinked(NodeId id, MonoTime now, bool continues = false);
+  // Notes that `id`, which is this node or a linked replica, has no directory (CommitPoint::stored).
+  void SetMemoryOnly(NodeId id);
   // Updates `fruitless_streams` after OnLinked(), to detect a network that accepts connections but
   // delivers no records. The count starts over if the replica is not `formed`, or if its previous
   // stream began less than `patience` ago. Such a short stream did not time out, but ended for
@@ -146,6 +149,7 @@ class MasterCore {
   Configuration configuration_;
   const uint64_t first_index_;
   bool all_may_be_good_ = false;
+  bool memory_only_ = false;
   uint64_t local_held_ = 0;
   uint64_t local_durable_ = 0;
   CommitPoint point_;

@@ -21,6 +21,7 @@ MasterRole::MasterRole(const Options& options, MemberState& state, const Promote
       witnessed_(promotion.witnessed),
       lacks_replicas_(options.min_replicas_to_write > 0) {
   if (options.autopilot && options.await_witness) core_.CountReadReplicasAsGood();
+  if (options.memory_only) core_.SetMemoryOnly(state.id);
   core_.ExpectReplicas(promotion.living, now);
 }
 
@@ -108,6 +109,7 @@ void MasterRole::Link(LinkId link, const Hello& hello, const Welcome& welcome, M
                   now + absl::Milliseconds(hello.rollback_ms)};
   const bool continues = !welcome.full && !welcome.rewind;
   core_.OnLinked(hello.id, now, continues);
+  if (hello.opened.memory_only) core_.SetMemoryOnly(hello.id);
   // Count the replica's previous stream as failed only if it lasted at least 1.5 times
   // link_timeout. Streams that keep timing out last that long, because the replica doubles its
   // timeout after the first.

@@ -12,12 +12,14 @@ namespace vigil::replication {
 
 // All indexes refer to the master's log. A node "holds" a record once it has handed the record to
 // the operating system. Acknowledgements from older epochs do not count.
-// Invariants: durable <= index, and held_by is in descending order.
+// Invariants: durable <= stored <= index, and held_by is in descending order.
 struct CommitPoint {
   Epoch epoch;         // The epoch in which this node is master, or {} if it is not master.
   uint64_t index = 0;  // The last index that a quorum holds, or 0 if that is before this epoch.
   // The last index that a quorum has synced, or 0 if that is before this epoch.
   uint64_t durable = 0;
+  // Like `durable`, but a member without a directory counts for the records that it holds.
+  uint64_t stored = 0;
   int replicas = 0;  // The number of members other than the master.
   // held_by[n - 1] is the highest index that at least n voting replicas hold.
   std::array<uint64_t, kMembersMax - 1> held_by{};
@@ -62,7 +64,7 @@ struct Awaited {
   bool disk = false;     // This node's disk has synced the record.
   bool quorum = false;   // CommitPoint::index.
   bool held = false;     // CommitPoint::held_by.
-  bool durable = false;  // CommitPoint::durable.
+  bool durable = false;  // CommitPoint::durable or CommitPoint::stored.
   bool in_sync = false;  // CommitPoint::in_sync.
 };
 

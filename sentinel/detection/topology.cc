@@ -484,6 +484,12 @@ bool Topology::AVoterLacksDisk() const {
   });
 }
 
+bool Topology::AVoterHasDisk() const {
+  return std::ranges::any_of(instances_, [this](const Instance& node) {
+    return IsNamed(node) && node.view && !node.view->memory_only;
+  });
+}
+
 bool Topology::IsReader(const Instance& instance) const {
   const auto& view = instance.view;
   return !IsNamed(instance) && !(view && view->configuration.Find(view->id) != nullptr) &&

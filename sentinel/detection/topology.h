@@ -230,6 +230,7 @@ class Topology {
   // See Voters.
   bool KnowsAllVoters() const;
   bool AVoterLacksDisk() const;
+  bool AVoterHasDisk() const;
 
   // True if the configuration lists the node as a read replica, and the node does not consider
   // itself a member.

@@ -11,4 +11,5 @@ endif()
 vigil_test(model_test model SOURCES ${tests} LINK vigil_model vigil_sentinel
   SWEEPS Branches.TheDesign* */design_in_replica_power */design_in_two_changes
     */design_in_witnesses */design_in_four */design_in_bootstrap */design_in_replace
-    */design_in_three_power */design_in_unclean */design_in_grow_pair* */design_in_shrink_three)
+    */design_in_three_power */design_in_unclean */design_in_grow_pair* */design_in_shrink_three
+    */*_in_mixed_disks)

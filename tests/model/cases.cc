@@ -54,6 +54,8 @@ constexpr Case kVariantCases[] = {
     {"reads", "read_before_commit", Violation::kLostWrite, 8},
     {"reads", "read_beyond_commit", Violation::kLostWrite, 8},
     {"replica_reads", "read_at_masters_commit", Violation::kStaleRead, 5},
+    {"mixed_disks", "mixed_group_skips_disks", Violation::kLostWrite, 9},
+    {"mixed_disk_error", "mixed_group_skips_disks", Violation::kLostWrite, 8},
     {"handover", "handover_without_drain", Violation::kLostWrite, 6},
     {"handover", "handover_without_pause", Violation::kLostWrite, 6},
 };

@@ -77,9 +77,10 @@ Violation Check(const Model& model, const State& state) {
   }
   // Invariant 3: "A write acknowledged at kQuorum is in every later master's data."
   for (Epoch older = 1; older < model.scope.epochs; ++older) {
-    // With unclean elections, only kQuorumDurable is promised.
+    // With unclean elections or silent losses, only what has waited for the disks is promised.
+    const bool needs_disks = model.scope.unclean || model.scope.silent_losses;
     const Log acknowledged =
-        state.streams[older].Prefix(model.scope.unclean ? 0 : state.Acknowledged(older));
+        state.streams[older].Prefix(needs_disks ? 0 : state.Acknowledged(older));
     const Log durably = state.streams[older].Prefix(state.durably[older]);
     for (Epoch later = older + 1; later <= model.scope.epochs; ++later) {
       const Log& stream = state.streams[later];

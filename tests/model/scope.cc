@@ -182,6 +182,21 @@ constexpr Scope kScopes[] = {
      .fsync = true,
      .progress = true,
      .budget = {.power_cuts = 3}},
+    {.name = "mixed_disks",
+     .what = "three members, of which one has no directory; all lose power",
+     .epochs = 2,
+     .fsync = true,
+     .diskless = 0b100,
+     .wiped_return = true,
+     .listed = true,
+     .budget = {.power_cuts = 2, .wipes = 1}},
+    {.name = "mixed_disk_error",
+     .what = "three members, of which one has no directory; a disk drops what was not synced",
+     .epochs = 2,
+     .fsync = true,
+     .diskless = 0b100,
+     .silent_losses = true,
+     .budget = {.writes = 1, .power_cuts = 1}},
     {.name = "full_sync",
      .what = "three members that hold in memory only",
      .full_syncs = true,
@@ -310,7 +325,7 @@ bool BothOrNeither(Members set, int a, int b) { return (set >> a & 1) == (set >>
 }  // namespace
 
 bool Scope::Alike(int a, int b) const {
-  return BothOrNeither(members, a, b) &&
+  return BothOrNeither(members, a, b) && BothOrNeither(diskless, a, b) &&
          std::all_of(targets.begin(), targets.end(),
                      [&](Members target) { return BothOrNeither(target, a, b); });
 }

@@ -24,6 +24,11 @@ struct Scope {
   bool bootstrap = false;   // all nodes are empty; else node A is master of 1
   bool full_syncs = false;  // of memory-only members, in two steps
   bool fsync = false;       // durable records are distinguished from held ones
+  // The members without a directory. Only they are wiped, and only the others lose power.
+  Members diskless = 0;
+  // A member may lose its unsynced records without learning of it, as after a disk error that it could
+  // not mark.
+  bool silent_losses = false;
   // Not our design but Raft's: a change is one record, and F a majority.
   bool raft_changes = false;
   // A wiped member answers at its address under a new identity. Otherwise it is gone, and a

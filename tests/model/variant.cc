@@ -33,6 +33,8 @@ constexpr NamedVariant kVariants[] = {
      "records of a higher epoch are taken without raising the promise"},
     {"commit_counts_older_epochs", &Variant::commit_counts_older_epochs,
      "a record of an older epoch commits as soon as C hold it"},
+    {"mixed_group_skips_disks", &Variant::mixed_group_skips_disks,
+     "a default write waits for no disk if one voter has no directory"},
     {"master_counts_unheld", &Variant::master_counts_unheld,
      "the master counts itself before its system has the record"},
     {"continue_by_list_of_epochs", &Variant::continue_by_list_of_epochs,

@@ -27,6 +27,7 @@ struct Variant {
   bool data_raises_no_promise = false;
   bool commit_counts_older_epochs = false;
   bool master_counts_unheld = false;
+  bool mixed_group_skips_disks = false;
   bool continue_by_list_of_epochs = false;
   bool sync_without_nonce = false;
   bool full_sync_gives_up_old_log = false;

@@ -339,6 +339,10 @@ TEST(Simulation, TwoMembersAndAWitnessFailOver) {
   RunSeeds(kSlow ? 5 : 20, {"witness", "kills", "partitions"}, [](const Outcome&) {});
 }
 
+TEST(Simulation, APowerCutLosesNoDefaultWriteIfOnlyAMinorityLacksDirectories) {
+  PlayScript("mixed_disks");
+}
+
 TEST(Simulation, WitnessesJudgeTheMasterAsClientsSeeIt) { PlayScript("witnesses_judge"); }
 
 TEST(Simulation, AfterTakeoversTheSideThatTheWitnessesNameWins) {

@@ -46,9 +46,9 @@ struct LockOptions {
   // The name that other callers see while this caller holds the lock. Defaults to the node_id, or
   // to "HOST/PID" for a client or a private store. Range: up to 256 bytes.
   Owned<std::string> holder = {};
-  // Must wait for a quorum. The default is kQuorumDurable if the store's default writes wait for
-  // the disks, so that tokens keep increasing even across a power cut of all machines. Otherwise it
-  // is kQuorum, plus any default_ack that the store names.
+  // Must wait for a quorum. The default is kQuorum, plus the disks that the store's default writes
+  // wait for, so that tokens keep increasing even across a power cut of all machines. A default_ack
+  // that the store names takes the place of those disks.
   Ack ack = Ack::kDefault;
   std::optional<Duration> timeout = {};  // The time-out of each write. Range: positive.
 };

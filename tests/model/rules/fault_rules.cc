@@ -46,7 +46,8 @@ void PowerCut(const Model& model, const State& state, int member, Moves& moves) 
     State next = state;
     --next.left.power_cuts;
     Restart(model, next, member, self.log.Prefix(size));
-    if (self.durable < self.log.size()) next.members[member].formed = false;
+    if (self.durable < self.log.size() && !model.scope.silent_losses)
+      next.members[member].formed = false;
     moves.Add({Action::kPowerCut, static_cast<uint8_t>(member), 0, static_cast<uint8_t>(size)},
               next);
   }
@@ -98,7 +99,9 @@ void AddFaultMoves(const Model& model, const State& state, Moves& moves) {
   for (int i = 0; i < model.scope.nodes; ++i) {
     if (state.members[i].gone) continue;
     if (state.left.kills > 0) Kill(model, state, i, moves);
-    if (state.left.power_cuts > 0) PowerCut(model, state, i, moves);
+    const bool is_diskless = (model.scope.diskless >> i & 1) != 0;
+    if (state.left.power_cuts > 0 && !is_diskless) PowerCut(model, state, i, moves);
+    if (model.scope.diskless != 0 && !is_diskless) continue;
     if (state.left.wipes > 0 && state.members[i].new_identity == 0) Wipe(model, state, i, moves);
     if (state.left.wipes > 0 && model.variant.old_copy_counts)
       PutBackOldCopy(model, state, i, moves);

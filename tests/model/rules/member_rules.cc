@@ -70,8 +70,10 @@ Members HoldersOf(const Model& model, const State& state, int master, int index,
   return holders;
 }
 
+// "A member of the quorum counts once it has synced the write, or holds it if it has no directory."
 Members Fsynced(const Model& model, const State& state, Epoch epoch, int index) {
-  Members fsynced = 0;
+  if (model.variant.mixed_group_skips_disks) return model.scope.members;
+  Members fsynced = model.scope.diskless;
   for (int i = 0; i < model.scope.nodes; ++i) {
     const Member& member = state.members[i];
     if (member.promise == epoch && member.durable >= index &&

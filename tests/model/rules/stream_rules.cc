@@ -47,7 +47,7 @@ void MasterMoves(const Model& model, const State& state, int master, Moves& move
 void Fsync(const Model& model, const State& state, int member, Moves& moves) {
   const Member& self = state.members[member];
   const int held = self.master != 0 ? self.held : self.log.size();
-  if (self.durable >= held) return;
+  if (self.durable >= held || (model.scope.diskless >> member & 1) != 0) return;
   State next = state;
   next.members[member].durable = Narrow(held);
   const int master = MasterOf(state, self.promise);

@@ -41,6 +41,19 @@ TEST(MasterCore, CountsItselfOnlyForWhatItHandedToTheOperatingSystem) {
   EXPECT_EQ(master.commit(), 22u);
 }
 
+TEST(MasterCore, ARecordIsStoredOnceTheQuorumsMembersWithADirectoryHaveSyncedIt) {
+  MasterCore master = MasterOf(3);
+  master.SetMemoryOnly(IdOf("b"));
+  master.OnLocalHeld(25);
+  master.OnAck(IdOf("b"), {.epoch = E(3), .held = 25, .formed = true}, At(1));
+  master.OnAck(IdOf("c"), {.epoch = E(3), .held = 25, .durable = 21, .formed = true}, At(1));
+  EXPECT_EQ(master.commit_point().stored, 21u);
+  master.OnLocalDurable(24);
+  EXPECT_EQ(master.commit_point().stored, 24u);
+  EXPECT_EQ(master.commit_point().durable, 21u);
+  EXPECT_EQ(master.commit(), 25u);
+}
+
 TEST(MasterCore, CommitsWithoutItselfWhatTwoOthersHold) {
   MasterCore master = MasterOf(3);
   master.OnAck(IdOf("b"), Held(25), At(1));

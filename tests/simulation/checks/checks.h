@@ -163,7 +163,8 @@ class Checks {
   }
   // The master of the epoch `in` has told a writer that the record `at` has reached `ack`.
   void OnReturned(const Position& at, const Epoch& in, Ack ack) {
-    if (IsQuorum(ack)) OnCommitted(at, in, internal::AwaitsDisk(ack));
+    if (IsQuorum(ack))
+      OnCommitted(at, in, internal::AwaitsDisk(ack) || internal::AwaitsDisksIfAny(ack));
     if (on_returned) on_returned(at, ack);
   }
 

@@ -89,13 +89,13 @@ void Process::Start() {
     options.shards = 2;  // so that pages may be in another one than their head
     options.max_memory *= 3;
     // The shape of the trees depends on it.
-    if (profile.memory_only) options.hash_seed = world_.random.Next() | 1;
+    if (!has_disk()) options.hash_seed = world_.random.Next() | 1;
   }
   if (inner_) options.hash_seed = world_.random.Next() | 1;  // It orders a full sync.
   auto parts = std::make_unique<Parts>();
   parts->tap.Attach(options);
   std::unique_ptr<engine::Storage> storage;
-  if (!profile.memory_only) storage = std::make_unique<engine::MemoryStorage>(disk_);
+  if (has_disk()) storage = std::make_unique<engine::MemoryStorage>(disk_);
   auto engine = engine::Engine::Open(options, std::move(storage), clock_, {});
   if (!engine.ok())
     return world_.checks.Fail(absl::StrCat(name_, " does not open: ", engine.status().ToString()));
@@ -301,7 +301,7 @@ replication::Options Process::MemberOptions() const {
   if (profile.priority_zero && machine_ == 2) to.priority = 10;
   if (profile.takeovers() && reader()) to.priority = 0;
   to.all_synced = profile.fsync == Fsync::kAlways;
-  to.memory_only = profile.memory_only;
+  to.memory_only = !has_disk();
   if (profile.autopilot && !reader()) {
     to.autopilot = {profile.down_after / 2, 2 * profile.down_after,
                     /*min_members=*/3, profile.max_voters};
@@ -361,7 +361,7 @@ sentinel::Options Process::MonitorOptions() {
 // --- Dropped writes
 
 replication::DroppedOptions Process::DroppedFilesOptions() {
-  return {.dir = world_.profile.memory_only ? "" : dir_,
+  return {.dir = has_disk() ? dir_ : "",
           .listener = [this](const auto& report) { OnDropped(report); },
           .done_again = [this](const auto& record) { return WasReexecuted(engine(), record); }};
 }
@@ -398,8 +398,8 @@ void Process::OnDropped(const replication::DroppedReport& report) {
 
 // As NodeParts::UpdateOffer. WritePath hides the available mode from the Writer, so it counts here.
 void Process::UpdateOffer() {
-  const Ack offer = OfferOfGroup(monitor().voters(), !world_.profile.memory_only,
-                                 world_.profile.fsync != Fsync::kNever);
+  const Ack offer =
+      OfferOfGroup(monitor().voters(), has_disk(), world_.profile.fsync != Fsync::kNever);
   writes().writer().admission().SetOffer(member().write_terms().strict ? offer : Ack::kMemory);
 }
 

@@ -85,6 +85,7 @@ class Process final : public Host {
   bool alive() const { return parts_ != nullptr; }
   // A member that has lost its identity, and is not replaced yet.
   bool wiped() const { return wiped_; }
+  bool has_disk() const { return world_.profile.HasDisk(machine_); }
   bool reader() const { return number() >= world_.profile.members; }
   // Whether the configuration of `master` has this read replica. True for a member. REQUIRES:
   // `master` is alive.

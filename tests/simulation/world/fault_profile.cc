@@ -108,6 +108,13 @@ std::optional<FaultProfile> Scripted(std::string_view name, const FaultProfile& 
                         .one_founder = true,
                         .autopilot = drawn.kills};
   }
+  if (name == "mixed_disks") {
+    const int members = drawn.members > 3 ? 5 : 3;
+    return FaultProfile{.script = Script::kMixedDisks,
+                        .members = members,
+                        .diskless_members = members / 2,
+                        .slow_disks = true};
+  }
   if (name == "scale_down") {
     return FaultProfile{.script = Script::kScaleDown,
                         .members = 6,

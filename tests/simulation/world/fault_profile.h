@@ -52,6 +52,7 @@ enum class Script {
   kDamage,
   kFounderReturns,
   kScaleDown,
+  kMixedDisks,
   kCacheNodes,   // see cache_nodes/orchestrator.h
   kNarrowLinks,  // see cache_nodes/fill_load.h
   kSlowReplica   // likewise
@@ -79,6 +80,7 @@ struct FaultProfile {
   size_t max_memory = 0;  // 0: no limit; else keys that expire are evicted
   // Members have no disk: whoever dies comes back as a newcomer.
   bool memory_only = false;
+  int diskless_members = 0;  // Only so many of the first members have no disk.
   // Such a newcomer is opened with `join`, not with the list of members.
   bool rejoins = false;
   bool unclean_elections = false;
@@ -180,8 +182,10 @@ struct FaultProfile {
   // group may be a pair or in the available mode at times, and then promises nothing.
   Ack promised_default() const {
     if (witnesses > 0 || mixed_modes) return Ack::kMemory;
-    return memory_only || fsync == Fsync::kNever ? Ack::kInSync : Ack::kInSyncDurable;
+    if (memory_only || fsync == Fsync::kNever) return Ack::kInSync;
+    return diskless_members > 0 ? internal::WithDisksIfAny(Ack::kInSync) : Ack::kInSyncDurable;
   }
+  bool HasDisk(int machine) const { return !memory_only && machine >= diskless_members; }
   // Returns what an OK promises for a write with `ack`. The checks go by this, and not by the receipt.
   Ack Promised(Ack ack) const { return internal::Settle(ack, promised_default()); }
   bool takeovers() const { return unclean_elections && autopilot && witnesses > 0; }

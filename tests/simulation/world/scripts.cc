@@ -77,6 +77,24 @@ void Scripts::Play() {
       return ReturnAsFounder(*master);
     case Script::kScaleDown:
       return ScaleDown();
+    case Script::kMixedDisks:
+      return CutPowerOfMixedGroup();
+  }
+}
+
+// A minority has no directories. All machines lose power, sometimes while a member is cut off. The
+// majority keeps its directories, so no default write may be lost.
+void Scripts::CutPowerOfMixedGroup() {
+  for (int round = 0; round < 3; ++round) {
+    if (world_.random.Uniform(2) == 0)
+      Isolate({processes_[world_.random.Uniform(processes_.size())].get()});
+    if (AwaitWrite(All()) == nullptr) return;
+    RunFor(world_.random.Between({}, 2 * world_.profile.down_after));
+    for (Process* each : All()) each->CutPower(/*loses_all=*/true);
+    for (Process* each : All()) {
+      if (!each->has_disk()) each->Wipe();
+    }
+    if (Merge({}) == nullptr) return;
   }
 }
 

@@ -45,6 +45,7 @@ class Scripts {
   void ReturnAsFounder(Process& founder);
   bool GrowFrom(Process& founder);
   void ScaleDown();
+  void CutPowerOfMixedGroup();
   void CheckQuorum(Process& master);
   void MissEpochs(Process& master);
   void ChangeAlone(Process& master);

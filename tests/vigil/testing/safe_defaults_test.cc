@@ -49,13 +49,26 @@ TEST(SafeDefaults, WithDirectoriesAMemberThatIsDownDoesNotLowerTheDefault) {
   EXPECT_EQ(DefaultOf(client), Ack::kInSyncDurable);
 }
 
-TEST(SafeDefaults, WithDirectoriesOnOnlyOneVoterNoWriteWaitsForADisk) {
+TEST(SafeDefaults, WithDirectoriesOnOnlySomeVotersAWriteWaitsForTheDisksOfItsQuorum) {
   testing::Group group(3, {.directories = true, .configure = [](Options& options) {
                              if (options.node_id == options.members[0].name) return;
                              options.data_dir.clear();
-                             options.priority = 0;
                            }});
   for (int node = 0; node < 3; ++node) EXPECT_EQ(DefaultOf(group[node]), Ack::kInSync);
+  // Each quorum now has node 0, whether or not that is the master.
+  group.Stop(2);
+  for (const int master : {0, 1}) {
+    if (group.WaitForMaster() != master) {
+      ASSERT_EQ(group[master].admin().Failover(group.options(master).node_id), absl::OkStatus());
+    }
+    for (const int writer : {0, 1}) {
+      const Receipt set = group[writer].Set("k", "v").value().receipt;
+      EXPECT_GE(group[0].status().durable_index, set.index);
+      const auto held = Lock(group[writer], "lock").TryAcquire().value();
+      EXPECT_GE(group[0].status().durable_index, held.token());
+    }
+  }
+  EXPECT_EQ(group[1].status().default_ack, Ack::kInSync);
 }
 
 TEST(SafeDefaults, TheNextReadOnEveryNodeSeesAWriteAlsoRightAfterAHandover) {

@@ -231,11 +231,11 @@ std::nullopt_t ForwardedAttempt::Refuse(absl::Status why) {
 // cases, among others:
 // - The write was resent (`in_doubt`), perhaps because the replica did not see the commit.
 // - The command is a Wait, which may name a record that does not exist.
-// - The write also waits for the in-sync replicas, which only the master knows.
+// - The write also waits for disks or for the in-sync replicas, which only the master knows.
 // - The result is too large to be stored. A replica that does not see the commit resends the
 //   write, and the master could not return the result a second time.
 bool ForwardedAttempt::LeaveAckToSender(const ForwardRequest& request, const PendingAck& ack) {
-  if (ack.to_disk || ack.to_in_sync || ack.to_group != Ack::kQuorum ||
+  if (ack.to_disk || ack.to_disks_if_any || ack.to_in_sync || ack.to_group != Ack::kQuorum ||
       ack.combined != Ack::kMemory || !ack.result_status.ok() || request.in_doubt ||
       request.command->kind == Command::Kind::kWait ||
       (reply.outcome.size() > kOutcomeBytesMax && !reply.popped))

@@ -262,8 +262,9 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   to.accepts_writes = terms.epoch && !terms.lacks_replicas && to.health.ok() &&
                       parts.commands->admission().suspension().empty() &&
                       !(options->refuse_writes_when_isolated && from.isolated);
-  to.default_ack =
-      parts.commands->admission().Settle(internal::Resolve(Ack::kDefault, options->default_ack));
+  to.default_ack = internal::WithDisksIfAny(
+      parts.commands->admission().Settle(internal::Resolve(Ack::kDefault, options->default_ack)),
+      false);
   to.last_check = from.check;
   if (parts.network != nullptr) to.failed_logins = parts.network->failed_logins();
   to.alarm = parts.alarm.get();

@@ -65,7 +65,8 @@ size_t WatermarkOf(const PendingAck& ack) {
   if (ack.is_safe()) return kInSyncWatermark;
   if (ack.to_group.level() == Ack::kReplicas)
     return kReplicasWatermark + static_cast<size_t>(ack.to_group.replicas()) - 1;
-  return ack.to_group == Ack::kQuorumDurable ? kQuorumDurableWatermark : kQuorumWatermark;
+  if (ack.to_group == Ack::kQuorumDurable) return kQuorumDurableWatermark;
+  return ack.to_disks_if_any ? kQuorumStoredWatermark : kQuorumWatermark;
 }
 
 uint64_t IndexAt(size_t mark, const AckProgress& progress) {
@@ -76,6 +77,8 @@ uint64_t IndexAt(size_t mark, const AckProgress& progress) {
       return progress.group.index;
     case kQuorumDurableWatermark:
       return progress.group.durable;
+    case kQuorumStoredWatermark:
+      return progress.group.stored;
     case kInSyncWatermark:
       return progress.group.in_sync;
     default:
@@ -105,8 +108,7 @@ void UpdateAck(PendingAck& ack, const AckProgress& progress) {
   }
   // Record the weaker Ack that has been reached so far. If the write times out, the receipt in its
   // error reports that Ack.
-  if (ack.to_group == Ack::kQuorumDurable && progress.group.index >= index)
-    ack.receipt.reached = Ack::kQuorum;
+  if (IsQuorum(ack.to_group) && progress.group.index >= index) ack.receipt.reached = Ack::kQuorum;
   if (const int holders = Holders(index, progress.group);
       ack.to_group.level() == Ack::kReplicas && holders > 0 && !combined) {
     ack.receipt.reached = Ack::Replicas(holders);

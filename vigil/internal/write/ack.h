@@ -51,6 +51,8 @@ struct PendingAck {
   // kReplicas, kQuorum or kQuorumDurable, or kMemory if the write needs nothing from the group.
   bool to_disk = false;
   Ack to_group = Ack::kMemory;
+  // If true, kQuorum counts a member with a directory only once it has synced the record.
+  bool to_disks_if_any = false;
   // The requested Ack if it combines a level with a number of replicas, and kMemory otherwise. The
   // write waits for the level first, and then for the replicas.
   Ack combined = Ack::kMemory;
@@ -76,13 +78,15 @@ std::string ToString(const Ack& ack);
 //   kDiskWatermark            synced by this node
 //   kQuorumWatermark          held by a quorum
 //   kQuorumDurableWatermark   synced by a quorum
+//   kQuorumStoredWatermark    held by a quorum, and synced by those of it that have a directory
 //   kInSyncWatermark          applied by every in-sync replica
 //   kReplicasWatermark + n    held by n + 1 replicas
 inline constexpr size_t kDiskWatermark = 0;
 inline constexpr size_t kQuorumWatermark = 1;
 inline constexpr size_t kQuorumDurableWatermark = 2;
-inline constexpr size_t kInSyncWatermark = 3;
-inline constexpr size_t kReplicasWatermark = 4;
+inline constexpr size_t kQuorumStoredWatermark = 3;
+inline constexpr size_t kInSyncWatermark = 4;
+inline constexpr size_t kReplicasWatermark = 5;
 inline constexpr size_t kWatermarks =
     kReplicasWatermark + std::tuple_size_v<decltype(replication::CommitPoint::held_by)>;
 // Returns the watermark that the write waits for next. REQUIRES: !ack.reached().

@@ -7,6 +7,7 @@
 #ifndef VIGIL_INTERNAL_WRITE_OFFER_H_
 #define VIGIL_INTERNAL_WRITE_OFFER_H_
 
+#include "engine/command/acks.h"
 #include "sentinel/protocol/status.h"
 #include "vigil/ack.h"
 #include "vigil/options.h"
@@ -35,9 +36,11 @@ inline Ack OfferOfPrivateStore(bool has_disk, bool relies_on_disk) {
 // which must be read together with the other terms of a write.
 inline Ack OfferOfGroup(const sentinel::Voters& voters, bool has_disk, bool relies_on_disk) {
   if (voters.are_witnessed_pair) return Ack::kMemory;
+  if (!relies_on_disk) return Ack::kInSync;
   // A voter that has never answered is assumed to be like this node.
-  const bool have_disks = !voters.one_lacks_disk && (voters.are_all_known || has_disk);
-  return have_disks && relies_on_disk ? Ack::kInSyncDurable : Ack::kInSync;
+  if (!voters.one_lacks_disk && (voters.are_all_known || has_disk)) return Ack::kInSyncDurable;
+  // A member that keeps its directory through a power cut or a disk error must keep the write, too.
+  return internal::WithDisksIfAny(Ack::kInSync, voters.one_has_disk || !voters.are_all_known);
 }
 
 }  // namespace vigil

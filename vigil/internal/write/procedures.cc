@@ -14,8 +14,9 @@
 namespace vigil {
 namespace {
 
-// The number of an added field (tuple.h).
+// The numbers of added fields (tuple.h).
 constexpr uint64_t kInSyncField = 6;
+constexpr uint64_t kDisksIfAnyField = 21;
 
 }  // namespace
 
@@ -23,9 +24,11 @@ std::string ProcedureAnswer::Encode() const {
   const absl::Status& status = result.status();
   std::string tuple;
   const bool in_sync = internal::AwaitsInSync(ack);
+  const bool disks_if_any = internal::AwaitsDisksIfAny(ack);
   engine::TupleWriter(tuple).Add(internal::DurabilityOf(ack), ack.replicas(),
-                                 internal::Added{kInSyncField, in_sync}, changed, status.code(),
-                                 engine::ReasonIn(status));
+                                 internal::Added{kInSyncField, in_sync},
+                                 internal::Added{kDisksIfAnyField, disks_if_any}, changed,
+                                 status.code(), engine::ReasonIn(status));
   if (result.ok()) return tuple + *result;
   return absl::StrCat(tuple, status.message());
 }
@@ -36,7 +39,9 @@ ProcedureAnswer ProcedureAnswer::Decode(std::string_view tuple) {
       static_cast<Ack::Level>(std::min(in.Unsigned(), static_cast<uint64_t>(Ack::kQuorumDurable)));
   const int replicas = in.Read<int>();
   const bool in_sync = !in.AddedField(kInSyncField).empty();
-  const Ack needed = internal::WithInSync(internal::AckOf(level, replicas), in_sync);
+  const bool disks_if_any = !in.AddedField(kDisksIfAnyField).empty();
+  const Ack needed = internal::WithDisksIfAny(
+      internal::WithInSync(internal::AckOf(level, replicas), in_sync), disks_if_any);
   const bool wrote = in.Bool();
   const auto code = static_cast<absl::StatusCode>(in.Integer());
   const Reason reason = engine::ToReason(in.Unsigned());

@@ -361,7 +361,8 @@ void Writer::RequestAck(const Ack& wanted, uint64_t index, bool defer_send, Pend
   assert(!internal::DependsOnOffer(wanted));
   pending.to_in_sync = internal::AwaitsInSync(wanted);
   pending.is_in_sync_ack = pending.to_in_sync && IsQuorum(wanted);
-  const Ack ack = internal::WithInSync(wanted, false);
+  pending.to_disks_if_any = internal::AwaitsDisksIfAny(wanted);
+  const Ack ack = internal::AckOf(internal::DurabilityOf(wanted), wanted.replicas());
   pending.to_disk = ack.level() == Ack::kDisk || SyncsAll();
   if (internal::IsCombined(ack)) {
     pending.combined = ack;
@@ -369,11 +370,12 @@ void Writer::RequestAck(const Ack& wanted, uint64_t index, bool defer_send, Pend
   } else if (ack != Ack::kDisk) {
     pending.to_group = ack;
   }
+  const bool durable = pending.to_group == Ack::kQuorumDurable || pending.to_disks_if_any;
   port_.Want({.index = index,
               .disk = pending.to_disk,
-              .quorum = pending.to_group == Ack::kQuorum,
+              .quorum = pending.to_group == Ack::kQuorum && !durable,
               .held = ack.replicas() > 0,
-              .durable = pending.to_group == Ack::kQuorumDurable,
+              .durable = durable,
               .in_sync = pending.to_in_sync});
   if (!defer_send) port_.Flush();
 }
