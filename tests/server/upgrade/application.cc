@@ -12,7 +12,7 @@
 //   counted TOKEN VALUE   the holder of the lock has raised the counter to VALUE
 //   wrote ID              each type has got a write; the file ./written keeps the ID, too
 //   plain PROGRAM KEY     this program has set the key, and has named no Ack
-//   weak PROGRAM KEY      that write has returned OK with no more than kMemory
+//   weak PROGRAM KEY      that write has returned OK before a majority had synced it
 //   cached KEY            the cache has returned the right value
 //   invalidated KEY       an entry was set, and the invalidation of its tag has removed it
 //   verified COUNT        after a start: the group has the writes of all IDs in that file
@@ -220,13 +220,21 @@ void VerifyAndWrite(vigil::Node& node, std::stop_token stop) {
   }
 }
 
+template <typename Ack>
+bool IsDurable(Ack ack) {
+  if constexpr (requires { Ack::kInSyncDurable; }) {
+    if (ack == Ack::kInSyncDurable) return true;
+  }
+  return ack == Ack::kQuorumDurable;
+}
+
 // Returns whether the write was acknowledged.
-bool WriteWithoutAck(vigil::Node& node, const char* program, const std::string& name) {
+bool WriteWithoutAck(vigil::Store& store, const char* program, const std::string& name) {
   const std::string key = absl::StrCat("plain:", ::getpid(), "-", name);
-  const auto written = node.Set(key, "value");
+  const auto written = store.Set(key, "value");
   if (!written.ok()) return false;
   Print("plain ", program, " ", key);
-  if (written->receipt.reached == vigil::Ack::kMemory) Print("weak ", program, " ", key);
+  if (!IsDurable(written->receipt.reached)) Print("weak ", program, " ", key);
   return true;
 }
 
@@ -234,6 +242,15 @@ void KeepWritingWithoutAck(vigil::Node& node, const char* program, std::stop_tok
   for (int i = 0; !stop.stop_requested(); ++i) {
     WriteWithoutAck(node, program, absl::StrCat(i));
     std::this_thread::sleep_for(50ms);
+  }
+}
+
+// Each client is new, because its first write must be as safe as its later ones.
+void KeepWritingByClients(const std::string& address, const char* program, std::stop_token stop) {
+  for (int i = 0; !stop.stop_requested(); ++i) {
+    if (const auto client = vigil::Client::Connect({.addresses = {address}}); client.ok())
+      WriteWithoutAck(**client, program, absl::StrCat("client-", i));
+    std::this_thread::sleep_for(500ms);
   }
 }
 
@@ -275,6 +292,9 @@ int main(int argc, char** argv) {
   const std::jthread loader([&](std::stop_token stop) { LoadOwnVersion(**node, stop); });
   const std::jthread plain_writer(
       [&](std::stop_token stop) { KeepWritingWithoutAck(**node, argv[0], stop); });
+  const std::jthread client_writer([&](std::stop_token stop) {
+    KeepWritingByClients(options.members[std::stoul(argv[1])].address, argv[0], stop);
+  });
   int signal = 0;
   sigwait(&end, &signal);
   if (signal == SIGUSR1) WriteAndCrash(**node, argv[0]);

@@ -33,16 +33,13 @@ absl::Status CheckTimeout(absl::Duration timeout) {
 }
 
 ForwarderOptions MakeForwarderOptions(const GroupPoller& poller) {
-  return {
-      .session = {RandomFromSystem(), RandomFromSystem()},
-      .seed = RandomFromSystem(),
-      .command_bytes_max = [] { return CommandBytesMax({}); },
-      // Never ask the master to repeat an answer. Only replicas need that, because their
-      // answers travel on the replication stream and may be lost there.
-      .core = {.bytes_max = kWritesBytesMax, .repeat_after = absl::InfiniteDuration()},
-      // The reports of Vigil 0.7 do not say whether the voters have disks.
-      .guessed_offer =
-          [&poller] { return Ack(poller.refuses_quorum_acks() ? Ack::kMemory : Ack::kInSync); }};
+  return {.session = {RandomFromSystem(), RandomFromSystem()},
+          .seed = RandomFromSystem(),
+          .command_bytes_max = [] { return CommandBytesMax({}); },
+          // Never ask the master to repeat an answer. Only replicas need that, because their
+          // answers travel on the replication stream and may be lost there.
+          .core = {.bytes_max = kWritesBytesMax, .repeat_after = absl::InfiniteDuration()},
+          .guessed_offer = [&poller] { return poller.GuessOffer(); }};
 }
 
 }  // namespace

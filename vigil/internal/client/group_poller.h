@@ -39,6 +39,7 @@ class GroupPoller {
   void Stop();
 
   // Waits until a node has answered that can name the others, or all addresses have been tried.
+  // If the master needs a guess at its offer, waits for the latter.
   absl::Status AwaitAnswer(MonoTime deadline);
   // Returns the address of `target`. If the target is not reachable but may become so, waits until
   // `deadline`.
@@ -47,13 +48,18 @@ class GroupPoller {
   bool HasFailed(const std::string& address) const;
   Topology topology() const;
   uint64_t command_bytes_max() const;
-  // These two methods call the GroupView methods of the same names.
+  // These three methods call the GroupView methods of the same names.
   bool refuses_quorum_acks() const;
   bool lacks_quorum() const;
+  Ack GuessOffer() const;
 
  private:
   struct Poll {
     admin::PollRequest request;
+    // A node of Vigil 0.7 is asked for its status once in each run, for NodeReport::persistent.
+    uint64_t old_run = 0;
+    std::optional<bool> persistent = {};
+    bool needs_status() const { return old_run != 0 && !persistent; }
     bool in_flight = false;
     MonoTime due;
     absl::Duration pause;  // The current back-off, from which `due` was computed.
@@ -61,6 +67,8 @@ class GroupPoller {
 
   MonoTime BeginPolls();
   void OnAnswer(const std::string& address, admin::RpcResult result);
+  // Completes the report of a node of Vigil 0.7. Returns false if that takes another call.
+  static bool CompleteReport(Poll& poll, admin::Reply& reply);
 
   admin::AdminTransport& transport_;
   ClientCallbacks& callbacks_;

@@ -181,6 +181,24 @@ bool GroupView::refuses_quorum_acks() const {
   return best_.refuses_quorum_acks;
 }
 
+Ack GroupView::GuessOffer() const {
+  if (refuses_quorum_acks()) return Ack::kMemory;
+  // A voter that has never answered is assumed to have a disk. A wrong guess can then make a write
+  // fail, but cannot lose it.
+  for (const auto& [address, peer] : peers_) {
+    if (!peer.report || peer.report->persistent != false) continue;
+    const auto member = std::ranges::find(best_.members, peer.report->name, &MemberStatus::name);
+    if (member != best_.members.end() && member->kind != MemberKind::kReadReplica)
+      return Ack::kInSync;
+  }
+  return Ack::kInSyncDurable;
+}
+
+bool GroupView::master_needs_guess() const {
+  const auto master = std::ranges::find(best_.members, best_.master, &MemberStatus::name);
+  return master != best_.members.end() && master->version.starts_with("0.7.");
+}
+
 bool GroupView::lacks_quorum() const {
   if (!asked_all()) return false;
   const absl::StatusOr<std::string> master = Choose({}).address;

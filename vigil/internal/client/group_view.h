@@ -75,6 +75,11 @@ class GroupView {
   // decides, or another node's report until the master has answered. Returns false before any node
   // has answered.
   bool refuses_quorum_acks() const;
+  // Returns this client's guess at the Ack of a default write (write/offer.h). A voter that is down
+  // counts as it last described itself.
+  Ack GuessOffer() const;
+  // Returns true if the master goes by GuessOffer(), because it runs Vigil 0.7.
+  bool master_needs_guess() const;
   // Returns true if this client knows that its writes cannot reach a quorum, now or after a
   // failover: the client has tried every address, no majority of the voting members answers, and no
   // master reports a quorum. In a group that refuses quorum Acks, true means that the master does

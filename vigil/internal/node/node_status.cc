@@ -322,7 +322,8 @@ admin::NodeReport CollectReport(NodeParts& parts) {
                        .leads = from.view.role == replication::Role::kMaster,
                        .protocol = replication::OwnProtocol(),
                        .refuses_quorum_acks = !from.strict,
-                       .cache_node = status.cache_node};
+                       .cache_node = status.cache_node,
+                       .persistent = !parts.engine->memory_only()};
   ReportStall(from, to.unavailable_reason);
   for (const PeerStatus& peer : status.peers) {
     if (peer.sdown) to.sdown.push_back(peer.name);

@@ -71,6 +71,8 @@ struct NodeReport {
   // quorum Ack.
   bool refuses_quorum_acks = false;
   bool cache_node = false;  // See NodeStatus::cache_node.
+  // True if the node has a data_dir. Vigil 0.7 says that only in its NodeStatus.
+  std::optional<bool> persistent = {};
 };
 
 struct PollReply {

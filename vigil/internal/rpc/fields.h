@@ -122,7 +122,7 @@ VIGIL_FIELDS(StatusRequest, )
 VIGIL_FIELDS(NodeReport, F(group), F(name), F(address), F(master), F(master_address), F(epoch),
              F(epoch_leader), F(members), F(members_version), F(sdown), F(unavailable_reason),
              F(ready), F(command_bytes_max), F(leads), F(protocol), F(refuses_quorum_acks),
-             F(cache_node))
+             F(cache_node), F(persistent))
 VIGIL_FIELDS(PollRequest, F(run), F(version), F(next_event))
 VIGIL_FIELDS(PollReply, F(run), F(version), F(next_event), F(events), F(report))
 VIGIL_FIELDS(GetRequest, F(key), F(database), F(freshness), F(offset), F(length))
