@@ -42,6 +42,17 @@ class SmallVector {
   void pop_back() { std::destroy_at(--end_); }
   void EraseFrom(T* first) { std::destroy(first, std::exchange(end_, first)); }
   void clear() { EraseFrom(begin_); }
+  // Takes the elements of `other` in constant time, and leaves it empty. REQUIRES: empty().
+  void TakeFrom(SmallVector& other) {
+    if (other.begin_ == other.Inline()) {
+      for (T& each : other) emplace_back(std::move(each));
+      return other.clear();
+    }
+    Free();
+    begin_ = std::exchange(other.begin_, other.Inline());
+    end_ = std::exchange(other.end_, other.begin_);
+    limit_ = std::exchange(other.limit_, other.begin_ + kInline);
+  }
 
  private:
   T* Inline() { return reinterpret_cast<T*>(storage_); }

@@ -11,8 +11,6 @@
 namespace vigil::engine {
 namespace {
 
-constexpr size_t kAddToTotals = 1, kSubtractFromTotals = size_t(-1);
-
 bool IsPlainString(const RecordView& effect) {
   return effect.value_type == ValueType::kString && !IsHidden(effect.database);
 }

@@ -214,8 +214,11 @@ class Draft {
   }
 
  private:
+  friend class SuspendedDraft;
+
   // Up to this many changes are searched linearly, without a ChangeIndex.
   static constexpr size_t kUnindexedMax = 8;
+  static constexpr size_t kAddToTotals = 1, kSubtractFromTotals = size_t(-1);
   static constexpr size_t kChangeBytes =
       sizeof(Change) + sizeof(Change::Owned) + 2 * sizeof(uint64_t);
 

@@ -9,6 +9,7 @@
 #include "engine/base/random.h"
 #include "engine/base/reason.h"
 #include "engine/command/requests.h"
+#include "engine/draft/suspended_draft.h"
 #include "tests/support/mutation.h"
 #include "tests/support/workbench.h"
 
@@ -100,6 +101,35 @@ TEST_F(DraftTest, DoesWhatAMapDoesAlsoOverSavepoints) {
         EXPECT_TRUE(Read(workspace) == values) << "in round " << round;
       }
       return true;
+    });
+  }
+}
+
+TEST_F(DraftTest, ASuspendedDraftGoesOnUntilAKeyThatItHasChangedIsWritten) {
+  Values stored;
+  for (int round = 0; round < 20 && !HasFailure(); ++round) {
+    SuspendedDraft suspended;
+    Values values = stored;
+    for (int step = 0; step < 40; ++step) {
+      bench_.With([&](Workspace& workspace) {
+        EXPECT_TRUE(suspended.Resume(workspace.draft(), workspace.locks()));
+        if (step % 3 == 0) {
+          EXPECT_TRUE(Read(workspace) == values) << "in round " << round;
+        }
+        for (uint64_t n = 1 + random_.Uniform(3); n > 0; --n) ChangeAKey(workspace, values);
+        suspended.Suspend(workspace.draft());
+        return false;
+      });
+    }
+    bench_.With([&](Workspace& workspace) {
+      for (uint64_t n = 0; n < kKeys; ++n)
+        workspace.draft().Put(workspace.Locate({Key(n)}), stored[Key(n)] = Bytes(5000));
+      return true;
+    });
+    bench_.With([&](Workspace& workspace) {
+      EXPECT_FALSE(suspended.Resume(workspace.draft(), workspace.locks()));
+      EXPECT_TRUE(workspace.draft().empty());
+      return false;
     });
   }
 }

@@ -59,6 +59,33 @@ TEST(PartitionedProposal, AWriteOfTwoKeysJoinsTheirWritesInOrder) {
   EXPECT_EQ(slice.keys, (Keys{{"a"}, {"b"}}));
 }
 
+TEST(PartitionedProposal, AStepBringsOnlyTheWritesThatTheSuspendedDraftLacks) {
+  PartitionedProposal proposal = AfterReads();
+  std::string writes;
+  for (size_t i = 0; i < PartitionedProposal::kSuspendedWritesMin; ++i) {
+    EXPECT_FALSE(proposal.SliceFor({{"a"}}).suspends);
+    Step(proposal, {{"a"}}, Set("a"));
+    writes += Set("a");
+  }
+  Step(proposal, {{"b"}}, Set("b"));
+  PartitionedProposal::Slice slice = proposal.SliceFor({{"a"}});
+  ASSERT_TRUE(slice.suspends && proposal.Merge(slice, slice.commands, /*suspended=*/5));
+
+  slice = proposal.SliceFor({{"a"}, {"b"}});
+  EXPECT_EQ(slice.resumes, 5u);
+  EXPECT_EQ(slice.commands, Check("a") + Check("b") + Set("b"));
+  // The step only reads both keys, but the new draft has the writes of both.
+  ASSERT_TRUE(proposal.Merge(slice, slice.commands, /*suspended=*/6));
+  slice = proposal.SliceFor({{"b"}});
+  EXPECT_EQ(slice.resumes, 6u);
+  EXPECT_EQ(slice.commands, Check("a") + Check("b"));
+
+  ASSERT_TRUE(proposal.Merge(slice, slice.commands, /*suspended=*/0));
+  slice = proposal.SliceFor({{"b"}});
+  EXPECT_EQ(slice.resumes, 0u);
+  EXPECT_EQ(slice.commands, Check("a") + Check("b") + writes + Set("b"));
+}
+
 TEST(PartitionedProposal, TheFirstReadOfAKeyChecksAllEarlierReads) {
   PartitionedProposal proposal = AfterReads();
   Step(proposal, {{"a"}}, Set("a"));

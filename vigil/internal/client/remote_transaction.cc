@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
+#include "engine/record/patch.h"
 #include "vigil/internal/write/log_position.h"
 
 namespace vigil {
@@ -54,7 +55,10 @@ absl::StatusOr<admin::DryRunReply> RemoteTransaction::Ask(const admin::DryRunReq
   if (!answer.ok()) return answer.status();
   ++steps_;
   auto& reply = std::get<admin::DryRunReply>(*answer);
-  if (reply.found.size() != request.reads.size())
+  const auto is_valid = [](const admin::FoundKey& found) {
+    return found.patch.empty() || engine::Patch::IsValid(found.patch);
+  };
+  if (reply.found.size() != request.reads.size() || !std::ranges::all_of(reply.found, is_valid))
     return absl::InternalError("the master's answer is incomplete");
   // Abort if there was a failover or a swap of databases since the previous request. An equal
   // version then no longer proves that a key is unchanged.
@@ -69,21 +73,49 @@ absl::StatusOr<admin::DryRunReply> RemoteTransaction::Ask(const admin::DryRunReq
 bool RemoteTransaction::Step(admin::DryRunRequest request,
                              const PartitionedProposal::Slice& slice) {
   if (!failure_.ok()) return false;
+  request.keys.clear();
   for (const admin::NamedKey& key : slice.keys) {
     if (keys_.contains(key)) request.keys.push_back(key);
   }
   request.all_keys = options_.all_keys;
   request.proposal = slice.commands;
+  request.suspends = slice.suspends;
+  request.resumes = slice.resumes;
+  request.accepts_patches = WantsPatches(request.reads);
   if (last_.now != absl::Time()) request.now = last_.now;
   absl::StatusOr<admin::DryRunReply> reply = Ask(request);
-  if (reply.ok() && !proposal_.Merge(slice, reply->proposal))
+  if (!reply.ok() && !absl::IsUnavailable(reply.status()) && slice.resumes != 0) {
+    // The master may have lost the suspended draft. Only an answer to all the writes is final.
+    proposal_.ForgetDrafts(slice.used);
+    return Step(std::move(request), proposal_.SliceFor(slice.used));
+  }
+  if (reply.ok() && !proposal_.Merge(slice, reply->proposal, reply->suspended))
     reply = absl::AbortedError("a write of the transaction has another effect than before");
   failure_ = reply.status();
   if (!reply.ok()) return false;
   last_ = *std::move(reply);
-  for (size_t i = 0; i < request.reads.size(); ++i)
-    fetched_[request.reads[i]].key = std::move(last_.found[i]);
+  for (size_t i = 0; i < request.reads.size(); ++i) {
+    admin::FoundKey &key = fetched_[request.reads[i]].key, &found = last_.found[i];
+    key.info = found.info;
+    if (found.patch.empty()) {
+      key.data = std::move(found.data);
+    } else {
+      engine::Patch(found.patch).ApplyTo(key.data);
+    }
+  }
   return true;
+}
+
+bool RemoteTransaction::WantsPatches(const std::vector<admin::NamedKey>& keys) const {
+  // A smaller value fits into the packet of the reply.
+  constexpr size_t kPatchedBytesMin = 1024;
+  size_t bytes = 0;
+  for (const admin::NamedKey& key : keys) {
+    const auto found = fetched_.find(key);
+    if (found == fetched_.end()) return false;
+    bytes += found->second.key.data.size();
+  }
+  return bytes >= kPatchedBytesMin;
 }
 
 RemoteTransaction::Fetched& RemoteTransaction::Fetch(std::string_view key,
@@ -103,10 +135,10 @@ std::optional<ValueView> RemoteTransaction::Find(OneString key, const ReadOption
 std::optional<std::string> RemoteTransaction::GetRange(OneString key, uint64_t offset,
                                                        uint64_t length,
                                                        const ReadOptions& options) {
-  const auto& [info, data] = Fetch(key, options).key;
-  if (!info) return std::nullopt;
-  if (info->type != ValueType::kString) Fail(engine::WrongTypeError());
-  return data.substr(std::min<uint64_t>(offset, data.size()), length);
+  const admin::FoundKey& found = Fetch(key, options).key;
+  if (!found.info) return std::nullopt;
+  if (found.info->type != ValueType::kString) Fail(engine::WrongTypeError());
+  return found.data.substr(std::min<uint64_t>(offset, found.data.size()), length);
 }
 
 absl::Status RemoteTransaction::ExecuteCommand(const Command& command, Outcome& outcome) {

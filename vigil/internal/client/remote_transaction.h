@@ -67,6 +67,8 @@ class RemoteTransaction final : public RunningTransaction {
   // an earlier step has failed.
   bool Step(admin::DryRunRequest request, const PartitionedProposal::Slice& slice);
   absl::StatusOr<admin::DryRunReply> Ask(const admin::DryRunRequest& request);
+  // Returns true if a patch can replace the value of each of `keys`, and that is worth the effort.
+  bool WantsPatches(const std::vector<admin::NamedKey>& keys) const;
   template <typename Result>
   Result Refuse() {
     Fail(admin::NotForClients());

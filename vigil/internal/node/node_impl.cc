@@ -132,8 +132,8 @@ absl::StatusOr<std::unique_ptr<Node>> NodeImpl::OpenInner(const Options& options
 
 void NodeImpl::BeginServing() {
   parts_->callbacks.executor.Begin();
-  parts_->admin_server.Open(*this,
-                            {parts_->commands->turns().get(), &*parts_->changes, &*parts_->engine});
+  parts_->admin_server.Open(*this, {parts_->commands->turns().get(), &*parts_->changes,
+                                    &*parts_->engine, &parts_->callbacks.executor, &parts_->clock});
 }
 
 void NodeImpl::operator delete(NodeImpl* node, std::destroying_delete_t) {

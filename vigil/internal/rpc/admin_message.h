@@ -224,6 +224,8 @@ struct NamedKey {
 struct FoundKey {
   std::optional<KeyInfo> info = {};  // Nullopt if the key does not exist.
   std::string data = {};
+  // If not empty, replaces `data`: an engine::Patch of the value from before the step.
+  std::string patch = {};
 };
 
 struct DryRunReply {
@@ -240,6 +242,8 @@ struct DryRunReply {
   absl::Time now = {};
   ReadPoint point = {};
   uint64_t swapped_at = 0;  // The log index of the last swap of databases.
+  // Names the changes that the master has kept, for one DryRunRequest::resumes. 0 if it kept none.
+  uint64_t suspended = 0;
 };
 
 // One step of a client's transaction. The master computes the step's result without applying
@@ -255,6 +259,11 @@ struct DryRunRequest {
   std::vector<NamedKey> reads = {};
   bool any_age = false;                // See AnyAge.
   std::vector<Version> versions = {};  // The Command::versions of `step`.
+  bool suspends = false;               // Asks the master to keep the changes for a later step.
+  // If not 0, an earlier DryRunReply::suspended. `proposal` then lacks the writes up to that reply.
+  uint64_t resumes = 0;
+  bool accepts_patches =
+      false;  // True if the client has the values of `reads` from before the step.
 };
 
 inline absl::Status NotForClients() {

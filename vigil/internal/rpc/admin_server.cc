@@ -9,6 +9,7 @@
 #include "engine/base/random.h"
 #include "engine/engine.h"
 #include "vigil/internal/rpc/node_calls.h"
+#include "vigil/internal/rpc/suspended_drafts.h"
 #include "vigil/internal/watch/change_stream.h"
 #include "vigil/internal/write/turn_waiter.h"
 #include "vigil/internal/write/write_errors.h"
@@ -23,8 +24,11 @@ AdminServer::AdminServer(std::function<NodeReport()> report, std::function<bool(
       ready_(std::move(ready)),
       polls_(run_, report_) {}
 
+AdminServer::~AdminServer() { Stop(); }
+
 void AdminServer::Open(Node& node, const Parts& parts) {
   parts_ = parts;
+  drafts_ = std::make_unique<SuspendedDrafts>(*parts.executor, *parts.clock);
   node_ = &node;
 }
 
@@ -105,7 +109,7 @@ void AdminServer::Serve(Request request, absl::Duration timeout, Answer answer,
       if (pool.waiting() >= kWaitingMax) return false;
       return pool
           .TryPost([this, call,
-                    calls = NodeCalls{*node, *parts_.engine, run_, timeout, reservation},
+                    calls = NodeCalls{*node, *parts_.engine, *drafts_, run_, timeout, reservation},
                     own = std::move(each)] { calls_.Answer(call, calls.Answer(own)); })
           .ok();
     }

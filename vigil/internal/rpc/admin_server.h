@@ -38,6 +38,8 @@ class TurnWaiter;
 
 namespace vigil::admin {
 
+class SuspendedDrafts;
+
 class AdminServer {
  public:
   using Answer = std::function<void(absl::StatusOr<Reply>)>;
@@ -48,13 +50,16 @@ class AdminServer {
     TurnWaiter* turns = nullptr;
     ChangeStream* changes = nullptr;
     engine::Engine* engine = nullptr;
+    // These two must outlive the server. The executor has one thread.
+    Executor* executor = nullptr;
+    const Clock* clock = nullptr;
   };
 
   // `report` returns the node's view of its group. `live` and `ready` answer health checks for the
   // service names "" and "ready". None of the functions may block.
   AdminServer(std::function<NodeReport()> report, std::function<bool()> live,
               std::function<bool()> ready);
-  ~AdminServer() { Stop(); }
+  ~AdminServer();
 
   // Begins to serve requests, which get kUnavailable before this call. `parts.turns` must be
   // stopped before this object is stopped.
@@ -85,7 +90,8 @@ class AdminServer {
   const std::function<bool()> ready_;
   std::atomic<Node*> node_{nullptr};  // Null before Open() and after Close().
   PendingCalls<absl::StatusOr<Reply>> calls_;
-  Parts parts_;  // Set before node_ is set.
+  Parts parts_;  // Set before node_ is set, and so is drafts_.
+  std::unique_ptr<SuspendedDrafts> drafts_;
   // Guards the callbacks from the ChangeStream, which is stopped later than this server.
   CallbackGate from_changes_;
   std::atomic<size_t> awaiting_bytes_{0};

@@ -126,7 +126,8 @@ NodeCalls::Result NodeCalls::operator()(const DryRunRequest& request) const {
   const uint64_t swapped_at = engine.last_swap_index();
   absl::StatusOr<DryRunReply> reply;
   const absl::StatusOr<ReadPoint> point = node.Read(
-      Freshness::Local(), [&] { reply = DryRun(request, engine, Hooks(node).replication_port()); },
+      Freshness::Local(),
+      [&] { reply = DryRun(request, engine, Hooks(node).replication_port(), drafts); },
       std::min(timeout, kReadWaitMax));
   if (!point.ok()) return absl::UnavailableError(point.status().message());
   // Have the client retry if databases were swapped (SWAPDB) while this step of its transaction

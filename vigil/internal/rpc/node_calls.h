@@ -16,6 +16,8 @@
 
 namespace vigil::admin {
 
+class SuspendedDrafts;
+
 struct NodeCalls {
   using Result = absl::StatusOr<Reply>;
 
@@ -55,8 +57,9 @@ struct NodeCalls {
   Result operator()(const ListDroppedRequest&) const;
 
   Node& node;
-  engine::Engine& engine;  // Used only for DryRunRequest.
-  uint64_t run;            // Identifies this start of the node (PollReply::run).
+  engine::Engine& engine;
+  SuspendedDrafts& drafts;
+  uint64_t run;  // Identifies this start of the node (PollReply::run).
   absl::Duration timeout;
   // This call's share of the memory budget for unsent replies. A call reserves room here before it
   // builds a large reply.

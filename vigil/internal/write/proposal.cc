@@ -7,7 +7,6 @@
 #include "engine/base/random.h"
 
 namespace vigil {
-namespace {
 
 size_t BytesOfChecks(std::string_view commands) {
   for (internal::TupleReader in(commands);;) {
@@ -15,8 +14,6 @@ size_t BytesOfChecks(std::string_view commands) {
     if (in.Read<Command>().rule != internal::kCheckRule) return bytes;
   }
 }
-
-}  // namespace
 
 absl::StatusOr<internal::Request> ProposalLoop::BatchOf(absl::StatusOr<Proposal>& proposal,
                                                         absl::Duration left) const {
