@@ -182,6 +182,12 @@ int vigil_connect_within(vigil_node* node, uint32_t timeout_ms, int* socket, vig
  * synced. A process that is still attached will start a new host. */
 int vigil_stop_host(const char* directory, vigil_error** error);
 
+/* The Python package calls these two functions for the file in which it keeps failed writes of
+ * caches while the host is away. The first makes sure that `cache` is cleared if a reboot loses the
+ * file. The second cancels that for all caches. Applications do not call them. */
+int vigil_journal_add_fallback(const char* file, const char* cache, vigil_error** error);
+int vigil_journal_remove_fallback(const char* file, vigil_error** error);
+
 /* The main() of the program vigil-host, which must be in the folder of this library. It takes
  * control of the whole process, so applications do not call it. */
 int vigil_host_main(int count, char** arguments);

@@ -1,6 +1,6 @@
 // A line of a shared node's journal: what the parser accepts is written as a line that means the same.
 #include "tests/fuzz/fuzz_target.h"
-#include "vigil/c/journal.h"
+#include "vigil/c/journal_line.h"
 
 namespace vigil::fuzz::journal_fuzz {
 

@@ -15,6 +15,7 @@ import shutil
 import signal
 import socket
 import sys
+import tempfile
 import threading
 import time
 import types
@@ -56,7 +57,7 @@ class CacheTest(programs.ProgramTest):
 
     def journal_files(self, directory="data"):
         return [pathlib.Path(folder, name) for folder, _, names in os.walk(self.directory / directory / "invalidations")
-                for name in names]
+                for name in names if not folder.endswith("/fallbacks")]
 
     def calls_of(self, command):
         return self.node.redis().info("commandstats").get("cmdstat_" + command, {"calls": 0})["calls"]
@@ -256,6 +257,37 @@ class Outages(CacheTest):
         self.open(**a), os.kill(peer, signal.SIGCONT)
         until(lambda: reader.get_many(["by_host", "by_worker", "kept"]) == {"kept": 1})
 
+    def test_a_reboot_that_loses_the_journal_clears_its_caches(self):
+        in_memory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir="/dev/shm")))
+        self.addCleanup(programs.kill_hosts_in, in_memory)
+        site_address, address = programs.free_addresses(2)
+        self.options = {"group": "g", "peers": site_address, "secret": "s" * 32, "shared": True, "open_timeout": 200}
+        site = self.open(socket_dir=self.directory / "site", listen=site_address, host_timeout=60)
+        caches = {name: vigil.Cache(site, name, ttl=3600, timeout=60) for name in ("by_host", "by_worker", "untouched")}
+
+        for directory in in_memory / "socket", self.directory / "socket":
+            site.wait_until_ready(200)
+            for cache in caches.values():
+                cache.set("k", "old")
+            peer = programs.pause_host_in(self.directory / "site")
+            with self.open(socket_dir=directory, listen=address, host_timeout=0.5) as node:
+                self.assertRaises(vigil.Error, vigil.Cache(node, "by_host", timeout=0.01).invalidate, "k")
+                programs.pause_host_in(directory)
+                self.assertRaises(vigil.Error, vigil.Cache(node, "by_worker", timeout=0.01).invalidate, "k")
+            programs.kill_hosts_in(directory)
+            if directory.parent == in_memory:
+                shutil.rmtree(directory)
+            else:  # The files stay without their unsynced lines, and the boot gets another ID.
+                for file in self.journal_files("socket"):
+                    file.write_bytes(b"")
+                for fallback in list((directory / "invalidations/fallbacks").iterdir()):
+                    fallback.rename(fallback.with_suffix(".earlier"))
+            os.kill(peer, signal.SIGCONT)
+            with self.open(socket_dir=directory, listen=address):
+                until(lambda: [cache.get_if_present("k") for cache in caches.values()] == [None, None, b"old"])
+                until(lambda: not list(directory.glob("invalidations/*/*")))
+            vigil.stop_host(directory)
+
     def test_a_cache_node_and_a_member_leave_each_others_journals(self):
         [address] = programs.free_addresses(1)
         self.options = {"group": "g", "secret": "s" * 32, "socket_dir": self.directory / "socket", "shared": True}
@@ -283,7 +315,8 @@ for write in lambda: cache.invalidate("a key"), lambda: cache.invalidate_tag("t"
 os._exit(0)
 """)
         programs.kill_hosts_in(self.directory)
-        until(lambda: os.listdir(self.directory / "data/invalidations") == ["members-"] and not self.journal_files())
+        until(lambda: (self.directory / "data/invalidations/members-").exists() and not self.journal_files())
+        self.assertEqual(os.listdir(self.directory / "data/invalidations/fallbacks"), [])
         self.assertEqual([*map(cache.get_if_present, ["a key", "tagged", "kept"]), other.get_if_present("k")],
                          [None, None, b"v", None])
 

@@ -12,6 +12,7 @@
 
 #include "absl/status/status.h"
 #include "vigil/c/host.h"
+#include "vigil/c/journal_fallback.h"
 #include "vigil/c/node_handle.h"
 #include "vigil/c/option_lines.h"
 #include "vigil/store.h"
@@ -208,6 +209,20 @@ int vigil_wait_ready(vigil_node* node, uint32_t timeout_ms, vigil_error** error)
 int vigil_stop_host(const char* directory, vigil_error** error) {
   return Guard(error,
                [&] { return directory ? vigil::c::StopHost(directory) : NullPointerError(); });
+}
+
+int vigil_journal_add_fallback(const char* file, const char* cache, vigil_error** error) {
+  return Guard(error, [&] {
+    return file && cache ? vigil::c::AddFallback(file, cache) : NullPointerError();
+  });
+}
+
+int vigil_journal_remove_fallback(const char* file, vigil_error** error) {
+  return Guard(error, [&] {
+    if (file == nullptr) return NullPointerError();
+    vigil::c::RemoveFallback(file);
+    return absl::OkStatus();
+  });
 }
 
 int vigil_host_main(int count, char** arguments) {

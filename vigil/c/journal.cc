@@ -14,15 +14,14 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "engine/base/owner_files.h"
 #include "engine/base/random.h"
+#include "vigil/c/journal_fallback.h"
+#include "vigil/c/journal_line.h"
 
 namespace vigil::c {
 namespace {
 
-// Indexed by KeptInvalidation::Kind.
-constexpr const char* kJournalVerbs[] = {"CACHE.INVALIDATE", "CACHE.INVALIDATETAG", "CACHE.CLEAR"};
 // A journal with fewer lines takes about a megabyte, and is not worth compacting.
 constexpr size_t kCompactedLinesMin = 10'000;
 constexpr size_t kGroupBytesInName = 100;  // The name of a file has at most 255 bytes.
@@ -47,25 +46,12 @@ std::vector<std::filesystem::path> FilesIn(const std::filesystem::path& folder) 
   return files;
 }
 
+absl::Status CannotKeepError(const absl::Status& cause) {
+  return absl::InternalError(absl::StrCat(
+      "the group has not confirmed the write, and the host cannot keep it: ", cause.message()));
+}
+
 }  // namespace
-
-std::string FormatJournalLine(const KeptInvalidation& kept) {
-  return absl::StrCat(kJournalVerbs[static_cast<int>(kept.kind)], " ",
-                      absl::Base64Escape(kept.cache), " ", absl::Base64Escape(kept.name),
-                      kept.is_set ? " SET\n" : "\n");
-}
-
-std::optional<KeptInvalidation> ParseJournalLine(const std::string& line) {
-  std::vector<std::string> words = absl::StrSplit(line, ' ');
-  words.resize(4);
-  const auto verb = std::find(std::begin(kJournalVerbs), std::end(kJournalVerbs), words[0]);
-  KeptInvalidation kept{.kind = static_cast<KeptInvalidation::Kind>(verb - kJournalVerbs),
-                        .is_set = words[3] == "SET"};
-  if (verb == std::end(kJournalVerbs) || !absl::Base64Unescape(words[1], &kept.cache) ||
-      !absl::Base64Unescape(words[2], &kept.name))
-    return std::nullopt;
-  return kept;
-}
 
 bool HasUndeliveredWrites(const std::string& dir) {
   std::error_code ignored;
@@ -90,6 +76,7 @@ std::shared_ptr<Journal> Journal::Open(std::shared_ptr<CacheService> caches, con
   const std::shared_ptr<Journal> journal(new Journal(std::move(caches), folder_of(kind)));
   if (kind == Kind::kMembers) journal->replayed_folders_.push_back(root);
   if (kind == Kind::kPeers) journal->replayed_folders_.push_back(folder_of(Kind::kPrivate));
+  journal->RecoverLostFiles();
   journal->ReplayFiles(/*including_locked=*/true, [] { return false; });
   journal->kept_.SetJournal([weak = std::weak_ptr(journal)](const KeptInvalidation& failed) {
     const std::shared_ptr<Journal> self = weak.lock();
@@ -114,12 +101,34 @@ void Journal::Compact() {
   // Replace the files by one that has only the undelivered invalidations.
   const std::set<Path> replaced = owned_;
   const std::vector<KeptInvalidation> undelivered = kept_.List();
-  file_ = Descriptor(-1);
+  file_ = {};
   lines_ = 0;
   lines_after_compaction_ = undelivered.size();
   if (!undelivered.empty() && !Append(undelivered).ok()) return;
   for (const Path& path : replaced) {
+    RemoveFallback(path);
     if (unlink(path.c_str()) == 0 || errno == ENOENT) owned_.erase(path);
+  }
+}
+
+void Journal::RecoverLostFiles() {
+  for (const Path& folder : replayed_folders_) {
+    if (folder.parent_path() != folder_.parent_path()) continue;  // Only subfolders have fallbacks.
+    for (const Path& fallback : FallbacksOfLostFiles(folder)) {
+      std::vector<KeptInvalidation> clears;
+      std::ifstream file(fallback);
+      for (std::string line; std::getline(file, line);) {
+        if (const auto clear = ParseJournalLine(line)) kept_.Add(clears.emplace_back(*clear));
+      }
+      const MutexLock lock(mu_);
+      if (file.eof() && Append(clears).ok()) unlink(fallback.c_str());
+    }
+    // A power cut may leave a file empty. Nobody would ever release it, and jobs would wait for its
+    // delivery. A process that has only just created its file writes that file again.
+    for (const Path& path : FilesIn(folder)) {
+      std::error_code ignored;
+      if (!Owns(path) && file_size(path, ignored) == 0) unlink(path.c_str());
+    }
   }
 }
 
@@ -135,15 +144,21 @@ void Journal::ReplayFiles(bool including_locked, absl::FunctionRef<bool()> has_c
     if (is_early && !replayed_early_.insert(path).second) continue;
     std::ifstream file(path);
     size_t lines = 0;
+    std::set<std::string> caches;
     for (std::string line; std::getline(file, line); ++lines) {
-      if (const auto kept = ParseJournalLine(line)) kept_.Add(*kept);
+      const auto kept = ParseJournalLine(line);
+      if (!kept) continue;
+      kept_.Add(*kept);
+      caches.insert(kept->cache);
     }
     if (is_early || !is_released || !file.eof()) continue;
     replayed_early_.erase(path);
     const Path renamed = NewPath();
     const MutexLock lock(mu_);
     mkdir(folder_.c_str(), 0700);
+    for (const std::string& cache : caches) AddFallback(renamed, cache).IgnoreError();
     const bool has_moved = ::rename(path.c_str(), renamed.c_str()) == 0;
+    RemoveFallback(has_moved ? path : renamed);
     owned_.insert(has_moved ? renamed : path);
     lines_ += lines;
   }
@@ -160,11 +175,9 @@ Journal::Path Journal::NewPath() const {
 
 absl::Status Journal::Append(absl::Span<const KeptInvalidation> failed) {
   const auto error = [this] {
-    const absl::Status cause = absl::ErrnoToStatus(errno, folder_.native());
-    return absl::InternalError(absl::StrCat(
-        "the group has not confirmed the write, and the host cannot keep it: ", cause.message()));
+    return CannotKeepError(absl::ErrnoToStatus(errno, folder_.native()));
   };
-  if (file_.get() < 0) {
+  if (file_.descriptor.get() < 0) {
     for (const Path& folder : {folder_.parent_path(), folder_}) {
       mkdir(folder.c_str(), 0700);
       if (Descriptor(open(folder.c_str(), O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW)).get() < 0)
@@ -174,14 +187,17 @@ absl::Status Journal::Append(absl::Span<const KeptInvalidation> failed) {
     Descriptor file(open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
     if (file.get() < 0) return error();
     owned_.insert(path);
-    file_ = std::move(file);
+    file_ = {std::move(file), path};
   }
-  std::string text = "\n";  // Ends a line that a full disk may have truncated.
-  for (const KeptInvalidation& each : failed) text += FormatJournalLine(each);
   lines_ += failed.size();
-  errno = ENOSPC;  // A short write does not set errno.
-  return write(file_.get(), text.data(), text.size()) == std::ssize(text) ? absl::OkStatus()
-                                                                          : error();
+  if (absl::Status s = AppendJournalLines(file_.descriptor, failed, folder_); !s.ok())
+    return CannotKeepError(s);
+  for (const KeptInvalidation& each : failed) {
+    // A machine without a writable disk has nothing that outlasts a reboot, and must serve anyway.
+    if (!file_.caches.contains(each.cache) && AddFallback(file_.path, each.cache).ok())
+      file_.caches.insert(each.cache);
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace vigil::c

@@ -13,8 +13,8 @@
 // A host of `members-` also replays the files in `invalidations` itself, where earlier versions may
 // have left some. It ignores the symbolic links that version 0.6 may have left there.
 //
-// Each line has the name of a command and its arguments in Base64. A failed set ends with the word
-// SET. The files are not synced, so they survive the death of a process but not a power cut.
+// The files are not synced, and may be in memory. They survive the death of a process. After a reboot,
+// their fallbacks clear the caches instead (journal_fallback.h).
 //
 // Thread-safety: thread-safe, but Maintain() has one caller at a time.
 #ifndef VIGIL_C_JOURNAL_H_
@@ -23,7 +23,6 @@
 #include <cstddef>
 #include <filesystem>
 #include <memory>
-#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -38,9 +37,6 @@
 
 namespace vigil::c {
 
-std::string FormatJournalLine(const KeptInvalidation& kept);
-// `line` lacks its line break. A truncated line is harmless: at worst it invalidates other entries.
-std::optional<KeptInvalidation> ParseJournalLine(const std::string& line);
 // Whether the journal in `dir` has any invalidation, even that of a failed set.
 bool HasUndeliveredWrites(const std::string& dir);
 
@@ -67,9 +63,16 @@ class Journal {
 
  private:
   using Path = std::filesystem::path;
+  // The file to which this process appends.
+  struct OpenFile {
+    Descriptor descriptor{-1};
+    Path path = {};
+    std::set<std::string> caches = {};  // The caches that its fallback clears.
+  };
 
   Journal(std::shared_ptr<CacheService> caches, Path folder)
       : kept_(std::move(caches)), folder_(std::move(folder)) {}
+  void RecoverLostFiles();
   void ReplayFiles(bool including_locked, absl::FunctionRef<bool()> has_closed_connections);
   bool Owns(const Path& path);
   Path NewPath() const;
@@ -81,7 +84,7 @@ class Journal {
   std::set<Path> replayed_early_;  // The files that wait for their second replay.
 
   Mutex mu_;  // Serializes the writes to the files.
-  Descriptor file_ ABSL_GUARDED_BY(mu_){-1};
+  OpenFile file_ ABSL_GUARDED_BY(mu_);
   // The files whose lines `kept_` has all received, and the number of those lines.
   std::set<Path> owned_ ABSL_GUARDED_BY(mu_);
   size_t lines_ ABSL_GUARDED_BY(mu_) = 0;

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/boot_identity.h"
 #include "engine/base/descriptor.h"
-#include "engine/base/input_file.h"
 #include "engine/base/random.h"
 #include "engine/base/reason.h"
 #include "engine/keyspace/key_waiters.h"
@@ -30,15 +30,6 @@
 
 namespace vigil {
 namespace {
-
-// Returns an ID of the machine's current boot. If the ID changes, data that was not synced may be
-// lost. If the system provides no boot ID, returns a new random ID on each call. That is safe,
-// because it looks like a reboot.
-std::string BootIdentity() {
-  const std::string line = ReadWholeFile("/proc/sys/kernel/random/boot_id").value_or("");
-  const std::string word = line.substr(0, line.find('\n'));
-  return word.empty() ? absl::StrCat("unknown-", RandomFromSystem()) : word;
-}
 
 CommandExecutor::Options MakeCommandOptions(const Options& options, const engine::Engine& engine) {
   // Allow at least as many forwarded writes as can be in flight at once (kSessionSlots). The

@@ -9,6 +9,9 @@ import os
 import time
 import typing
 
+from . import _library
+from ._errors import Error
+
 # The words of a command: its name, the cache, and perhaps a key or a tag.
 Invalidation = typing.Tuple[bytes, ...]
 OF_KEY, OF_TAG, OF_CACHE = b"CACHE.INVALIDATE", b"CACHE.INVALIDATETAG", b"CACHE.CLEAR"
@@ -26,6 +29,7 @@ class Journal:
         self._directory, self.kind = directory, kind
         self._subfolder = f"{kind}-{group[:_GROUP_BYTES_IN_NAME].hex()}"
         self._file: typing.BinaryIO | None = None
+        self._caches: set[bytes] = set()  # The caches that the fallback of the file clears.
         self._lines_until_compaction = 0
         self._released: list[str] = []
         self.forgotten_sets = 0
@@ -35,8 +39,10 @@ class Journal:
         self._restore()
         if self._file is None:
             self._file, self._lines_until_compaction = self._create(), 2 * _SETS_MAX
+            self._caches = set()
         _write(self._file, [b" ".join([verb, *map(base64.b64encode, arguments)]) + (_SET if are_sets else b"")
                             for verb, *arguments in invalidations])
+        self._add_fallback(self._file, {cache for _, cache, *_ in invalidations} - self._caches)
         self._lines_until_compaction -= len(invalidations)
         with contextlib.suppress(OSError):  # The old file is still complete.
             if self._lines_until_compaction <= 0:
@@ -77,6 +83,13 @@ class Journal:
         except OSError:
             return None if has_host else time.time()
 
+    def _add_fallback(self, file, caches):
+        """See vigil/c/journal_fallback.h. A machine without a writable disk must serve anyway."""
+        for cache in caches:
+            with contextlib.suppress(Error):
+                _library.call(_library.add_fallback, os.fsencode(file.name), cache)
+                self._caches.add(cache)
+
     def _restore(self):
         """Writes the file again if somebody has removed it."""
         if self._file is not None and os.fstat(self._file.fileno()).st_nlink == 0:
@@ -90,7 +103,9 @@ class Journal:
         lines = [line for line in reversed(newest_first) if line not in forgotten]
         self._lines_until_compaction = max(len(lines), _SETS_MAX)
         _write(new := self._create(), lines)
-        self._file = new
+        self._file, caches, self._caches = new, self._caches, set()
+        self._add_fallback(new, caches)
+        _library.call(_library.remove_fallback, os.fsencode(old.name))
         with old, contextlib.suppress(FileNotFoundError):
             os.unlink(old.name)
         self.forgotten_sets += len(forgotten)

@@ -47,6 +47,8 @@ delete = _bind("delete", c_int, *_KEY, _OUT, _OUT)
 metrics = _bind("metrics", c_int, c_void_p, _OUT, _OUT)
 connect = _bind("connect_within", c_int, c_void_p, c_uint32, POINTER(c_int), _OUT)
 stop_host = _bind("stop_host", c_int, c_char_p, _OUT)
+add_fallback = _bind("journal_add_fallback", c_int, c_char_p, c_char_p, _OUT)
+remove_fallback = _bind("journal_remove_fallback", c_int, c_char_p, _OUT)
 
 VERSION: str = _bind("version", c_char_p)().decode()
 
