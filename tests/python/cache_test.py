@@ -288,6 +288,18 @@ class Outages(CacheTest):
                 until(lambda: not list(directory.glob("invalidations/*/*")))
             vigil.stop_host(directory)
 
+    def test_a_journal_without_a_fallback_keeps_its_writes_and_warns(self):
+        self.backend().set_many({"deleted": 1, "kept": 1})
+        (self.directory / "data/invalidations").mkdir()
+        (self.directory / "data/invalidations/fallbacks").touch()
+        cache, host = self.backend(host_timeout=0.1), programs.pause_host_in(self.directory)
+        with self.assertLogs("vigil") as logged:
+            cache.get("any"), cache.delete("deleted")
+            until(lambda: "a reboot would lose" in str(logged.output))
+        os.kill(host, signal.SIGCONT)
+        self.assertEqual(until(lambda: cache.get_many(["deleted", "kept"])), {"kept": 1})
+        until(lambda: "a reboot would lose" in (self.directory / "data/host-log.txt").read_text())
+
     def test_a_cache_node_and_a_member_leave_each_others_journals(self):
         [address] = programs.free_addresses(1)
         self.options = {"group": "g", "secret": "s" * 32, "socket_dir": self.directory / "socket", "shared": True}

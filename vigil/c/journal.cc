@@ -67,13 +67,14 @@ bool HasUndeliveredWrites(const std::string& dir) {
 }
 
 std::shared_ptr<Journal> Journal::Open(std::shared_ptr<CacheService> caches, const std::string& dir,
-                                       const std::string& group, Kind kind) {
+                                       const std::string& group, Kind kind, Logger logger) {
   const Path root = Path(dir) / kJournalFolder;
   const auto folder_of = [&](Kind each) {
     return root / (kFolderPrefixes[static_cast<int>(each)] +
                    absl::BytesToHexString(group.substr(0, kGroupBytesInName)));
   };
-  const std::shared_ptr<Journal> journal(new Journal(std::move(caches), folder_of(kind)));
+  const std::shared_ptr<Journal> journal(
+      new Journal(std::move(caches), folder_of(kind), std::move(logger)));
   if (kind == Kind::kMembers) journal->replayed_folders_.push_back(root);
   if (kind == Kind::kPeers) journal->replayed_folders_.push_back(folder_of(Kind::kPrivate));
   journal->RecoverLostFiles();
@@ -91,6 +92,21 @@ std::shared_ptr<Journal> Journal::Open(std::shared_ptr<CacheService> caches, con
 void Journal::Maintain(absl::FunctionRef<bool()> has_closed_connections) {
   ReplayFiles(/*including_locked=*/false, has_closed_connections);
   Compact();
+  if (!has_warned_) WarnOfMissingFallback();
+}
+
+void Journal::WarnOfMissingFallback() {
+  absl::Status error;
+  {
+    const MutexLock lock(mu_);
+    error = fallback_error_;
+  }
+  if (error.ok()) return;
+  has_warned_ = true;
+  LogMessage(
+      logger_, LogSeverity::kWarning,
+      absl::StrCat("a reboot would lose the writes that the journal keeps (", error.message(),
+                   "). Make that path writable, or put the node's directory on a disk"));
 }
 
 void Journal::Compact() {
@@ -106,7 +122,7 @@ void Journal::Compact() {
   lines_after_compaction_ = undelivered.size();
   if (!undelivered.empty() && !Append(undelivered).ok()) return;
   for (const Path& path : replaced) {
-    RemoveFallback(path);
+    if (!file_.lacks_fallback) RemoveFallback(path);
     if (unlink(path.c_str()) == 0 || errno == ENOENT) owned_.erase(path);
   }
 }
@@ -118,10 +134,16 @@ void Journal::RecoverLostFiles() {
       std::vector<KeptInvalidation> clears;
       std::ifstream file(fallback);
       for (std::string line; std::getline(file, line);) {
-        if (const auto clear = ParseJournalLine(line)) kept_.Add(clears.emplace_back(*clear));
+        const auto clear = ParseJournalLine(line);
+        if (!clear) continue;
+        kept_.Add(clears.emplace_back(*clear));
+        LogMessage(logger_, LogSeverity::kWarning,
+                   absl::StrCat("the cache '", absl::Utf8SafeCHexEscape(clear->cache),
+                                "' is cleared in the whole group, because this machine may have "
+                                "lost writes that the group had not confirmed"));
       }
       const MutexLock lock(mu_);
-      if (file.eof() && Append(clears).ok()) unlink(fallback.c_str());
+      if (file.eof() && Append(clears).ok() && !file_.lacks_fallback) unlink(fallback.c_str());
     }
     // A power cut may leave a file empty. Nobody would ever release it, and jobs would wait for its
     // delivery. A process that has only just created its file writes that file again.
@@ -156,9 +178,11 @@ void Journal::ReplayFiles(bool including_locked, absl::FunctionRef<bool()> has_c
     const Path renamed = NewPath();
     const MutexLock lock(mu_);
     mkdir(folder_.c_str(), 0700);
-    for (const std::string& cache : caches) AddFallback(renamed, cache).IgnoreError();
+    if (!MoveFallback(path, renamed)) {  // The process may have another /var/tmp.
+      for (const std::string& cache : caches) fallback_error_.Update(AddFallback(renamed, cache));
+    }
     const bool has_moved = ::rename(path.c_str(), renamed.c_str()) == 0;
-    RemoveFallback(has_moved ? path : renamed);
+    if (!has_moved) MoveFallback(renamed, path);
     owned_.insert(has_moved ? renamed : path);
     lines_ += lines;
   }
@@ -193,9 +217,12 @@ absl::Status Journal::Append(absl::Span<const KeptInvalidation> failed) {
   if (absl::Status s = AppendJournalLines(file_.descriptor, failed, folder_); !s.ok())
     return CannotKeepError(s);
   for (const KeptInvalidation& each : failed) {
+    if (file_.caches.contains(each.cache)) continue;
     // A machine without a writable disk has nothing that outlasts a reboot, and must serve anyway.
-    if (!file_.caches.contains(each.cache) && AddFallback(file_.path, each.cache).ok())
-      file_.caches.insert(each.cache);
+    const absl::Status added = AddFallback(file_.path, each.cache);
+    if (added.ok()) file_.caches.insert(each.cache);
+    file_.lacks_fallback |= !added.ok();
+    fallback_error_.Update(added);
   }
   return absl::OkStatus();
 }

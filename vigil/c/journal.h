@@ -13,8 +13,8 @@
 // A host of `members-` also replays the files in `invalidations` itself, where earlier versions may
 // have left some. It ignores the symbolic links that version 0.6 may have left there.
 //
-// The files are not synced, and may be in memory. They survive the death of a process. After a reboot,
-// their fallbacks clear the caches instead (journal_fallback.h).
+// The files are not synced, and may be in memory. They survive the death of a process. After a
+// reboot, their fallbacks clear the caches instead (journal_fallback.h).
 //
 // Thread-safety: thread-safe, but Maintain() has one caller at a time.
 #ifndef VIGIL_C_JOURNAL_H_
@@ -32,6 +32,7 @@
 #include "absl/status/status.h"
 #include "absl/types/span.h"
 #include "engine/base/descriptor.h"
+#include "engine/base/logger.h"
 #include "engine/concurrency/mutex.h"
 #include "vigil/internal/kept_invalidations.h"
 
@@ -47,7 +48,7 @@ class Journal {
   // Replays all files, including those of living processes, and begins to save the failed writes of
   // `caches`. `dir` is the directory of the node's socket.
   static std::shared_ptr<Journal> Open(std::shared_ptr<CacheService> caches, const std::string& dir,
-                                       const std::string& group, Kind kind);
+                                       const std::string& group, Kind kind, Logger logger);
 
   // Replays the files that processes have released, and calls Compact(). A process that reconnects
   // waits for this call. REQUIRES: the node is open.
@@ -68,23 +69,28 @@ class Journal {
     Descriptor descriptor{-1};
     Path path = {};
     std::set<std::string> caches = {};  // The caches that its fallback clears.
+    bool lacks_fallback = false;        // True if AddFallback() has failed for one of its caches.
   };
 
-  Journal(std::shared_ptr<CacheService> caches, Path folder)
-      : kept_(std::move(caches)), folder_(std::move(folder)) {}
+  Journal(std::shared_ptr<CacheService> caches, Path folder, Logger logger)
+      : kept_(std::move(caches)), folder_(std::move(folder)), logger_(std::move(logger)) {}
   void RecoverLostFiles();
   void ReplayFiles(bool including_locked, absl::FunctionRef<bool()> has_closed_connections);
+  void WarnOfMissingFallback();
   bool Owns(const Path& path);
   Path NewPath() const;
   absl::Status Append(absl::Span<const KeptInvalidation> failed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   const KeptInvalidations kept_;
   const Path folder_;
+  const Logger logger_;
+  bool has_warned_ = false;  // True once Maintain() has logged fallback_error_.
   std::vector<Path> replayed_folders_ = {folder_};
   std::set<Path> replayed_early_;  // The files that wait for their second replay.
 
   Mutex mu_;  // Serializes the writes to the files.
   OpenFile file_ ABSL_GUARDED_BY(mu_);
+  absl::Status fallback_error_ ABSL_GUARDED_BY(mu_);  // The first error of AddFallback().
   // The files whose lines `kept_` has all received, and the number of those lines.
   std::set<Path> owned_ ABSL_GUARDED_BY(mu_);
   size_t lines_ ABSL_GUARDED_BY(mu_) = 0;

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdio>
 #include <string>
 #include <system_error>
 
@@ -40,7 +41,8 @@ class FallbackFolder {
 
   const std::filesystem::path& path() const { return path_; }
   std::filesystem::path PathFor(const std::filesystem::path& file) const {
-    return path_ / absl::StrCat(prefix_, ".", file.filename().native(), ".", BootIdentity());
+    static const std::string& boot = *new std::string(BootIdentity());
+    return path_ / absl::StrCat(prefix_, ".", file.filename().native(), ".", boot);
   }
   // Returns the name of the file to which `fallback` belongs, or "" if it belongs to another folder.
   std::string FileOf(const std::filesystem::path& fallback) const {
@@ -84,6 +86,11 @@ absl::Status AddFallback(const std::filesystem::path& file, std::string_view cac
   const KeptInvalidation clear{KeptInvalidation::Kind::kCache, std::string(cache)};
   const absl::Status written = AppendJournalLines(fallback, {&clear, 1}, path);
   return written.ok() ? folder.Sync() : written;
+}
+
+bool MoveFallback(const std::filesystem::path& from, const std::filesystem::path& to) {
+  const FallbackFolder source(from.parent_path()), target(to.parent_path());
+  return source.IsSafe() && ::rename(source.PathFor(from).c_str(), target.PathFor(to).c_str()) == 0;
 }
 
 void RemoveFallback(const std::filesystem::path& file) {

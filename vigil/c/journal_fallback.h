@@ -1,6 +1,6 @@
 // The *fallback* of a journal's file (journal.h) takes its place if a reboot has lost the file, or
 // its unsynced end. The fallback clears each cache that the file has a line for. So it has no keys,
-// and needs one sync for each cache instead of one for each failed write.
+// and only a cache's first failed write waits for the disk.
 //
 //   create the file ─▶ AddFallback ─▶ answer the caller ... RemoveFallback ─▶ remove the file
 //
@@ -25,6 +25,9 @@ namespace vigil::c {
 // Makes the fallback of the journal's `file` clear `cache`, durably. Returns an error if there is no
 // safe place for the fallback, as in a container with a read-only root.
 absl::Status AddFallback(const std::filesystem::path& file, std::string_view cache);
+// Gives the fallback of the file `from` to the file `to`. Returns false if there is none. Does not
+// wait for the disk, because after a reboot either name clears the caches.
+bool MoveFallback(const std::filesystem::path& from, const std::filesystem::path& to);
 // Removes the fallback that AddFallback() has made for `file` since the last boot, if there is one.
 void RemoveFallback(const std::filesystem::path& file);
 // Returns the fallbacks whose files in the journal's `folder` may be lost. Each has the lines of a

@@ -147,7 +147,7 @@ absl::Status Owner::Open(const TaskOptions& task) {
   const auto kind = node_ ? kMembers : config_.cache_node->peers.empty() ? kPrivate : kPeers;
   if (!config_.dir.empty())
     journal_ = Journal::Open(node_ ? Hooks(node_->async()).caches() : CachesOf(*cache_node_),
-                             config_.dir, config_.options.group, kind);
+                             config_.dir, config_.options.group, kind, config_.options.logger);
   return OpenPort();
 }
 

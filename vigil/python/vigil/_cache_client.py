@@ -209,7 +209,7 @@ class CacheClient:
     def _reconnect(self, reason):
         # Log on this thread, because other threads may hold a mutex and a log handler may use a cache.
         _log.warning("the caches work without the node's host for now: %s", reason)
-        is_back = False
+        is_back = has_warned = False
         while not is_back and not self.port.is_closed:
             with contextlib.suppress(Error), contextlib.closing(self.port.take(1)) as connection:
                 connection.call("PING", seconds=REPLY_SECONDS)
@@ -218,6 +218,10 @@ class CacheClient:
                 forgotten, self.journal.forgotten_sets = self.journal.forgotten_sets, 0
             if forgotten:
                 _log.warning("%d failed sets are forgotten, because the journal is full or its directory is gone", forgotten)
+            if self.journal.fallback_error and not has_warned:
+                has_warned = True
+                _log.warning("a reboot would lose the writes that the journal keeps (%s). Make that path writable, "
+                             "or put the node's directory on a disk", self.journal.fallback_error)
             time.sleep(0 if is_back else BACK_OFF_SECONDS)
 
     def _hand_over(self):

@@ -33,6 +33,7 @@ class Journal:
         self._lines_until_compaction = 0
         self._released: list[str] = []
         self.forgotten_sets = 0
+        self.fallback_error = ""
 
     def append(self, invalidations: typing.Sequence[Invalidation], are_sets: bool) -> None:
         """Raises OSError if the invalidations cannot be saved."""
@@ -86,9 +87,11 @@ class Journal:
     def _add_fallback(self, file, caches):
         """See vigil/c/journal_fallback.h. A machine without a writable disk must serve anyway."""
         for cache in caches:
-            with contextlib.suppress(Error):
+            try:
                 _library.call(_library.add_fallback, os.fsencode(file.name), cache)
                 self._caches.add(cache)
+            except Error as error:
+                self.fallback_error = str(error)
 
     def _restore(self):
         """Writes the file again if somebody has removed it."""
@@ -105,7 +108,8 @@ class Journal:
         _write(new := self._create(), lines)
         self._file, caches, self._caches = new, self._caches, set()
         self._add_fallback(new, caches)
-        _library.call(_library.remove_fallback, os.fsencode(old.name))
+        if self._caches == caches:
+            _library.call(_library.remove_fallback, os.fsencode(old.name))
         with old, contextlib.suppress(FileNotFoundError):
             os.unlink(old.name)
         self.forgotten_sets += len(forgotten)
