@@ -64,9 +64,10 @@ TEST_F(GroupViewTest, TheGuessedOfferHasTheDisksUnlessAVoterHasSaidThatItLacksOn
     EXPECT_TRUE(view_.OnReport(name + ":1", report));
     return view_.GuessOffer();
   };
-  EXPECT_FALSE(view_.master_needs_guess());
   EXPECT_EQ(says("b", true), Ack::kInSyncDurable);
-  EXPECT_TRUE(view_.master_needs_guess());
+  EXPECT_FALSE(view_.route()) << "the master may lack a disk";
+  EXPECT_EQ(says("a", true), Ack::kInSyncDurable);
+  EXPECT_TRUE(view_.route()) << "a silent node delays no write once a majority has disks";
   EXPECT_EQ(says("c", false), Ack::kInSyncDurable);
   EXPECT_EQ(says("a", false), Ack::kInSync);
   Fails("a");

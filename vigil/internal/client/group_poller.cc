@@ -118,8 +118,7 @@ absl::Status GroupPoller::AwaitAnswer(MonoTime deadline) {
   for (bool in_time = true;; in_time = changed_.WaitUntil(mu_, deadline)) {
     if (stopped_) return ClientClosed();
     const absl::Status any = view_.Choose({.or_any = true}).address.status();
-    const bool knows_enough = any.ok() && !view_.seeks_group() && !view_.master_needs_guess();
-    if (knows_enough || view_.asked_all() || !in_time) return any;
+    if ((any.ok() && !view_.seeks_group()) || view_.asked_all() || !in_time) return any;
   }
 }
 

@@ -39,7 +39,6 @@ class GroupPoller {
   void Stop();
 
   // Waits until a node has answered that can name the others, or all addresses have been tried.
-  // If the master needs a guess at its offer, waits for the latter.
   absl::Status AwaitAnswer(MonoTime deadline);
   // Returns the address of `target`. If the target is not reachable but may become so, waits until
   // `deadline`.
@@ -55,11 +54,13 @@ class GroupPoller {
 
  private:
   struct Poll {
+    bool needs_status() const { return old_run != 0 && !persistent; }
+
     admin::PollRequest request;
-    // A node of Vigil 0.7 is asked for its status once in each run, for NodeReport::persistent.
+    // A node of Vigil 0.7 is asked for its status, for NodeReport::persistent. The answer holds until
+    // the node restarts or a poll fails.
     uint64_t old_run = 0;
     std::optional<bool> persistent = {};
-    bool needs_status() const { return old_run != 0 && !persistent; }
     bool in_flight = false;
     MonoTime due;
     absl::Duration pause;  // The current back-off, from which `due` was computed.

@@ -185,18 +185,27 @@ Ack GroupView::GuessOffer() const {
   if (refuses_quorum_acks()) return Ack::kMemory;
   // A voter that has never answered is assumed to have a disk. A wrong guess can then make a write
   // fail, but cannot lose it.
-  for (const auto& [address, peer] : peers_) {
-    if (!peer.report || peer.report->persistent != false) continue;
-    const auto member = std::ranges::find(best_.members, peer.report->name, &MemberStatus::name);
-    if (member != best_.members.end() && member->kind != MemberKind::kReadReplica)
-      return Ack::kInSync;
-  }
-  return Ack::kInSyncDurable;
+  return CountVoters(/*persistent=*/false) == 0 ? Ack::kInSyncDurable : Ack::kInSync;
 }
 
-bool GroupView::master_needs_guess() const {
-  const auto master = std::ranges::find(best_.members, best_.master, &MemberStatus::name);
-  return master != best_.members.end() && master->version.starts_with("0.7.");
+int GroupView::CountVoters(bool persistent) const {
+  return static_cast<int>(std::ranges::count_if(best_.members, [&](const MemberStatus& member) {
+    const auto says_so = [&](const auto& each) {
+      const auto& report = each.second.report;
+      return report && report->name == member.name && report->persistent == persistent;
+    };
+    return member.kind != MemberKind::kReadReplica && std::ranges::any_of(peers_, says_so);
+  }));
+}
+
+bool GroupView::AwaitsDisks(const Peer& master) const {
+  const auto member = std::ranges::find(best_.members, best_.master, &MemberStatus::name);
+  if (member == best_.members.end() || !member->version.starts_with("0.7.")) return false;
+  if (asked_all() || GuessOffer() != Ack::kInSyncDurable) return false;
+  const auto readers =
+      std::ranges::count(best_.members, MemberKind::kReadReplica, &MemberStatus::kind);
+  return !master.report ||
+         2 * CountVoters(/*persistent=*/true) <= std::ssize(best_.members) - readers;
 }
 
 bool GroupView::lacks_quorum() const {
@@ -248,7 +257,7 @@ Topology GroupView::topology() const {
 
 std::optional<ForwardRoute> GroupView::route() const {
   const auto master = Find(best_.master);
-  if (master == peers_.end()) return std::nullopt;
+  if (master == peers_.end() || AwaitsDisks(master->second)) return std::nullopt;
   return ForwardRoute{.epoch = {best_.epoch, {best_.epoch_leader}}, .address = master->first};
 }
 
