@@ -127,14 +127,14 @@ class Store : public WriteCommands {
   // attempt may conflict. Use a procedure for such keys. If the outcome is unknown, elements that
   // the body has popped may be gone.
   //
-  // On a client, each command of the body takes a round trip, and brings along the earlier writes
-  // of its key. For many writes, a Batch or a procedure is far faster.
+  // On a client, each command of the body takes a round trip. For many writes, a Batch or a
+  // procedure is far faster.
   //   kAborted             every attempt until the time-out conflicted with another
   //                        writer; nothing was applied
   //   kFailedPrecondition  also: the body has called a node or a client; or it used a
   //                        whole database, which is allowed only on the master
-  //   kUnavailable         also: the body ran for too long (busy_after); or, if
-  //                        read_only, this node lacks its data
+  //   kUnavailable         also: the body ran for too long (busy_after, or a client's
+  //                        time-out); or, if read_only, this node lacks its data
   //   kInvalidArgument     also: a key was not declared, a database does not exist,
   //                        the transaction is too large, or its Acks or time-outs
   //                        do not go together

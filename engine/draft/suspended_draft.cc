@@ -23,8 +23,9 @@ bool SuspendedDraft::Resume(Draft& draft, LockPlan& locks) {
   return true;
 }
 
-void SuspendedDraft::Suspend(Draft& draft) {
-  assert(!draft.has_savepoint() && !draft.rare().changes_databases);
+bool SuspendedDraft::Suspend(Draft& draft) {
+  assert(!draft.has_savepoint());
+  if (draft.rare().changes_databases) return false;
   for (; detached_ < draft.changes_.size(); ++detached_) Detach(draft, draft.changes_[detached_]);
   draft.record_.clear();
   draft.rare().messages.clear();
@@ -34,6 +35,7 @@ void SuspendedDraft::Suspend(Draft& draft) {
   totals_ = draft.totals_;
   revision_ = draft.revision_;
   draft.Clear();
+  return true;
 }
 
 void SuspendedDraft::Detach(Draft& draft, Draft::Change& change) {

@@ -4,8 +4,8 @@
 //   Draft ─ Suspend() ─▶ SuspendedDraft ─ Resume() ─▶ another Draft ─ Suspend() ─▶ ...
 //
 // Each change owns its key and its whole value, and refers to no stored cell, because cells move
-// while their shard is unlocked. So a draft that was resumed can be read and changed, but must not be
-// committed. Reports and published messages are dropped.
+// while their shard is unlocked. So a draft that was resumed can be read and changed, but must not
+// be committed. Reports and published messages are dropped.
 //
 // Time: Suspend() takes as long as copying the values that the draft has changed for the first time.
 // Resume() looks up each changed key, but no page of a collection.
@@ -32,10 +32,10 @@ class SuspendedDraft {
   // REQUIRES: `draft` is empty and uses `locks`. An equal version means an equal value, so the log
   // has not been replaced since Suspend().
   [[nodiscard]] bool Resume(Draft& draft, LockPlan& locks);
-  // Takes the changes of `draft`, which is empty afterwards.
-  // REQUIRES: this object is new, or was resumed into `draft`. The draft has no savepoint, and has
-  // neither flushed nor swapped a database.
-  void Suspend(Draft& draft);
+  // Takes the changes of `draft`, which is empty afterwards. Returns false, and takes nothing, if
+  // they include an internal key that describes whole databases (Draft::PutOwn).
+  // REQUIRES: this object is new, or was resumed into `draft`. The draft has no savepoint.
+  [[nodiscard]] bool Suspend(Draft& draft);
 
   // Estimates the memory that the changes take.
   size_t bytes() const { return sizeof(*this) + bytes_; }

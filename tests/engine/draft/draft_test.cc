@@ -117,7 +117,7 @@ TEST_F(DraftTest, ASuspendedDraftGoesOnUntilAKeyThatItHasChangedIsWritten) {
           EXPECT_TRUE(Read(workspace) == values) << "in round " << round;
         }
         for (uint64_t n = 1 + random_.Uniform(3); n > 0; --n) ChangeAKey(workspace, values);
-        suspended.Suspend(workspace.draft());
+        EXPECT_TRUE(suspended.Suspend(workspace.draft()));
         return false;
       });
     }

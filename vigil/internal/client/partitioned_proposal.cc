@@ -11,14 +11,12 @@ PartitionedProposal::Slice PartitionedProposal::SliceFor(const Keys& keys) const
   Slice slice{.keys = keys, .used = keys};
   const std::set<SharedPartition> partitions = PartitionsOf(keys);
   const auto resumed = std::ranges::max_element(partitions, {}, &Partition::writes_in_draft);
+  const size_t skipped = partitions.empty() ? 0 : (*resumed)->writes_in_draft;
+  if (skipped > 0) slice.resumes = (*resumed)->draft;
   std::vector<size_t> writes;
-  size_t skipped = 0;
   for (const SharedPartition& partition : partitions) {
-    const bool resumes = partition == *resumed;
-    if (resumes) slice.resumes = partition->draft;
-    if (resumes) skipped = partition->writes_in_draft;
     slice.keys.insert(partition->keys.begin(), partition->keys.end());
-    const auto lacking = partition->writes | std::views::drop(resumes ? skipped : 0);
+    const auto lacking = partition->writes | std::views::drop(partition == *resumed ? skipped : 0);
     writes.insert(writes.end(), lacking.begin(), lacking.end());
   }
   if (all_ != nullptr ||

@@ -1,8 +1,9 @@
 // PartitionedProposal: the proposal (write/proposal.h) that a client's transaction has collected so
 // far, divided by keys.
 //
-// Each step of a transaction must bring the earlier commands on which its result depends. Those are the checks and the writes of the step's *partition*:
-// its own keys, and all keys that a write has connected with them, as a rename does.
+// Each step of a transaction must bring the earlier commands on which its result depends. Those are
+// the checks and the writes of the step's *partition*: its own keys, and all keys that a write has
+// connected with them, as a rename does.
 //
 //   Set a, Set b, Set c, Rename b d       the partitions are {a}, {b, d} and {c}
 //

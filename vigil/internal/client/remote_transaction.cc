@@ -52,6 +52,11 @@ absl::StatusOr<admin::DryRunReply> RemoteTransaction::Ask(const admin::DryRunReq
             answer.status().message(), "; nothing was applied. The transaction had made ", steps_,
             " round trips. If those have used up its time-out, use a Batch or a procedure")));
   }
+  if (absl::IsAborted(
+          answer.status())) {  // The master's text is about a check that the body never made.
+    return absl::AbortedError(
+        "a key that the transaction uses has changed. Return this error, and the body runs again");
+  }
   if (!answer.ok()) return answer.status();
   ++steps_;
   auto& reply = std::get<admin::DryRunReply>(*answer);

@@ -262,8 +262,8 @@ struct DryRunRequest {
   bool suspends = false;               // Asks the master to keep the changes for a later step.
   // If not 0, an earlier DryRunReply::suspended. `proposal` then lacks the writes up to that reply.
   uint64_t resumes = 0;
-  bool accepts_patches =
-      false;  // True if the client has the values of `reads` from before the step.
+  // True if the client has the values of `reads` from before the step.
+  bool accepts_patches = false;
 };
 
 inline absl::Status NotForClients() {

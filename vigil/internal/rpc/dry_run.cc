@@ -117,7 +117,7 @@ absl::Status LockedStep::Run() {
   reply.proposal = transaction.EncodeProposal();
   if (!request.suspends || !transaction.status().ok()) return absl::OkStatus();
   if (draft == nullptr) draft = std::make_unique<engine::SuspendedDraft>();
-  draft->Suspend(transaction.draft());
+  if (!draft->Suspend(transaction.draft())) draft = nullptr;
   return absl::OkStatus();
 }
 
@@ -147,7 +147,7 @@ absl::StatusOr<DryRunReply> DryRun(const DryRunRequest& request, engine::Engine&
                       });
   if (absl::IsFailedPrecondition(ran.status())) return NotForClients();
   if (!ran.ok()) return ran.status();
-  if (request.suspends) {
+  if (request.suspends && draft != nullptr) {
     reply.suspended =
         drafts.Put(std::move(draft), epoch_id, ReplyBudget::LimitFor(engine.max_memory()));
   }
