@@ -25,8 +25,9 @@ namespace vigil {
 //   with a witness
 //
 // The master decides, and never asks for less because a member is down. With Fsync::kNever or
-// OnStorageFailure::kContinueInMemory in its options, the write waits for no disk.
-// NodeStatus::default_ack has the result.
+// OnStorageFailure::kContinueInMemory in its options, the write waits for no disk. So give that choice
+// to all voters, also to those without a data_dir. NodeStatus::default_ack names the level. For the
+// second row that is kInSync, but a write that names kInSync waits for no disk.
 //
 // A write can name a faster Ack, and accept the risk: `{.ack = Ack::kMemory}`.
 //

@@ -26,8 +26,8 @@ struct Scope {
   bool fsync = false;       // durable records are distinguished from held ones
   // The members without a directory. Only they are wiped, and only the others lose power.
   Members diskless = 0;
-  // A member may lose its unsynced records without learning of it, as after a disk error that it could
-  // not mark.
+  // A member may lose its unsynced records without learning of it, as after a disk error that it
+  // could not mark.
   bool silent_losses = false;
   // Not our design but Raft's: a change is one record, and F a majority.
   bool raft_changes = false;

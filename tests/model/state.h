@@ -111,7 +111,7 @@ struct State {
   std::array<Log, kEpochs + 1> streams{};
   // How far each stream was acknowledged at kQuorum by its master, or read.
   std::array<uint8_t, kEpochs + 1> committed{};
-  // How far it was acknowledged at kQuorumDurable, or with the default Ack if Scope::diskless is set.
+  // How far it was acknowledged at kQuorumDurable, or by default if Scope::diskless is set.
   std::array<uint8_t, kEpochs + 1> durably{};
   // Scope::replicas_commit. How far a replica has acknowledged a stream at kQuorum, if that was
   // beyond `committed`. No master knows of it.

@@ -47,8 +47,8 @@ struct LockOptions {
   // to "HOST/PID" for a client or a private store. Range: up to 256 bytes.
   Owned<std::string> holder = {};
   // Must wait for a quorum. The default is kQuorum, plus the disks that the store's default writes
-  // wait for, so that tokens keep increasing even across a power cut of all machines. A default_ack
-  // that the store names takes the place of those disks.
+  // wait for. If that is kQuorumDurable, tokens keep increasing even across a power cut of all
+  // machines. A default_ack that the store names takes the place of those disks.
   Ack ack = Ack::kDefault;
   std::optional<Duration> timeout = {};  // The time-out of each write. Range: positive.
 };

@@ -55,9 +55,9 @@ struct QueueOptions {
   // after each further failure, up to `max_backoff`. Range: finite, and not negative.
   Duration backoff = absl::Seconds(1);
   Duration max_backoff = absl::Minutes(10);
-  // What each write waits for. The default is kQuorum, plus the disks that the store's default writes
-  // wait for, or plus any default_ack that the store names. With less than kQuorum, a failover can
-  // lose jobs.
+  // What each write waits for. The default is kQuorum, plus the disks that the store's default
+  // writes wait for, or plus any default_ack that the store names. With less than kQuorum, a
+  // failover can lose jobs.
   Ack ack = Ack::kDefault;
   std::optional<Duration> timeout = {};  // The time-out of each write.
   // When a handler of Work() has run for this long, it is asked to stop, and its lease is no longer

@@ -143,7 +143,10 @@ absl::StatusOr<Epoch> WriteAdmission::CheckAck(Ack ack, const replication::Write
   }
   if (!IsQuorum(ack) || !port_.isolated()) return terms.epoch;
   const replication::CommitPoint group = port_.commit_point();
-  if (applied != 0 && applied <= (durable ? group.durable : group.index)) return terms.epoch;
+  const uint64_t reached = durable                           ? group.durable
+                           : internal::AwaitsDisksIfAny(ack) ? group.stored
+                                                             : group.index;
+  if (applied != 0 && applied <= reached) return terms.epoch;
   return engine::WithReason(Reason::kNoQuorum, absl::UnavailableError(absl::StrCat(
                                                    "too few members are in reach for a quorum; ",
                                                    applied == 0 ? "nothing was applied"
