@@ -1,6 +1,7 @@
 #include "vigil/internal/rpc/node_calls.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 #include <string>
 #include <string_view>
@@ -82,9 +83,18 @@ NodeCalls::Result NodeCalls::operator()(const ScanRequest& request) const {
         "the cursor is of another node, or from before a restart; begin a new scan");
   }
   options.count = std::clamp<size_t>(options.count, 1, kScanCountMax);
-  absl::StatusOr<ScanPage> page = node.Scan(options);
-  if (!page.ok()) return page.status();
-  return ScanReply{*std::move(page), run};
+  // A page has only the matches among `count` keys. Fill the reply from several pages, so that a
+  // rare prefix does not take a round trip for each. Other calls wait for this thread meanwhile.
+  const MonoTime end = SystemClock().Mono() + absl::Milliseconds(2);
+  ScanReply reply{{}, run};
+  std::vector<std::string>& keys = reply.page.keys;
+  do {
+    absl::StatusOr<ScanPage> page = node.Scan(options);
+    if (!page.ok()) return page.status();
+    std::ranges::move(page->keys, std::back_inserter(keys));
+    reply.page.cursor = options.cursor = page->cursor;
+  } while (options.cursor != 0 && 2 * keys.size() < options.count && SystemClock().Mono() < end);
+  return reply;
 }
 
 NodeCalls::Result NodeCalls::operator()(const KeyCountRequest& request) const {
