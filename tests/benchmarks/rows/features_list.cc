@@ -86,6 +86,22 @@ void SetInUpdate(Store& store, const std::vector<std::string_view>& keys) {
   }));
 }
 
+void SetFieldsInUpdate(Store& store, const std::vector<std::string_view>& fields) {
+  Must(store.Update({"fields"}, [&](Transaction& transaction) {
+    absl::Status status;
+    for (const std::string_view field : fields)
+      status.Update(transaction.Hash("fields").Set(field, ValueOfSize(kSmall)).status());
+    return status;
+  }));
+}
+
+Commands FieldSetsOf(size_t call, size_t count) {
+  Commands sets;
+  for (const std::string_view field : KeysOf(call, count))
+    sets.push_back({"HSET", "fields", field, ValueOfSize(kSmall)});
+  return sets;
+}
+
 void AddBulk(size_t count, std::vector<Feature>& to) {
   const auto name = [=](const char* feature) { return absl::StrCat(feature, "_", count); };
   const auto what = [=](const char* call) { return absl::StrCat(call, " of ", count, " keys"); };
@@ -110,6 +126,11 @@ void AddBulk(size_t count, std::vector<Feature>& to) {
   to.push_back({name("update"), what("an Update (MULTI) with Sets"),
                 [=](Store& store, size_t i) { SetInUpdate(store, KeysOf(i, count)); },
                 [=](size_t i) { return InMulti(SetsOf(i, count)); },
+                /*is_on_port=*/false});
+  to.push_back({name("update_hash"),
+                absl::StrCat("an Update (MULTI) of ", count, " fields of one hash"),
+                [=](Store& store, size_t i) { SetFieldsInUpdate(store, KeysOf(i, count)); },
+                [=](size_t i) { return InMulti(FieldSetsOf(i, count)); },
                 /*is_on_port=*/false});
 }
 
