@@ -1,7 +1,7 @@
 #include "vigil/internal/client/partitioned_proposal.h"
 
 #include <algorithm>
-#include <ranges>
+#include <span>
 
 #include "engine/command/requests.h"
 
@@ -16,7 +16,7 @@ PartitionedProposal::Slice PartitionedProposal::SliceFor(const Keys& keys) const
   std::vector<size_t> writes;
   for (const SharedPartition& partition : partitions) {
     slice.keys.insert(partition->keys.begin(), partition->keys.end());
-    const auto lacking = partition->writes | std::views::drop(partition == *resumed ? skipped : 0);
+    const auto lacking = std::span(partition->writes).subspan(partition == *resumed ? skipped : 0);
     writes.insert(writes.end(), lacking.begin(), lacking.end());
   }
   if (all_ != nullptr ||
