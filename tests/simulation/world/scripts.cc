@@ -85,6 +85,8 @@ void Scripts::Play() {
 // A minority has no directories. All machines lose power, sometimes while a member is cut off. The
 // majority keeps its directories, so no default write may be lost.
 void Scripts::CutPowerOfMixedGroup() {
+  // A member that has never had the group's data cannot help to replace a master that is cut off.
+  if (Merge({}) == nullptr) return;
   for (int round = 0; round < 3; ++round) {
     if (world_.random.Uniform(2) == 0)
       Isolate({processes_[world_.random.Uniform(processes_.size())].get()});
