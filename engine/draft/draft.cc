@@ -11,6 +11,8 @@
 namespace vigil::engine {
 namespace {
 
+constexpr std::string_view kNoEdits("\0", 1);  // A Patch that has only its base, which is 0.
+
 bool IsPlainString(const RecordView& effect) {
   return effect.value_type == ValueType::kString && !IsHidden(effect.database);
 }
@@ -210,7 +212,7 @@ void Draft::Delete(const KeyRef& key) {
   Log(change, store_head, edit.bytes);
   if (change.owned && change.owned->built) edit.ApplyTo(Build(change));
   if (effect.value.size() >= change.size ||
-      (IsPlainString(effect) && cell->value().size() <= limits_.patch_above_bytes)) {
+      (is_first && IsPlainString(effect) && cell->value().size() <= limits_.patch_above_bytes)) {
     LogWhole(change);
   }
   Count(change, kAddToTotals);
@@ -236,6 +238,7 @@ bool Draft::Rename(const KeyRef& from, const KeyRef& to) {
   Delete(from);
   Put(to, moved.value, moved.expires_at, moved.type);
   if (head.due != WallTime{}) SetTimer(to, head);
+  if (head.id != 0) rare().renamed_pages.Add(locks_.data().ShardOfPages(to.database, head.id));
   return true;
 }
 
@@ -262,6 +265,26 @@ void Draft::PutOwn(std::string_view key, std::string_view value) {
 void Draft::Publish(std::string_view channel, std::string_view message) {
   ++revision_;
   AppendEffect({.type = RecordType::kPublish, .key = channel, .value = message}, rare().messages);
+}
+
+// --- Tracking the edits of a string
+
+void Draft::StartPatch(const KeyRef& key) {
+  Change* const change = Find(key);
+  if (change == nullptr || !change->exists()) return;  // The first Edit() starts a patch itself.
+  Count(*change, kSubtractFromTotals);
+  std::string value = std::move(Build(*change));
+  *change->owned = {.logged = std::string(kNoEdits), .built = std::move(value)};
+  change->effect.type = RecordType::kPatch;
+  change->effect.value = change->owned->logged;
+  Count(*change, kAddToTotals);
+}
+
+std::optional<std::string_view> Draft::PatchOf(const KeyRef& key) {
+  const Change* const change = Find(key);
+  if (change == nullptr) return kNoEdits;
+  if (change->effect.type != RecordType::kPatch) return std::nullopt;
+  return change->effect.value;
 }
 
 // --- Reports
@@ -304,6 +327,10 @@ void Draft::Publish(std::string_view channel, std::string_view message) {
 
 [[gnu::noinline]] void Draft::RollBackToSavepoint() {
   rare().index.ShrinkTo(savepoint_->changes, [&](size_t at) { return changes_[at].stored.hash; });
+  // Free the names of the dropped changes, which held_bytes() will no longer count.
+  for (size_t at = changes_.size(); at > savepoint_->changes && !rare_->keys.empty(); --at) {
+    if (changes_[at - 1].effect.key.data() == rare_->keys.front().data()) rare_->keys.pop_front();
+  }
   changes_.EraseFrom(changes_.begin() + savepoint_->changes);
   for (auto& [place, saved] : rare_->undo) changes_[place] = std::move(saved);
   record_.resize(savepoint_->reports);

@@ -132,6 +132,13 @@ class Draft {
   void PutOwn(std::string_view key, std::string_view value);
   void Publish(std::string_view channel, std::string_view message);
 
+  // --- Tracking the edits of a string, for a reader that already has the string.
+  // Makes PatchOf() relative to the present value of `key`. The draft must never be committed then.
+  void StartPatch(const KeyRef& key);
+  // Returns the encoded Patch of all edits since StartPatch(), or nullopt if the value was replaced.
+  // The view is valid until the key changes.
+  std::optional<std::string_view> PatchOf(const KeyRef& key);
+
   // --- Reports. A report describes a change of a collection to subscribers. It changes no data.
   void Report(const KeyRef& key, ValueType type, WallTime expires_at, const ElementEffect& what);
   size_t report_bytes() const { return record_.size(); }
@@ -235,6 +242,7 @@ class Draft {
     std::string messages;                 // The encoded kPublish effects.
     std::bitset<256> flushed;
     bool changes_databases = false;
+    ShardList renamed_pages;  // The shards with the pages of the collections that were renamed.
     std::vector<Gap> gaps;
     size_t gap_bytes = 0;
     // The state at the savepoint of each change that was modified since, with its index in

@@ -7,7 +7,7 @@
 namespace vigil::engine {
 
 [[gnu::noinline]] void LockPlan::AddOwn(std::string_view key) {
-  several().shards.Add(ShardOf(data_.Hash(kOwnDatabase, key), data_.shards()));
+  AddShard(ShardOf(data_.Hash(kOwnDatabase, key), data_.shards()));
 }
 
 [[gnu::noinline]] size_t LockPlan::ShardOfMark(std::string_view key) const {
@@ -73,7 +73,9 @@ bool LockPlan::FindSeveral() {
     for (const Key& each : keys_) hashes.push_back(each.stored.hash);
     std::ranges::sort(hashes);
   }
-  if (!std::ranges::binary_search(hashes, hash)) return {.hash = hash};
+  // Without its hash, an undeclared key matches no change of a resumed draft. Such a change could
+  // lead to the pages of a collection, whose shard is not locked.
+  if (!std::ranges::binary_search(hashes, hash)) return {};
   return at_.Find(hash, physical, key);
 }
 

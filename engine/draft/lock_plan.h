@@ -33,6 +33,7 @@ class LockPlan {
   LockPlan(const LockPlan&) = delete;
 
   void AddOwn(std::string_view key);
+  void AddShard(size_t shard_id) { several().shards.Add(shard_id); }
   // Locks the shards. Calls on_wait() before it waits for a lock that another thread holds.
   template <typename OnWait>
   void Lock(OnWait on_wait) {

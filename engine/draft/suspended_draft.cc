@@ -1,26 +1,20 @@
 #include "engine/draft/suspended_draft.h"
 
+#include <algorithm>
 #include <cassert>
 #include <iterator>
 #include <utility>
 
-#include "engine/record/databases.h"
-
 namespace vigil::engine {
 
-bool SuspendedDraft::Resume(Draft& draft, LockPlan& locks) {
-  assert(draft.empty());
-  for (const Base& base : bases_) {
-    const CellRef stored = locks.FindDeclared(base.database, base.key);
-    if (stored.shard == nullptr || StateOf(stored.cell).version != base.version) return false;
-  }
+void SuspendedDraft::Resume(Draft& draft) {
+  assert(draft.empty() && std::ranges::includes(draft.locks_.shards(), page_shards_));
   draft.changes_.TakeFrom(changes_);
   draft.rare_ = std::move(rare_);
   draft.totals_ = totals_;
   draft.revision_ = revision_;
   // A detached change is never visited again, so its later values must stay out of the arena.
   draft.top_ = std::end(draft.arena_);
-  return true;
 }
 
 bool SuspendedDraft::Suspend(Draft& draft) {
@@ -29,6 +23,8 @@ bool SuspendedDraft::Suspend(Draft& draft) {
   for (; detached_ < draft.changes_.size(); ++detached_) Detach(draft, draft.changes_[detached_]);
   draft.record_.clear();
   draft.rare().messages.clear();
+  const absl::Span<const size_t> shards = draft.rare().renamed_pages.Sorted();
+  page_shards_.assign(shards.begin(), shards.end());
   bytes_ = draft.held_bytes();
   changes_.TakeFrom(draft.changes_);
   rare_ = std::move(draft.rare_);
@@ -46,9 +42,6 @@ void SuspendedDraft::Detach(Draft& draft, Draft::Change& change) {
     draft.Count(change, Draft::kAddToTotals);
   }
   effect.key = draft.rare().keys.emplace_front(effect.key);
-  // A page needs no base, because each change of a page also changes its collection's key.
-  if (effect.database <= kCacheDatabase)
-    bases_.push_back({effect.database, effect.key, StateOf(change.stored.cell).version});
   change.stored.cell = nullptr;
 }
 

@@ -8,7 +8,7 @@
 // be committed. Reports and published messages are dropped.
 //
 // Time: Suspend() takes as long as copying the values that the draft has changed for the first time.
-// Resume() looks up each changed key, but no page of a collection.
+// Resume() takes constant time.
 // Pure, except that it accesses the shards. Thread-compatible.
 #ifndef VIGIL_ENGINE_DRAFT_SUSPENDED_DRAFT_H_
 #define VIGIL_ENGINE_DRAFT_SUSPENDED_DRAFT_H_
@@ -16,45 +16,39 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <string_view>
 #include <vector>
 
+#include "absl/types/span.h"
 #include "engine/base/small_vector.h"
 #include "engine/draft/draft.h"
-#include "engine/draft/lock_plan.h"
 
 namespace vigil::engine {
 
 class SuspendedDraft {
  public:
-  // Moves the changes into `draft`. Returns false, and changes nothing, if a changed key is not
-  // declared in `locks`, or if its stored version is not the one from before its first change.
-  // REQUIRES: `draft` is empty and uses `locks`. An equal version means an equal value, so the log
-  // has not been replaced since Suspend().
-  [[nodiscard]] bool Resume(Draft& draft, LockPlan& locks);
+  // Moves the changes into `draft`, whose transaction need declare only the keys that it uses.
+  // REQUIRES: `draft` is empty, and page_shards() are locked. No stored key that the earlier drafts
+  // have read has changed since, because the changes of a collection rely on its other pages.
+  void Resume(Draft& draft);
   // Takes the changes of `draft`, which is empty afterwards. Returns false, and takes nothing, if
   // they include an internal key that describes whole databases (Draft::PutOwn).
   // REQUIRES: this object is new, or was resumed into `draft`. The draft has no savepoint.
   [[nodiscard]] bool Suspend(Draft& draft);
 
+  // Returns the shards that hold the pages of renamed collections. A LockPlan cannot find those
+  // shards, because it looks only at the stored keys.
+  absl::Span<const size_t> page_shards() const { return page_shards_; }
   // Estimates the memory that the changes take.
   size_t bytes() const { return sizeof(*this) + bytes_; }
 
  private:
-  // The stored state on which the changes of a key, and of its collection's pages, are based.
-  struct Base {
-    uint8_t database = 0;
-    std::string_view key;  // Points into rare_->keys.
-    uint64_t version = 0;
-  };
-
-  void Detach(Draft& draft, Draft::Change& change);
+  static void Detach(Draft& draft, Draft::Change& change);
 
   SmallVector<Draft::Change, Draft::kUnindexedMax> changes_;
   std::unique_ptr<Draft::Rare> rare_;
   Draft::Totals totals_;
   uint64_t revision_ = 0;
-  std::vector<Base> bases_;
+  std::vector<size_t> page_shards_;
   size_t detached_ = 0;  // The changes before this index have been through Detach().
   size_t bytes_ = 0;
 };

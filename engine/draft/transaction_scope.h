@@ -2,6 +2,7 @@
 #ifndef VIGIL_ENGINE_DRAFT_TRANSACTION_SCOPE_H_
 #define VIGIL_ENGINE_DRAFT_TRANSACTION_SCOPE_H_
 
+#include <cstddef>
 #include <cstdint>
 
 #include "absl/time/time.h"
@@ -36,6 +37,8 @@ struct TransactionScope {
   // that system. Only such writes are then allowed, and they treat no key as expired.
   bool from_source = false;
   bool manual_flush = false;  // True if the caller persists the record itself (see Log::Announce).
+  // The shards that Transact() locks besides those of `keys` (SuspendedDraft::page_shards).
+  absl::Span<const size_t> more_shards = {};
 };
 inline constexpr TransactionScope kPlainWrite;
 

@@ -130,4 +130,10 @@ std::string Workspace::EncodeProposal() const {
   return commands + rare_->writes;
 }
 
+void Workspace::ForEachRead(absl::FunctionRef<void(const KeyRef&, uint64_t)> visit) const {
+  if (rare_ == nullptr) return;
+  for (const auto& [key, version] : rare_->versions_read)
+    visit(locks().Find(key.first, key.second), version);
+}
+
 }  // namespace vigil::engine

@@ -21,6 +21,7 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "engine/command/command.h"
 #include "engine/concurrency/clock.h"
@@ -132,6 +133,8 @@ class Workspace {
   void CutProposal(size_t bytes);
   // Encodes the proposal as a batch: a version check for each key that was read, then the writes.
   std::string EncodeProposal() const;
+  // Calls `visit` with each key for which the proposal has a check, and with the version that it read.
+  void ForEachRead(absl::FunctionRef<void(const KeyRef&, uint64_t version)> visit) const;
   // Returns true if a command has removed data that must reach the caller (Rule::kPops).
   bool popped() const { return popped_; }
   void set_popped() { popped_ = true; }

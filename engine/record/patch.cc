@@ -65,15 +65,6 @@ size_t CommonSuffix(const char* a, const char* b, size_t size) {
   visit(rest);
 }
 
-std::string Patch::Between(std::string_view from, std::string_view to) {
-  std::string encoded(1, '\0');
-  ForEachDifference(from, to, [&](const Edit& edit) {
-    char head[Edit::kHeadBytesMax];
-    encoded.append(head, edit.StoreHead(head)).append(edit.bytes);
-  });
-  return encoded;
-}
-
 bool Patch::IsValid(std::string_view encoded) {
   uint64_t base = 0;
   if (!TakeVarint(encoded, base)) return false;

@@ -72,8 +72,6 @@ class Patch {
   // followed by at most one insertion or removal. `visit` may apply each edit to the memory of
   // `from`.
   static void ForEachDifference(std::string_view from, std::string_view to, Visitor visit);
-  // Returns the encoded patch that turns `from` into `to`. Its base is 0.
-  static std::string Between(std::string_view from, std::string_view to);
   // Returns false if `encoded` is malformed, or would produce a value too large for a record.
   static bool IsValid(std::string_view encoded);
 

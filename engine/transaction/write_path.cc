@@ -8,6 +8,7 @@
 #include <new>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
@@ -154,6 +155,9 @@ absl::StatusOr<uint64_t> WritePath::RunSteps(KindOfWrite& write) {
           {write.scope, limits_.get(), stats_, clock_, memory_.max_memory(), log_.last_index()},
           data_, write.keys, write.all_keys, memory_);
       const absl::Cleanup unlock = [&] { transaction.locks().Unlock(); };
+      if constexpr (std::is_same_v<KindOfWrite, BodyWrite>) {
+        for (const size_t shard : write.scope.more_shards) transaction.locks().AddShard(shard);
+      }
       Lock(write, transaction.locks());
 
       auto [write_status, refused] = Decide(write, transaction);

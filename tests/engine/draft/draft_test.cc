@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <map>
+#include <optional>
 #include <stdexcept>
 #include <string>
 
@@ -105,30 +106,52 @@ TEST_F(DraftTest, DoesWhatAMapDoesAlsoOverSavepoints) {
   }
 }
 
-TEST_F(DraftTest, ASuspendedDraftGoesOnUntilAKeyThatItHasChangedIsWritten) {
+TEST_F(DraftTest, ASuspendedDraftGoesOnAndItsPatchesTellAReaderEachChange) {
   Values stored;
+  bench_.With([&](Workspace& workspace) {
+    for (uint64_t n = 0; n < kKeys; ++n)
+      workspace.draft().Put(workspace.Locate({Key(n)}), stored[Key(n)] = Bytes(5000));
+    return true;
+  });
   for (int round = 0; round < 20 && !HasFailure(); ++round) {
     SuspendedDraft suspended;
     Values values = stored;
     for (int step = 0; step < 40; ++step) {
       bench_.With([&](Workspace& workspace) {
-        EXPECT_TRUE(suspended.Resume(workspace.draft(), workspace.locks()));
-        if (step % 3 == 0) {
-          EXPECT_TRUE(Read(workspace) == values) << "in round " << round;
-        }
+        Draft& draft = workspace.draft();
+        suspended.Resume(draft);
+        Values known = step % 3 == 0 ? values : Values();
+        for (const auto& [name, value] : known) draft.StartPatch(workspace.Locate({name}));
         for (uint64_t n = 1 + random_.Uniform(3); n > 0; --n) ChangeAKey(workspace, values);
-        EXPECT_TRUE(suspended.Suspend(workspace.draft()));
+        for (auto& [name, value] : known) {
+          const std::optional<std::string_view> patch = draft.PatchOf(workspace.Locate({name}));
+          if (patch) Patch(*patch).ApplyTo(value);
+          EXPECT_TRUE(!patch || value == values.at(name)) << "in round " << round;
+        }
+        EXPECT_TRUE(step % 4 != 3 || Read(workspace) == values) << "in round " << round;
+        EXPECT_TRUE(suspended.Suspend(draft));
         return false;
       });
     }
+  }
+}
+
+TEST_F(DraftTest, ThePatchOfAnEditInASuspendedDraftCopiesNoValue) {
+  SuspendedDraft suspended;
+  for (int step = 0; step < 3; ++step) {
     bench_.With([&](Workspace& workspace) {
-      for (uint64_t n = 0; n < kKeys; ++n)
-        workspace.draft().Put(workspace.Locate({Key(n)}), stored[Key(n)] = Bytes(5000));
-      return true;
-    });
-    bench_.With([&](Workspace& workspace) {
-      EXPECT_FALSE(suspended.Resume(workspace.draft(), workspace.locks()));
-      EXPECT_TRUE(workspace.draft().empty());
+      Draft& draft = workspace.draft();
+      const KeyRef key = workspace.Locate({"k"});
+      suspended.Resume(draft);
+      draft.StartPatch(key);
+      if (step == 0) {
+        draft.Put(key, std::string(100'000, 'v'));
+      } else {
+        draft.Edit(key, {500, "edit"});
+        EXPECT_LT(draft.PatchOf(key).value().size(), 10u);
+        EXPECT_LT(draft.copied_bytes(), 10u);
+      }
+      EXPECT_TRUE(suspended.Suspend(draft));
       return false;
     });
   }

@@ -11,8 +11,10 @@
 #include <variant>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/random.h"
+#include "engine/transaction/transaction.h"
 #include "tests/support/fakes/manual_clock.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/internal/node/node_impl.h"
@@ -22,23 +24,42 @@
 namespace vigil::remote_transaction_test {
 namespace {
 
+// The thread that runs the body of a transaction may not call the node.
+void OnAnotherThread(absl::FunctionRef<absl::Status()> call) {
+  std::thread([&] { EXPECT_EQ(call(), absl::OkStatus()); }).join();
+}
+
 class RemoteTransactionTest : public ::testing::Test {
  protected:
+  absl::StatusOr<admin::DryRunReply> DryRun(const admin::DryRunRequest& request) {
+    return admin::DryRun(request, *PartsOf(*node_).engine, Hooks(*node_).replication_port(),
+                         suspended_);
+  }
+
   // Runs `body` once, and commits nothing.
   absl::StatusOr<Proposal> Propose(Transaction::Body body) {
     const auto call = [this](const admin::Request& any) -> absl::StatusOr<admin::Reply> {
       if (loses_one_in_ != 0 && faults_.Uniform(loses_one_in_) == 0)
-        drafts_.Expire(MonoTime::InfiniteFuture());
+        suspended_.Expire(MonoTime::InfiniteFuture());
       const auto& request = std::get<admin::DryRunRequest>(any);
-      absl::StatusOr<admin::DryRunReply> reply = admin::DryRun(
-          request, *PartsOf(*node_).engine, Hooks(*node_).replication_port(), drafts_);
+      absl::StatusOr<admin::DryRunReply> reply = DryRun(request);
       if (!reply.ok()) return reply.status();
-      bytes_ += request.proposal.size() + reply->proposal.size();
+      (next_step_ = request).resumes = reply->suspended;
+      bytes_ += request.proposal.size() + request.keys.size() + reply->proposal.size();
       for (const admin::FoundKey& found : reply->found)
         bytes_ += found.data.size() + found.patch.size();
       return *std::move(reply);
     };
     return RemoteTransaction(keys_, options_, call).Run(body);
+  }
+
+  std::string Contents(Transaction& t) const {
+    std::string all;
+    for (const KeyName& key : keys_) {
+      if (const auto found = t.Find(key.name)) all += found->data;
+      absl::StrAppend(&all, " ", t.Hash(key.name).Size().value_or(0), "\n");
+    }
+    return all;
   }
 
   // Runs random commands, some of which fail, and returns all their results.
@@ -66,18 +87,55 @@ class RemoteTransactionTest : public ::testing::Test {
     return results;
   }
 
+  // Expects that four times as many calls of `step` exchange about four times the bytes. Quadratic
+  // growth would give 16. Another writer keeps the store busy meanwhile.
+  void ExpectLinear(absl::FunctionRef<absl::Status(Transaction&, const std::string& name)> step) {
+    const auto bytes_of = [&](int steps) {
+      std::vector<std::string> names;
+      for (int i = 0; i < steps; ++i) names.push_back(absl::StrCat(1000 + i));
+      keys_ = {{"hash"}, {"text"}, {"list"}};
+      for (const std::string& name : names) {
+        if (!options_.all_keys) keys_.push_back({name});
+      }
+      const auto body = [&](Transaction& t) {
+        absl::Status status;
+        for (const std::string& name : names) {
+          status.Update(step(t, name));
+          OnAnotherThread([&] { return node_->Set("busy", name).status(); });
+        }
+        return status;
+      };
+      bytes_ = 0;
+      const Proposal proposal = Propose(body).value();
+      EXPECT_TRUE(proposal.result_status.ok() && !proposal.stale) << proposal.result_status;
+      return bytes_;
+    };
+    EXPECT_LE(bytes_of(200), 5 * bytes_of(50));
+  }
+
+  // Returns true if a long transaction is found stale after `interfere` has run in its middle.
+  bool IsStaleAfter(absl::FunctionRef<absl::Status()> interfere) {
+    const auto body = [&](Transaction& t) {
+      for (int i = 0; i < 30; ++i) EXPECT_TRUE(t.Hash("hash").Set(absl::StrCat(i), "mine").ok());
+      OnAnotherThread(interfere);
+      return t.Hash("hash").Get("0").status();
+    };
+    return Propose(body).value().stale;
+  }
+
   const std::unique_ptr<Node> node_ = Node::Open({}).value();
-  const std::vector<KeyName> keys_ = {{"hash"}, {"text"}, {"new"}};
-  const TransactOptions options_{.ack = Ack::kMemory};
+  std::vector<KeyName> keys_ = {{"hash"}, {"text"}, {"new"}};
+  TransactOptions options_{.ack = Ack::kMemory};
   ManualClock clock_;
   Executor executor_{{.begun = false}};
-  admin::SuspendedDrafts drafts_{executor_, clock_};
+  admin::SuspendedTransactions suspended_{executor_, clock_};
   Random faults_{1};
   uint64_t loses_one_in_ = 0;
   size_t bytes_ = 0;
+  admin::DryRunRequest next_step_;
 };
 
-TEST_F(RemoteTransactionTest, SeesWhatALocalOneSeesAlsoIfTheMasterLosesDrafts) {
+TEST_F(RemoteTransactionTest, SeesWhatALocalOneSeesAlsoIfTheMasterLosesIt) {
   for (int i = 0; i < 400; i += 2)
     ASSERT_TRUE(node_->Hash("hash").Set(absl::StrCat("field", i), std::string(100, 's')).ok());
   ASSERT_TRUE(node_->Set("text", std::string(3000, 's')).ok());
@@ -87,57 +145,122 @@ TEST_F(RemoteTransactionTest, SeesWhatALocalOneSeesAlsoIfTheMasterLosesDrafts) {
     const auto body = [&](std::string& results) {
       return [&](Transaction& t) {
         results = RunCommands(t, seed);
+        results += Contents(t);
         return absl::CancelledError("keeps the stored keys as they are");
       };
     };
-    EXPECT_FALSE(Propose(body(remote)).value().stale);
+    const Proposal proposal = Propose(body(remote)).value();
+    EXPECT_FALSE(proposal.stale);
     EXPECT_TRUE(absl::IsCancelled(node_->Update(keys_, body(local)).status()));
     EXPECT_TRUE(remote == local) << "seed " << seed;
+    Outcome outcome;
+    internal::Request commit = ReplayRequest(proposal.commands, proposal.now);
+    ASSERT_TRUE(PartsOf(*node_).engine->Execute(commit.command(), outcome).ok());
+    const auto compare = [&](Transaction& t) {
+      return local.ends_with(Contents(t)) ? absl::OkStatus()
+                                          : absl::InternalError("other contents");
+    };
+    EXPECT_EQ(node_->Update(keys_, compare).status(), absl::OkStatus()) << "seed " << seed;
   }
 }
 
 TEST_F(RemoteTransactionTest, TheBytesOfItsStepsAreLinearInTheWritesToOneKey) {
-  const auto bytes_of = [&](int writes) {
-    bytes_ = 0;
-    const auto body = [&](Transaction& t) {
-      absl::Status status;
-      for (int i = 0; i < writes; ++i) {
-        status.Update(t.Hash("hash").Set(absl::StrCat(1000 + i), "value").status());
-        status.Update(t.Append("text", std::string(300, 'v')).status());
-      }
+  ExpectLinear([](Transaction& t, const std::string& name) {
+    absl::Status status = t.Hash("hash").Set(name, "value").status();
+    status.Update(t.Append("text", std::string(300, 'v')).status());
+    return status;
+  });
+}
+
+TEST_F(RemoteTransactionTest, TheBytesOfItsStepsAreLinearInTheKeysThatItsWritesConnect) {
+  ASSERT_TRUE(node_->Hash("hash").Set("field", std::string(5000, 's')).ok());
+  for (const bool all_keys : {false, true}) {
+    options_.all_keys = all_keys;
+    ExpectLinear([](Transaction& t, const std::string& name) {
+      absl::Status status = t.Rename("hash", name).status();
+      status.Update(t.Hash(name).Set(name, "value").status());
+      status.Update(t.Rename(name, "hash").status());
       return status;
-    };
+    });
+    EXPECT_EQ(suspended_.Take(next_step_.resumes)->changes.page_shards().size(), 1u);
+  }
+}
+
+TEST_F(RemoteTransactionTest, TheBytesOfItsStepsAreLinearInItsReadsOfUndeclaredKeys) {
+  options_.all_keys = true;
+  ExpectLinear([](Transaction& t, const std::string& name) {
+    return t.Find(name) ? absl::InternalError("the key exists") : absl::OkStatus();
+  });
+}
+
+TEST_F(RemoteTransactionTest, AnyChangeOfAKeyThatItHasReadMakesTheRunStale) {
+  const std::string large(admin::kRequestBytesMax, 'v');  // The master reads no such record.
+  EXPECT_FALSE(IsStaleAfter([&] { return node_->Set("other", "v").status(); }));
+  EXPECT_FALSE(IsStaleAfter([&] { return node_->Set("other", large).status(); }));
+  EXPECT_TRUE(IsStaleAfter([&] { return node_->Hash("hash").Set("0", "theirs").status(); }));
+  EXPECT_TRUE(IsStaleAfter([&] { return node_->Set("text", large).status(); }));
+  EXPECT_TRUE(IsStaleAfter([&] { return node_->Delete("text").status(); }));
+  EXPECT_TRUE(IsStaleAfter([&] { return node_->FlushAll().status(); }));
+}
+
+TEST_F(RemoteTransactionTest, AResumedStepIsRefusedForAnUndeclaredKeyOrAnotherEpoch) {
+  ASSERT_TRUE(node_->Hash("hash").Set("large", std::string(5000, 's')).ok());
+  const auto body = [](Transaction& t) {
+    absl::Status status;
+    for (int i = 0; i < 30; ++i) status.Update(t.Hash("hash").Set(absl::StrCat(i), "v").status());
+    return status;
+  };
+  // Returns the last step of `body` again, as the next step of the same transaction.
+  const auto next_step = [&] {
     EXPECT_EQ(Propose(body).value().result_status, absl::OkStatus());
-    return bytes_;
+    return next_step_;
   };
-  EXPECT_LE(bytes_of(400), 5 * bytes_of(100));  // Quadratic growth would give 16.
+  EXPECT_EQ(DryRun(next_step()).status(), absl::OkStatus());
+
+  admin::DryRunRequest request = next_step();
+  request.keys = {};
+  EXPECT_TRUE(absl::IsInvalidArgument(DryRun(request).status()));
+
+  const uint64_t epoch_id = Hooks(*node_).replication_port().epoch_id();
+  const uint64_t index = PartsOf(*node_).engine->last_index();
+  request = next_step();
+  request.resumes =
+      suspended_.Put(std::make_unique<admin::SuspendedTransaction>(epoch_id + 1, index), SIZE_MAX);
+  EXPECT_TRUE(absl::IsAborted(DryRun(request).status()));
 }
 
-TEST_F(RemoteTransactionTest, AnotherWriteToItsKeyMakesTheRunStale) {
-  const auto body = [&](Transaction& t) {
-    for (int i = 0; i < 10; ++i) EXPECT_TRUE(t.Hash("hash").Set(absl::StrCat(i), "mine").ok());
-    std::thread([&] { EXPECT_TRUE(node_->Hash("hash").Set("0", "theirs").ok()); }).join();
-    return t.Hash("hash").Get("0").status();
+TEST_F(RemoteTransactionTest, AReadSetIsInvalidOnceAKeyHasExpiredEvenIfThatIsNotLoggedYet) {
+  ASSERT_TRUE(node_->Set("text", "v", {.ttl = absl::Hours(1)}).ok());
+  engine::Engine& engine = *PartsOf(*node_).engine;
+  admin::ReadSet reads(engine.last_index());
+  WallTime expiry;
+  const auto read = [&](engine::Transaction* t) {
+    expiry = t->Get("text", 0).value().expires_at;
+    reads.Add(*t);
+    return absl::OkStatus();
   };
-  EXPECT_TRUE(Propose(body).value().stale);
+  ASSERT_TRUE(
+      engine.Transact({.keys = keys_, .mode = engine::TransactionScope::Mode::kPropose}, read)
+          .ok());
+  EXPECT_TRUE(reads.Validate(engine, {expiry.ms - 1}, SIZE_MAX));
+  EXPECT_FALSE(reads.Validate(engine, expiry, SIZE_MAX));
 }
 
-TEST_F(RemoteTransactionTest, TheMasterDropsTheOldestDraftsAndThoseThatAreIdle) {
+TEST_F(RemoteTransactionTest, TheMasterDropsTheOldestTransactionsAndThoseThatAreIdle) {
   const auto put = [&](size_t room_for) {
-    auto draft = std::make_unique<engine::SuspendedDraft>();
-    const size_t bytes = draft->bytes();
-    return drafts_.Put(std::move(draft), /*epoch_id=*/1, room_for * bytes);
+    auto transaction = std::make_unique<admin::SuspendedTransaction>(/*epoch=*/1, /*index=*/0);
+    const size_t bytes = transaction->bytes();
+    return suspended_.Put(std::move(transaction), room_for * bytes);
   };
-  EXPECT_EQ(put(0), 0u);
+  EXPECT_NE(suspended_.Take(put(0)), nullptr);  // The newest one stays, whatever its size.
   const uint64_t first = put(2), second = put(2), third = put(2);
-  EXPECT_EQ(drafts_.Take(first, 1), nullptr);
-  EXPECT_EQ(drafts_.Take(second, /*epoch_id=*/2), nullptr);
-  EXPECT_NE(drafts_.Take(second, 1), nullptr);
-  EXPECT_EQ(drafts_.Take(second, 1), nullptr);
-  const MonoTime expiry = drafts_.Expire(clock_.Mono());
-  EXPECT_EQ(expiry, clock_.Mono() + admin::SuspendedDrafts::kIdleMax);
-  drafts_.Expire(expiry);
-  EXPECT_EQ(drafts_.Take(third, 1), nullptr);
+  EXPECT_EQ(suspended_.Take(first), nullptr);
+  EXPECT_NE(suspended_.Take(second), nullptr);
+  EXPECT_EQ(suspended_.Take(second), nullptr);
+  const MonoTime expiry = suspended_.Expire(clock_.Mono());
+  EXPECT_EQ(expiry, clock_.Mono() + admin::SuspendedTransactions::kIdleMax);
+  suspended_.Expire(expiry);
+  EXPECT_EQ(suspended_.Take(third), nullptr);
 }
 
 }  // namespace

@@ -5,11 +5,28 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "engine/base/reason.h"
+#include "engine/command/requests.h"
 #include "engine/record/patch.h"
 #include "vigil/internal/write/log_position.h"
 
 namespace vigil {
+
+void RemoteTransaction::Commands::Add(std::string_view proposal) {
+  for (internal::TupleReader in(proposal); !in.done();) {
+    const std::string_view rest = in.rest();
+    const bool is_check = in.Read<Command>().rule == internal::kCheckRule;
+    const std::string_view encoded = rest.substr(0, rest.size() - in.rest().size());
+    if (is_check && !checks.emplace(encoded).second) continue;
+    if (!is_check) writes += encoded;
+    bytes += encoded.size();
+  }
+}
+
+std::string RemoteTransaction::Commands::Encode() const {
+  return absl::StrJoin(checks, "").append(writes);
+}
 
 RemoteTransaction::RemoteTransaction(Items<KeyName> keys, const TransactOptions& options,
                                      CallMaster call)
@@ -27,16 +44,16 @@ absl::StatusOr<Proposal> RemoteTransaction::Run(Body body) && {
   std::erase_if(reads, [](auto& key) {
     return key.database == kProtectedDatabase || key.database == engine::kCacheDatabase;
   });
-  if (!Step({.reads = reads}, {keys_})) return failure_;
+  if (!Step({.reads = reads}, keys_)) return failure_;
   const absl::Status result_status = body(*this);
   const bool stale = absl::IsAborted(failure_);
   if (!stale && !failure_.ok()) return failure_;
   if (!stale && !misuse().ok()) return misuse();
-  return Proposal{proposal_.Encode(), last_.now, last_.point, result_status, ack(), stale};
+  return Proposal{commands_.Encode(), last_.now, last_.point, result_status, ack(), stale};
 }
 
 absl::StatusOr<admin::DryRunReply> RemoteTransaction::Ask(const admin::DryRunRequest& request) {
-  size_t bytes = key_bytes_ + proposal_.bytes();
+  size_t bytes = key_bytes_ + commands_.bytes;
   if (request.step != nullptr) bytes += BytesOf(*request.step);
   if (bytes > admin::kRequestBytesMax) {
     return engine::TooLargeError(absl::StrCat(
@@ -75,30 +92,30 @@ absl::StatusOr<admin::DryRunReply> RemoteTransaction::Ask(const admin::DryRunReq
   return std::move(reply);
 }
 
-bool RemoteTransaction::Step(admin::DryRunRequest request,
-                             const PartitionedProposal::Slice& slice) {
+bool RemoteTransaction::Step(admin::DryRunRequest request, const Keys& used) {
   if (!failure_.ok()) return false;
+  // A shorter transaction is cheaper to replay than to keep on the master.
+  constexpr size_t kSuspendedBytesMin = 512;
+  request.suspends = key_bytes_ + commands_.bytes >= kSuspendedBytesMin;
+  request.resumes = std::exchange(last_.suspended, 0);
+  const bool resumes = request.resumes != 0;
   request.keys.clear();
-  for (const admin::NamedKey& key : slice.keys) {
+  for (const admin::NamedKey& key : resumes ? used : keys_) {
     if (keys_.contains(key)) request.keys.push_back(key);
   }
   request.all_keys = options_.all_keys;
-  request.proposal = slice.commands;
-  request.suspends = slice.suspends;
-  request.resumes = slice.resumes;
+  if (!resumes) request.proposal = commands_.Encode();
   request.accepts_patches = WantsPatches(request.reads);
   if (last_.now != absl::Time()) request.now = last_.now;
   absl::StatusOr<admin::DryRunReply> reply = Ask(request);
-  if (!reply.ok() && !absl::IsUnavailable(reply.status()) && slice.resumes != 0) {
-    // The master may have lost the suspended draft. Only an answer to all the writes is final.
-    proposal_.ForgetDrafts(slice.used);
-    return Step(std::move(request), proposal_.SliceFor(slice.used));
-  }
-  if (reply.ok() && !proposal_.Merge(slice, reply->proposal, reply->suspended))
-    reply = absl::AbortedError("a write of the transaction has another effect than before");
+  // The master may have lost the transaction. Only its answer to a replay is final.
+  if (resumes && !reply.ok() && !absl::IsUnavailable(reply.status()))
+    return Step(std::move(request), used);
   failure_ = reply.status();
   if (!reply.ok()) return false;
   last_ = *std::move(reply);
+  if (!resumes) commands_ = {};
+  commands_.Add(last_.proposal);
   for (size_t i = 0; i < request.reads.size(); ++i) {
     admin::FoundKey &key = fetched_[request.reads[i]].key, &found = last_.found[i];
     key.info = found.info;
@@ -126,7 +143,7 @@ bool RemoteTransaction::WantsPatches(const std::vector<admin::NamedKey>& keys) c
 RemoteTransaction::Fetched& RemoteTransaction::Fetch(std::string_view key,
                                                      const ReadOptions& options) {
   const admin::NamedKey name{std::string(key), options.database};
-  if (!fetched_.contains(name)) Step({.reads = {name}}, proposal_.SliceFor({name}));
+  if (!fetched_.contains(name)) Step({.reads = {name}}, {name});
   return fetched_[name];
 }
 
@@ -157,16 +174,13 @@ absl::Status RemoteTransaction::ExecuteCommand(const Command& command, Outcome& 
   // Fetch the written keys in the same step, so that a later read of those keys cannot fail.
   admin::DryRunRequest request{.step = CopyCommand(command),
                                .versions = {command.versions.begin(), command.versions.end()}};
-  if (options_.all_keys && UsesAnyKey(command)) proposal_.JoinAll();
-  PartitionedProposal::Keys keys;
+  Keys keys;
   ForEachKey(command, [&](const KeyName& key) {
     keys.insert({std::string(key.name), key.database});
   });
-  // A command that runs only at the commit reads nothing now, so it needs no earlier command.
-  const bool runs_now = !RunsOnMaster(command);
-  if (writes && runs_now) request.reads.assign(keys.begin(), keys.end());
-  if (!Step(std::move(request),
-            runs_now ? proposal_.SliceFor(keys) : PartitionedProposal::Slice{keys}))
+  // A command that runs only at the commit changes nothing now.
+  if (writes && !RunsOnMaster(command)) request.reads.assign(keys.begin(), keys.end());
+  if (!Step(std::move(request), UsesAnyKey(command) && !options_.all_keys ? keys_ : keys))
     return failure_;
   if (!last_.refusal.ok()) return engine::WithReason(engine::ToReason(last_.reason), last_.refusal);
   outcome.tuple.assign(last_.outcome);

@@ -5,12 +5,12 @@
 //
 //   Run ─▶ fetches the declared keys
 //     body: Get ─────────────▶   what was fetched
-//           a write, a handle ─▶ master: this step + the proposal of its keys
+//           a write, a handle ─▶ master: this step + the proposal so far, or its id
 //                             ◀─ its result, and the keys that it has written
 //   ◀─ the Proposal (write/proposal.h)
 //
-// Each step checks that its keys are unchanged since the run first read them, so the body sees a
-// consistent snapshot (partitioned_proposal.h). After a step has failed, reads keep returning the values that were fetched earlier.
+// Each step checks that the keys that the run has read are unchanged, so the body sees a consistent
+// snapshot. After a step has failed, reads keep returning the values that were fetched earlier.
 // They do not report the keys as missing, because a read cannot return an error and the body may
 // rely on a key that it has already seen.
 //
@@ -21,13 +21,13 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
-#include "vigil/internal/client/partitioned_proposal.h"
 #include "vigil/internal/rpc/admin_message.h"
 #include "vigil/internal/write/proposal.h"
 #include "vigil/internal/write/transaction_impl.h"
@@ -56,6 +56,16 @@ class RemoteTransaction final : public RunningTransaction {
   uint64_t KeyCount(const ReadOptions&) override { return Refuse<uint64_t>(); }
 
  private:
+  using Keys = std::set<admin::NamedKey>;
+  // The reads and writes of the steps so far.
+  struct Commands {
+    void Add(std::string_view proposal);  // `proposal` is that of a DryRunReply.
+    std::string Encode() const;           // Returns all checks, and then the writes in their order.
+
+    std::set<std::string> checks;  // Two steps that read the same key return the same check.
+    std::string writes;
+    size_t bytes = 0;
+  };
   struct Fetched {
     admin::FoundKey key;
     std::string viewed;  // Owns the bytes of the view that Find() returned last.
@@ -63,9 +73,9 @@ class RemoteTransaction final : public RunningTransaction {
 
   absl::Status ExecuteCommand(const Command& command, Outcome& outcome) override;
   Fetched& Fetch(std::string_view key, const ReadOptions& options);
-  // Sends one step to the master, with the earlier commands in `slice`. Returns false if this step or
-  // an earlier step has failed.
-  bool Step(admin::DryRunRequest request, const PartitionedProposal::Slice& slice);
+  // Sends one step, which may use the keys `used`, to the master. Returns false if this step or an
+  // earlier step has failed.
+  bool Step(admin::DryRunRequest request, const Keys& used);
   absl::StatusOr<admin::DryRunReply> Ask(const admin::DryRunRequest& request);
   // Returns true if a patch can replace the value of each of `keys`, and that is worth the effort.
   bool WantsPatches(const std::vector<admin::NamedKey>& keys) const;
@@ -77,10 +87,10 @@ class RemoteTransaction final : public RunningTransaction {
 
   const TransactOptions& options_;
   const CallMaster call_;
-  PartitionedProposal::Keys keys_;  // The declared keys.
+  Keys keys_;  // The declared keys.
   size_t key_bytes_ = 0;
   size_t steps_ = 0;  // How many steps the master has answered.
-  PartitionedProposal proposal_;
+  Commands commands_;
   std::map<admin::NamedKey, Fetched> fetched_;
   admin::DryRunReply last_;
   absl::Status failure_;  // The error of the first step that failed.

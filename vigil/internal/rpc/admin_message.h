@@ -229,8 +229,7 @@ struct FoundKey {
 };
 
 struct DryRunReply {
-  // The encoded reads and writes of the transaction so far, including this step
-  // (Proposal::commands).
+  // The encoded reads and writes of the request's `proposal` and of its step (Proposal::commands).
   std::string proposal = {};
   // The result of the step: either its outcome, or its error (`refusal`) and that error's Reason.
   std::string outcome = {};
@@ -242,7 +241,7 @@ struct DryRunReply {
   absl::Time now = {};
   ReadPoint point = {};
   uint64_t swapped_at = 0;  // The log index of the last swap of databases.
-  // Names the changes that the master has kept, for one DryRunRequest::resumes. 0 if it kept none.
+  // Names the transaction that the master has kept, for one DryRunRequest::resumes, or is 0.
   uint64_t suspended = 0;
 };
 
@@ -251,16 +250,16 @@ struct DryRunReply {
 struct DryRunRequest {
   static constexpr Method kMethod{"DryRun", Access::kWrite};
   using Reply = DryRunReply;
-  std::vector<NamedKey> keys = {};  // The declared keys that this step uses.
+  std::vector<NamedKey> keys = {};  // The declared keys that the step and `proposal` may use.
   bool all_keys = false;
-  std::string proposal = {};           // The earlier commands on which this step depends.
+  std::string proposal = {};           // The reads and writes of the earlier steps.
   std::optional<absl::Time> now = {};  // Copied from the previous reply. Nullopt in the first step.
   SharedCommand step = {};
   std::vector<NamedKey> reads = {};
   bool any_age = false;                // See AnyAge.
   std::vector<Version> versions = {};  // The Command::versions of `step`.
-  bool suspends = false;               // Asks the master to keep the changes for a later step.
-  // If not 0, an earlier DryRunReply::suspended. `proposal` then lacks the writes up to that reply.
+  bool suspends = false;               // Asks the master to keep the transaction for the next step.
+  // If not 0, the DryRunReply::suspended of the previous step. It stands in for `proposal`.
   uint64_t resumes = 0;
   // True if the client has the values of `reads` from before the step.
   bool accepts_patches = false;

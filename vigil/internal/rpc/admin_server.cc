@@ -9,7 +9,7 @@
 #include "engine/base/random.h"
 #include "engine/engine.h"
 #include "vigil/internal/rpc/node_calls.h"
-#include "vigil/internal/rpc/suspended_drafts.h"
+#include "vigil/internal/rpc/suspended_transactions.h"
 #include "vigil/internal/watch/change_stream.h"
 #include "vigil/internal/write/turn_waiter.h"
 #include "vigil/internal/write/write_errors.h"
@@ -28,7 +28,7 @@ AdminServer::~AdminServer() { Stop(); }
 
 void AdminServer::Open(Node& node, const Parts& parts) {
   parts_ = parts;
-  drafts_ = std::make_unique<SuspendedDrafts>(*parts.executor, *parts.clock);
+  suspended_ = std::make_unique<SuspendedTransactions>(*parts.executor, *parts.clock);
   node_ = &node;
 }
 
@@ -108,9 +108,10 @@ void AdminServer::Serve(Request request, absl::Duration timeout, Answer answer,
     } else {
       if (pool.waiting() >= kWaitingMax) return false;
       return pool
-          .TryPost([this, call,
-                    calls = NodeCalls{*node, *parts_.engine, *drafts_, run_, timeout, reservation},
-                    own = std::move(each)] { calls_.Answer(call, calls.Answer(own)); })
+          .TryPost(
+              [this, call,
+               calls = NodeCalls{*node, *parts_.engine, *suspended_, run_, timeout, reservation},
+               own = std::move(each)] { calls_.Answer(call, calls.Answer(own)); })
           .ok();
     }
   };

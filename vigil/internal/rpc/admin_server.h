@@ -38,7 +38,7 @@ class TurnWaiter;
 
 namespace vigil::admin {
 
-class SuspendedDrafts;
+class SuspendedTransactions;
 
 class AdminServer {
  public:
@@ -90,8 +90,8 @@ class AdminServer {
   const std::function<bool()> ready_;
   std::atomic<Node*> node_{nullptr};  // Null before Open() and after Close().
   PendingCalls<absl::StatusOr<Reply>> calls_;
-  Parts parts_;  // Set before node_ is set, and so is drafts_.
-  std::unique_ptr<SuspendedDrafts> drafts_;
+  Parts parts_;  // Set before node_ is set, and so is suspended_.
+  std::unique_ptr<SuspendedTransactions> suspended_;
   // Guards the callbacks from the ChangeStream, which is stopped later than this server.
   CallbackGate from_changes_;
   std::atomic<size_t> awaiting_bytes_{0};

@@ -1,6 +1,8 @@
 #include "vigil/internal/rpc/dry_run.h"
 
+#include <algorithm>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -8,7 +10,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
-#include "engine/record/patch.h"
 #include "engine/transaction/transaction.h"
 #include "engine/types/signature.h"
 #include "vigil/internal/rpc/reply_budget.h"
@@ -19,76 +20,64 @@
 namespace vigil::admin {
 namespace {
 
+absl::Status CannotResume() {
+  return absl::AbortedError("the master no longer has the earlier steps of the transaction");
+}
+
 // One step, while its keys are locked.
 struct LockedStep {
   absl::Status Run();
-  absl::Status Replay(std::string_view commands) const;
-  absl::Status RestoreEarlierSteps();
-  std::vector<std::string> CopyStrings() const;
-  absl::Status Read(const std::vector<std::string>& before);
+  absl::Status RestoreEarlierSteps() const;
+  std::optional<engine::KeyRef> Locate(const NamedKey& name) const;
+  absl::Status Read();
+  void Suspend();
 
   const DryRunRequest& request;
-  engine::Transaction& transaction;
+  const engine::Engine& engine;
   const ReplicationPort& port;
-  SuspendedDrafts& drafts;
-  DryRunReply reply = {};
-  SuspendedDrafts::Draft draft = nullptr;
+  engine::Transaction& transaction;
+  // The transaction that this step resumes, and afterwards the one to keep. Either may be null.
+  SuspendedTransactions::Owned& suspended;
+  DryRunReply& reply;
 };
 
-absl::Status LockedStep::Replay(std::string_view commands) const {
+absl::Status LockedStep::RestoreEarlierSteps() const {
   if (!request.now) return absl::OkStatus();  // This is the first step.
-  internal::Request replay = ReplayRequest(commands, *request.now);
+  internal::Request replay = ReplayRequest(request.proposal, *request.now);
   if (absl::Status s = engine::CheckArguments(replay.command()); !s.ok()) return s;
-  Outcome outcome;
-  return transaction.Execute(replay.command(), outcome);
-}
-
-absl::Status LockedStep::RestoreEarlierSteps() {
-  if (request.resumes == 0) return Replay(request.proposal);
-  // The checks are about the stored keys, so they come before any change.
-  const std::string_view commands = request.proposal;
-  const size_t checks = BytesOfChecks(commands);
-  if (absl::Status s = Replay(commands.substr(0, checks)); !s.ok()) return s;
-  draft = drafts.Take(request.resumes, port.epoch_id());
-  if (draft == nullptr || !draft->Resume(transaction.draft(), transaction.locks()))
-    return absl::AbortedError("the master no longer has the earlier steps of the transaction");
-  return Replay(commands.substr(checks));
-}
-
-// Returns the present value of each key of `request.reads`, or "" if the key has no string.
-std::vector<std::string> LockedStep::CopyStrings() const {
-  std::vector<std::string> values;
-  size_t bytes = 0;
-  for (const auto& [key, database] : request.reads) {
-    std::string& value = values.emplace_back();
-    if (bytes > kValuesBytesMax || !CheckDatabase(database, transaction.limits().databases).ok())
-      continue;
-    const engine::KeyState state = transaction.Read(transaction.Locate({key, {database}}));
-    if (state.type == ValueType::kString) value = state.value;
-    bytes += value.size();
+  if (suspended != nullptr) {
+    // Reading more of the log would cost more than a replay, and would hold the locks for longer.
+    const size_t log_bytes_max = std::min(16 * suspended->bytes(), kRequestBytesMax);
+    if (suspended->epoch_id != port.epoch_id() ||
+        !suspended->reads.Validate(engine, transaction.LocalNow(), log_bytes_max))
+      return CannotResume();
+    suspended->changes.Resume(transaction.draft());
   }
-  return values;
+  Outcome outcome;
+  return transaction.Execute(replay.command(), outcome);  // Even an empty batch sets the time.
 }
 
-// `before` is empty, or the result of CopyStrings() from before the step.
-absl::Status LockedStep::Read(const std::vector<std::string>& before) {
+// Returns nullopt if there is no such database.
+std::optional<engine::KeyRef> LockedStep::Locate(const NamedKey& name) const {
+  if (!CheckDatabase(name.database, transaction.limits().databases).ok()) return std::nullopt;
+  return transaction.Locate({name.key, {name.database}});
+}
+
+absl::Status LockedStep::Read() {
   size_t bytes = reply.outcome.size();
-  for (size_t i = 0; i < request.reads.size(); ++i) {
-    const auto& [key, database] = request.reads[i];
+  for (const NamedKey& name : request.reads) {
     FoundKey& found = reply.found.emplace_back();
-    if (bytes > kValuesBytesMax || !CheckDatabase(database, transaction.limits().databases).ok())
-      continue;
-    const auto info = transaction.Inspect(key, database);
-    const auto entry = transaction.Get(key, database);
-    if (!info || !entry) continue;
-    found.info = *info;
+    const std::optional<engine::KeyRef> key = Locate(name);
+    if (bytes > kValuesBytesMax || !key) continue;
+    found.info = transaction.Inspect(name.key, name.database);
+    if (!found.info) continue;
     found.info->version.epoch_id = port.epoch_id();
-    if (before.empty() || before[i].empty()) {
-      found.data = entry->value;
-    } else {
-      found.patch = engine::Patch::Between(before[i], entry->value);
+    if (found.info->type == ValueType::kString) {
+      bytes += transaction.draft().SizeOf(*key);
+      if (request.accepts_patches) found.patch = transaction.draft().PatchOf(*key).value_or("");
     }
-    bytes += entry->value.size();
+    if (!found.patch.empty()) continue;
+    if (const auto entry = transaction.Get(name.key, name.database)) found.data = entry->value;
   }
   if (bytes <= kValuesBytesMax) return absl::OkStatus();
   return engine::TooLargeError(
@@ -96,9 +85,21 @@ absl::Status LockedStep::Read(const std::vector<std::string>& before) {
                    " bytes at once; nothing was applied. Call a procedure instead"));
 }
 
+void LockedStep::Suspend() {
+  if (suspended == nullptr)
+    suspended = std::make_unique<SuspendedTransaction>(port.epoch_id(), engine.last_index());
+  suspended->reads.Add(transaction);
+  if (!suspended->changes.Suspend(transaction.draft()) ||
+      suspended->bytes() > transaction.HeldBytesMax())
+    suspended = nullptr;
+}
+
 absl::Status LockedStep::Run() {
   if (absl::Status s = RestoreEarlierSteps(); !s.ok()) return s;
-  const auto before = request.accepts_patches ? CopyStrings() : std::vector<std::string>();
+  for (const NamedKey& name : request.reads) {
+    const std::optional<engine::KeyRef> key = Locate(name);
+    if (key && request.accepts_patches) transaction.draft().StartPatch(*key);
+  }
   if (request.step != nullptr) {
     Command step = *request.step;
     step.versions = request.versions;
@@ -109,48 +110,42 @@ absl::Status LockedStep::Run() {
     reply.popped = transaction.popped();
     reply.reason = static_cast<uint64_t>(engine::ReasonIn(reply.refusal));
   }
-  if (absl::Status s = Read(before); !s.ok()) return s;
+  if (absl::Status s = Read(); !s.ok()) return s;
 
   // Return the transaction's time even if nothing was written yet. The client sends that time back
   // with each later step, so that all steps see the same time.
   reply.now = absl::FromUnixMillis(transaction.now().ms);
   reply.proposal = transaction.EncodeProposal();
-  if (!request.suspends || !transaction.status().ok()) return absl::OkStatus();
-  if (draft == nullptr) draft = std::make_unique<engine::SuspendedDraft>();
-  if (!draft->Suspend(transaction.draft())) draft = nullptr;
+  if (request.suspends && transaction.status().ok()) Suspend();
   return absl::OkStatus();
 }
 
 }  // namespace
 
 absl::StatusOr<DryRunReply> DryRun(const DryRunRequest& request, engine::Engine& engine,
-                                   const ReplicationPort& port, SuspendedDrafts& drafts) {
+                                   const ReplicationPort& port, SuspendedTransactions& suspended) {
   const int databases = engine.limits().databases;
   std::vector<KeyName> keys;
   for (const auto& [key, database] : request.keys) {
     keys.push_back({key, {database}});
     if (absl::Status s = engine::CheckDeclared(keys.back(), databases); !s.ok()) return s;
   }
-  const uint64_t epoch_id = port.epoch_id();
+  engine::TransactionScope scope{
+      .keys = keys, .all_keys = request.all_keys, .mode = engine::TransactionScope::Mode::kPropose};
+  SuspendedTransactions::Owned earlier;
+  if (request.resumes != 0) {
+    earlier = suspended.Take(request.resumes);
+    if (earlier == nullptr || !request.now) return CannotResume();
+    scope.more_shards = earlier->changes.page_shards();
+  }
   DryRunReply reply;
-  SuspendedDrafts::Draft draft;
-  const absl::StatusOr<uint64_t> ran =
-      engine.Transact({.keys = keys,
-                       .all_keys = request.all_keys,
-                       .mode = engine::TransactionScope::Mode::kPropose},
-                      [&](engine::Transaction* transaction) {
-                        LockedStep step{request, *transaction, port, drafts};
-                        absl::Status status = step.Run();
-                        reply = std::move(step.reply);
-                        draft = std::move(step.draft);
-                        return status;
-                      });
+  const absl::StatusOr<uint64_t> ran = engine.Transact(scope, [&](engine::Transaction* locked) {
+    return LockedStep{request, engine, port, *locked, earlier, reply}.Run();
+  });
   if (absl::IsFailedPrecondition(ran.status())) return NotForClients();
   if (!ran.ok()) return ran.status();
-  if (request.suspends && draft != nullptr) {
-    reply.suspended =
-        drafts.Put(std::move(draft), epoch_id, ReplyBudget::LimitFor(engine.max_memory()));
-  }
+  if (request.suspends && earlier != nullptr)
+    reply.suspended = suspended.Put(std::move(earlier), ReplyBudget::LimitFor(engine.max_memory()));
   return reply;
 }
 

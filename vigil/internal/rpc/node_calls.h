@@ -16,7 +16,7 @@
 
 namespace vigil::admin {
 
-class SuspendedDrafts;
+class SuspendedTransactions;
 
 struct NodeCalls {
   using Result = absl::StatusOr<Reply>;
@@ -58,7 +58,7 @@ struct NodeCalls {
 
   Node& node;
   engine::Engine& engine;
-  SuspendedDrafts& drafts;
+  SuspendedTransactions& suspended;
   uint64_t run;  // Identifies this start of the node (PollReply::run).
   absl::Duration timeout;
   // This call's share of the memory budget for unsent replies. A call reserves room here before it

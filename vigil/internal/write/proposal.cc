@@ -7,13 +7,17 @@
 #include "engine/base/random.h"
 
 namespace vigil {
+namespace {
 
+// Returns the size of the checks with which the encoded `commands` begin.
 size_t BytesOfChecks(std::string_view commands) {
   for (internal::TupleReader in(commands);;) {
     const size_t bytes = commands.size() - in.rest().size();
     if (in.Read<Command>().rule != internal::kCheckRule) return bytes;
   }
 }
+
+}  // namespace
 
 absl::StatusOr<internal::Request> ProposalLoop::BatchOf(absl::StatusOr<Proposal>& proposal,
                                                         absl::Duration left) const {

@@ -43,9 +43,6 @@ inline internal::Request ReplayRequest(std::string_view commands, absl::Time now
       std::optional(now));
 }
 
-// Returns the size of the checks with which the encoded `commands` begin.
-size_t BytesOfChecks(std::string_view commands);
-
 // The decisions of the retry loop that is drawn at the top of this file. The caller does the
 // waiting.
 class ProposalLoop {
