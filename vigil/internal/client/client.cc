@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <atomic>
 #include <map>
+#include <unordered_map>
 #include <utility>
 #include <variant>
 
+#include "engine/base/seeded_hash.h"
 #include "engine/command/duration_check.h"
 #include "engine/concurrency/fork.h"
 #include "engine/concurrency/mutex.h"
@@ -65,7 +67,7 @@ class ClientImpl final : public Client {
         admin::GetManyRequest{std::vector<std::string>(keys.begin(), keys.end()), options.database},
         timeout_);
     if (!reply.ok()) return reply.status();
-    std::map<std::string_view, ValueView> found;
+    std::unordered_map<std::string_view, ValueView, SeededHash> found(reply->found.size());
     for (const auto& [key, value] : reply->found)
       found[key] = {value.data, value.version, value.expires_at};
     Values values = internal::Access::NewValues(keys.size());

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -47,8 +46,9 @@ NodeCalls::Result NodeCalls::operator()(const GetRequest& request) const {
 }
 
 NodeCalls::Result NodeCalls::operator()(const GetManyRequest& request) const {
-  const std::set<std::string_view> unique(request.keys.begin(), request.keys.end());
-  const std::vector<std::string_view> keys(unique.begin(), unique.end());
+  std::vector<std::string_view> keys(request.keys.begin(), request.keys.end());
+  std::ranges::sort(keys);
+  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
   size_t bytes = 0;
   for (const std::string_view key : keys) {
     const absl::StatusOr<KeyInfo> info = node.Inspect(key, {request.database});
