@@ -503,6 +503,25 @@ unflushed.write("complete")
         self.assertEqual(end_container(start_job('set("early", "new")', 200, 200)), (0, 0))
         self.assertEqual(site.get_many(["late", "early", "kept"]), {"early": "new", "kept": "old"})
 
+    def test_a_job_fails_if_it_loses_its_group_and_ends_with_kept_writes(self):
+        [address] = programs.free_addresses(1)
+        options = {"group": "g", "peers": address, "listen": address, "secret": "s" * 32, "socket_dir": "job"}
+        job = self.start_python(f"""
+import logging, sys, vigil.django
+logging.disable()
+cache = vigil.django.Cache("site", dict(OPTIONS=dict({options}, open_timeout=200)))
+cache.node.wait_until_ready()
+vigil._waiting.When(lambda: not cache.set_many(dict(k="old")) and not cache.node._caches.journal.joining_since()).wait(200)
+print("joined", flush=True)
+sys.stdin.readline()
+vigil._job._DELIVERY_SECONDS = vigil.django._FAILOVER_SECONDS = 0
+cache.delete("k")
+print("returned", flush=True)
+""")
+        self.assertEqual(job.stdout.readline(), "joined\n")
+        programs.pause_host_in(self.directory / "job")
+        self.assertEqual((job.communicate("\n")[0], job.returncode), ("returned\n", 1))
+
     def test_the_first_get_or_set_of_a_new_cache_node_reaches_its_group(self):
         addresses = programs.free_addresses(2)
         self.options = {"group": "g", "peers": addresses[0], "secret": "s" * 32, "open_timeout": 200, "host_timeout": 60}
@@ -693,6 +712,7 @@ class Django(CacheTest):
 
     def test_max_staleness_bounds_the_local_copy_beside_a_hung_host(self):
         self.assertRaisesRegex(vigil.InvalidArgumentError, "MAX_STALENESS", self.backend, max_staleness=2)
+        self.assertRaisesRegex(vigil.InvalidArgumentError, '"shared"', self.backend, peers="localhost:7001", shared=False)
         self.backend().set("k", "v")
         self.options["local_cache_bytes"] = 1 << 20
         lax, strict = self.backend(host_timeout=0.2), self.backend(host_timeout=0.1, max_staleness=3)

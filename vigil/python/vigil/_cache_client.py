@@ -94,16 +94,15 @@ class CacheClient:
 
     # --- Writes
 
-    def await_group(self, seconds: float = math.inf) -> bool:
-        """Waits for a new node with peers to join its group, and returns whether the node was new. Its journal keeps
-        nothing safely, because it may be that of a job whose container is about to end."""
+    def await_group(self, seconds: float = math.inf) -> None:
+        """Waits for a new node with peers to join its group. Its journal keeps nothing safely, because it may be that
+        of a job whose container is about to end."""
         if (since := self._joining_since or self.journal.joining_since()) is None:
-            return False
+            return
         if not self.journal.has_host():  # This starts one.
             self.note_host_down(NoHostError("the node has no host"))
         has_joined = When(lambda: self.may_ask() and self.journal.joining_since() is None)
         has_joined.wait(min(seconds, _JOIN_SECONDS - max(time.time() - since, 0)))
-        return True
 
     def write(self, verb: bytes, cache: bytes, items: typing.Sequence[tuple[bytes, ...]], seconds: float,
               options: typing.Sequence[object] = (), ack: object = None) -> list[typing.Any]:

@@ -1,8 +1,8 @@
 """Makes a Django job deliver its writes before it ends, or fail.
 
-A job in its own container starts a new node, and the node's journal ends with the container. So a write that the
-journal has kept before the node has ever reached its group is not safe. A web worker is no job: its host outlives it,
-and a worker that waited at its end would delay its successor.
+A CacheNode needs no volume, so its journal may end with the job's container. A write that the journal keeps is
+therefore not safe. A web worker is no job: its host outlives it, and a worker that waited at its end would delay its
+successor.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ _web_workers: set[int] = set()
 
 
 def deliver_before_exit(journal: Journal) -> None:
-    """Notes that `journal` keeps a write of this process, and that the node has never reached its group."""
+    """Notes that `journal`, which is that of a CacheNode, keeps a write of this process."""
     _owed.add((os.getpid(), journal))
 
 
@@ -41,8 +41,8 @@ def _await_delivery() -> None:
     finally:  # Ctrl-C ends the wait, but not the failure.
         if not is_delivered:
             logging.getLogger("vigil").error(
-                "the cache's group has not confirmed the writes of this process, so other machines may serve old "
-                "values. The writes are delivered later only if the socket_dir and its host remain")
+                "a cache write of this process has failed, and this machine still keeps writes for the group. So other "
+                "machines may serve old values. The writes are delivered later only if the socket_dir remains")
             _fail_at_exit()
 
 

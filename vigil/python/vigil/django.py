@@ -210,6 +210,8 @@ class Cache(_Backend):
         self._max_staleness = float(to_seconds(params.get("MAX_STALENESS", DEFAULT_MAX_STALENESS)))
         if not self._max_staleness >= 3:
             raise InvalidArgumentError(f"MAX_STALENESS is {self._max_staleness}; allowed: 3 seconds or more")
+        if self._options.get("peers") and not self._options["shared"]:
+            raise InvalidArgumentError('with peers, only a shared node keeps failed writes; remove "shared" from OPTIONS')
 
     def get(self, key, default=None, version=None):
         if (caches := self._reader()) is None:
@@ -324,7 +326,7 @@ class Cache(_Backend):
         """Returns the replies of CacheClient.write(). An outage costs only one time-out, even with several batches."""
         caches, replies = self.node._caches, []
         errors: list[Error] = []
-        is_new_node = caches.await_group() if invalidates else caches.await_group(0)
+        caches.await_group(math.inf if invalidates else 0)
         patience = max(caches.host_seconds, _FAILOVER_SECONDS if invalidates and caches.has_peers else 0)
         for batch in _batches(items):
             seconds = 0.001 if any(error.may_have_been_applied for error in errors) else patience
@@ -333,7 +335,7 @@ class Cache(_Backend):
         for error in errors:
             if isinstance(error, InvalidArgumentError) and verb != b"CACHE.SET":  # A value may just be too large.
                 raise error
-        if errors and is_new_node:
+        if errors and caches.has_peers:
             _job.deliver_before_exit(caches.journal)
         if errors:
             _log.warning("%d failed writes are kept as invalidations: %s", len(errors), errors[0])
