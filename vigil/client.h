@@ -16,10 +16,14 @@
 //   - Up to 24 calls that wait for an element are notified at once. Further calls poll ten times a
 //     second.
 //   - Update fetches the string values of its keys, up to 16 MiB. Each write in the body, and each
-//     call of a handle, is a round trip. All keys and writes together may have 1 MiB
-//     (Reason::kTooLarge). Such a call fails after a conflict with another writer. Return that
-//     error from the body, and the body runs again. Operations on whole databases are refused
-//     (kFailedPrecondition). Update needs ClientAccess::kReadWrite, even with read_only.
+//     call of a handle, is a round trip. Such a call fails after a conflict with another writer.
+//     Return that error from the body, and the body runs again. All keys and writes together,
+//     with an overhead for each, may have 1 MiB (Reason::kTooLarge). Operations on whole databases
+//     are refused (kFailedPrecondition). Update needs ClientAccess::kReadWrite, even with
+//     read_only.
+//   - With all_keys, the first read of an undeclared key is a round trip, too. After a conflict,
+//     that read may return a newer value than the earlier reads, and the body then runs again.
+//     After any other failure, such as a time-out, that read finds no key, and Update fails.
 //   - Watch and Subscribe wait for a master for at least the default_timeout. A client may have
 //     256 subscriptions at once, with prefixes and channels of up to 1 KiB (kResourceExhausted).
 //     The snapshot of WatchOptions::initial may have up to 16 MiB, and a log record up to 48 MiB

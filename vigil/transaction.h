@@ -61,7 +61,7 @@ namespace vigil {
 
 struct TransactOptions {
   // The body may use any key, and whole databases. Every other read and write of this node waits
-  // while it runs.
+  // while it runs. A client has further limits (client.h).
   bool all_keys = false;
   // The body only reads: its writes and messages are refused (Reason::kReadOnly).
   // It runs on any node, on that node's data, and `ack` must be kMemory.

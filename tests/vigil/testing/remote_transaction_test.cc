@@ -203,6 +203,19 @@ TEST_F(RemoteTransactionTest, AnyChangeOfAKeyThatItHasReadMakesTheRunStale) {
   EXPECT_TRUE(IsStaleAfter([&] { return node_->FlushAll().status(); }));
 }
 
+TEST_F(RemoteTransactionTest, AnUndeclaredKeyDoesNotSeemMissingAfterAConflict) {
+  options_.all_keys = true;
+  ASSERT_TRUE(node_->Set("first", "1").ok() && node_->Set("second", "2").ok());
+  const auto body = [&](Transaction& t) {
+    OnAnotherThread([&] { return node_->Set("text", "theirs").status(); });
+    EXPECT_EQ(t.GetRange("first", 0, 9), "1");
+    EXPECT_EQ(t.GetRange("second", 0, 9), "2");
+    EXPECT_FALSE(t.Find("missing"));
+    return absl::OkStatus();
+  };
+  EXPECT_TRUE(Propose(body).value().stale);
+}
+
 TEST_F(RemoteTransactionTest, AResumedStepIsRefusedForAnUndeclaredKeyOrAnotherEpoch) {
   ASSERT_TRUE(node_->Hash("hash").Set("large", std::string(5000, 's')).ok());
   const auto body = [](Transaction& t) {

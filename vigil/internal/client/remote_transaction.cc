@@ -143,7 +143,12 @@ bool RemoteTransaction::WantsPatches(const std::vector<admin::NamedKey>& keys) c
 RemoteTransaction::Fetched& RemoteTransaction::Fetch(std::string_view key,
                                                      const ReadOptions& options) {
   const admin::NamedKey name{std::string(key), options.database};
-  if (!fetched_.contains(name)) Step({.reads = {name}}, {name});
+  if (!fetched_.contains(name) && !Step({.reads = {name}}, {name}) && absl::IsAborted(failure_)) {
+    // The snapshot is gone, and this run will be discarded. Until then the body gets the key's
+    // present value, because it may rely on the key's existence.
+    auto present = Ask({.keys = {name}, .reads = {name}});
+    if (present.ok()) fetched_[name].key = std::move(present->found[0]);
+  }
   return fetched_[name];
 }
 
