@@ -39,7 +39,16 @@ def random_price(item, size="small"):
     return [item, size, os.urandom(8).hex()]
 
 
+def succeeds(write, *arguments):
+    try:
+        return not write(*arguments)
+    except vigil.OutcomeUnknownError:
+        return False
+
+
 class CacheTest(programs.ProgramTest):
+    FAIL_OPEN = False
+
     def setUp(self):
         super().setUp()
         self.threads = self.enterContext(concurrent.futures.ThreadPoolExecutor(8))
@@ -51,7 +60,8 @@ class CacheTest(programs.ProgramTest):
         return self.enterContext(vigil.Node(**self.options | options))
 
     def backend(self, kind=backends.Cache, location="site", max_staleness=10, **options):
-        cache = kind(location, {"OPTIONS": self.options | options, "MAX_STALENESS": max_staleness})
+        cache = kind(location, {"OPTIONS": self.options | options, "MAX_STALENESS": max_staleness,
+                                "FAIL_OPEN": self.FAIL_OPEN})
         self.addCleanup(cache.node.close)
         return cache
 
@@ -205,7 +215,49 @@ class LocalCopy(CacheTest):
             self.assertIsNone(cache.get_if_present("k"))
 
 
+class DefaultWrites(CacheTest):
+    def expect_all_to_raise(self, cache):
+        for write in (lambda: cache.set("k", 1), lambda: cache.set_many({"k": 1}), lambda: cache.delete("k"),
+                      lambda: cache.delete_many("k"), cache.clear, lambda: cache.set("k", 1, 0),
+                      lambda: cache.set("k", bytes(64 << 20))):
+            self.assertRaisesRegex(vigil.OutcomeUnknownError, "may still serve the old value", write)
+        for update in lambda: cache.add("k", 1), lambda: cache.touch("k"), lambda: cache.incr("k"):
+            with self.assertRaises(vigil.Error) as raised:
+                update()
+            self.assertNotIsInstance(raised.exception, ValueError)
+        self.assertEqual((cache.get("other"), cache.get_or_set("other", 2), cache.set("template.cache.a", 3)), (None, 2, None))
+
+    def test_each_write_raises_on_a_machine_that_has_lost_its_group_and_is_delivered_later(self):
+        members = dict(zip("ab", programs.free_addresses(2)))
+        a, b = ({"group": "g", "node_id": name, "members": members, "data_dir": self.directory / name} for name in "ab")
+        writer, reader = self.backend(host_timeout=0.1, **a), self.backend(**b)
+        until(lambda: succeeds(writer.set, "k", "old", None))
+        peer = programs.pause_host_in(self.directory / "b")
+        with unittest.mock.patch("vigil.django._WRITE_SECONDS", 0):
+            self.expect_all_to_raise(writer)
+        os.kill(peer, signal.SIGCONT)
+        until(lambda: succeeds(reader.set, "probe", 1) and reader.get_many(["probe", "k"]) == {"probe": 1})
+
+    def test_each_write_raises_beside_a_hung_host(self):
+        cache = self.backend(host_timeout=0.05)
+        programs.pause_host_in(self.directory)
+        with unittest.mock.patch("vigil.django._WRITE_SECONDS", 0):
+            self.expect_all_to_raise(cache)
+
+    def test_a_write_waits_for_a_host_that_stalls_or_restarts(self):
+        cache, host = self.backend(host_timeout=0.05), programs.pause_host_in(self.directory)
+        self.enterContext(unittest.mock.patch("vigil.django._WRITE_SECONDS", 60))
+        self.assertIsNone(cache.get("k"))  # From now on, the host counts as down.
+        written = self.threads.submit(cache.set, "k", 1)
+        os.kill(host, signal.SIGCONT)
+        self.assertIsNone(written.result())
+        programs.kill_hosts_in(self.directory)
+        self.assertEqual(cache.incr("k"), 2)
+
+
 class Outages(CacheTest):
+    FAIL_OPEN = True
+
     def test_without_a_host_the_loader_answers_and_writes_are_kept_as_invalidations(self):
         patient, patient_django = vigil.Cache(self.node, "c", ack="disk"), self.backend()
         cache, django = vigil.Cache(self.open(host_timeout=0.1), "c"), self.backend(host_timeout=0.1)
@@ -456,6 +508,10 @@ except vigil.UnavailableError:
         with self.assertRaisesRegex(vigil.InvalidArgumentError, "peers is empty"):
             backends.Cache("", {"OPTIONS": options}).get("k")
 
+    def test_fail_open_is_refused_as_text_or_without_a_journal(self):
+        self.assertRaisesRegex(vigil.InvalidArgumentError, "FAIL_OPEN", backends.Cache, "", {"FAIL_OPEN": "false"})
+        self.assertRaisesRegex(vigil.InvalidArgumentError, '"shared"', self.backend, peers="localhost:7001", shared=False)
+
     def test_a_host_with_empty_peers_takes_no_write_of_the_group(self):
         self.options = {"socket_dir": self.directory / "socket", "shared": True}
         self.open(peers="")
@@ -477,7 +533,7 @@ import logging, vigil.django
 logging.disable()
 vigil._cache_client._JOIN_SECONDS, vigil._job._DELIVERY_SECONDS = {join_seconds}, {delivery_seconds}
 vigil.django._FAILOVER_SECONDS = min({join_seconds}, 2)
-vigil.django.Cache("site", dict(OPTIONS=dict({self.options}, socket_dir="job", listen="{job_address}"))).{call}
+vigil.django.Cache("site", dict(FAIL_OPEN=True, OPTIONS=dict({self.options}, socket_dir="job", listen="{job_address}"))).{call}
 print("returned", flush=True)
 unflushed = open("output", "w")
 unflushed.write("complete")
@@ -509,7 +565,7 @@ unflushed.write("complete")
         job = self.start_python(f"""
 import logging, sys, vigil.django
 logging.disable()
-cache = vigil.django.Cache("site", dict(OPTIONS=dict({options}, open_timeout=200)))
+cache = vigil.django.Cache("site", dict(FAIL_OPEN=True, OPTIONS=dict({options}, open_timeout=200)))
 cache.node.wait_until_ready()
 vigil._waiting.When(lambda: not cache.set_many(dict(k="old")) and not cache.node._caches.journal.joining_since()).wait(200)
 print("joined", flush=True)
@@ -544,7 +600,7 @@ logging.disable()
 options = dict(group="g", peers="{own},127.0.0.1:{silent.getsockname()[1]}", listen="{own}", secret="s" * 32,
                socket_dir="s", host_timeout=60, open_timeout=200)
 django.conf.settings.configure(ALLOWED_HOSTS=["*"], ROOT_URLCONF="__main__", DEBUG_PROPAGATE_EXCEPTIONS=True, SECRET_KEY="s",
-                               CACHES=dict(default=dict(BACKEND="vigil.django.Cache", OPTIONS=options)))
+                               CACHES=dict(default=dict(BACKEND="vigil.django.Cache", FAIL_OPEN=True, OPTIONS=options)))
 
 @cache_page(60)
 def page(_):
@@ -652,7 +708,7 @@ class Django(CacheTest):
             default["OPTIONS"]["listen"] = address  # because the three share a machine
             caches.append(import_string(default["BACKEND"])("", default))
             self.addCleanup(caches[-1].node.close)
-        until(lambda: caches[0].set("k", "v") or caches[2].get("k") == "v")
+        until(lambda: succeeds(caches[0].set, "k", "v") and caches[2].get("k") == "v")
 
     def test_a_node_with_peers_holds_only_caches(self):
         self.options = {"peers": [], "socket_dir": self.directory / "socket", "host_timeout": 60, "open_timeout": 200}
@@ -712,7 +768,6 @@ class Django(CacheTest):
 
     def test_max_staleness_bounds_the_local_copy_beside_a_hung_host(self):
         self.assertRaisesRegex(vigil.InvalidArgumentError, "MAX_STALENESS", self.backend, max_staleness=2)
-        self.assertRaisesRegex(vigil.InvalidArgumentError, '"shared"', self.backend, peers="localhost:7001", shared=False)
         self.backend().set("k", "v")
         self.options["local_cache_bytes"] = 1 << 20
         lax, strict = self.backend(host_timeout=0.2), self.backend(host_timeout=0.1, max_staleness=3)
@@ -727,7 +782,7 @@ class Django(CacheTest):
         a, b = ({"group": "g", "node_id": name, "members": members, "data_dir": self.directory / name} for name in "ab")
         bounded, unbounded = self.backend(**a), self.backend(max_staleness=float("inf"), **a)
         self.open(**b).wait_until_ready(200)
-        until(lambda: not bounded.set_many({"k": "v"}))
+        until(lambda: succeeds(bounded.set, "k", "v"))
         bounded.node.set("synced", "", ack="quorum-durable", timeout=60)
         programs.pause_host_in(self.directory / "b"), programs.kill_hosts_in(self.directory / "a")
         until(lambda: unbounded.get("k"))

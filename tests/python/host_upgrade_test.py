@@ -25,7 +25,7 @@ class Worker:
         self.test, self.process = test, test.start("env", *release * is_old, sys.executable, "-c", f"""
 import logging, sys, vigil.django
 logging.disable()
-cache = vigil.django.Cache("", dict(OPTIONS={options}))
+cache = vigil.django.Cache("", dict(FAIL_OPEN=True, OPTIONS={options}))
 for line in sys.stdin:
     print(eval(line), flush=True)""")
 

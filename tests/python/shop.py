@@ -34,7 +34,7 @@ def count(_, name):
     """Counts as django-ratelimit does."""
     try:
         return HttpResponse(1 if cache.add(name, 1) else cache.incr(name))
-    except (ValueError, vigil.OutcomeUnknownError):
+    except (ValueError, vigil.Error):
         return HttpResponse("unknown")
 
 

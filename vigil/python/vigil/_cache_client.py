@@ -15,7 +15,7 @@ from ._errors import ClosedError, Error, InvalidArgumentError, PermissionDeniedE
 from ._journal import OF_KEY, Invalidation, Journal
 from ._local_copy import LocalCopy
 from ._port import HOST_DOWN, REPLY_SECONDS, WORD_BYTES_MAX, NoHostError, Port
-from ._waiting import BACK_OFF_SECONDS, When
+from ._waiting import BACK_OFF_SECONDS, When, now
 
 _log = logging.getLogger("vigil")
 _JOIN_SECONDS = 5  # A new node joins or founds its group within the time of a failover, unless there is an outage.
@@ -37,6 +37,7 @@ class CacheClient:
         self._pipelines: list[typing.Callable[[], typing.Any]] = []
         self._mutex = threading.RLock()  # Guards the journal, and the changes of _is_host_down.
         self.journal, self._is_host_down = journal, False
+        self._host_down_since = 0.0
         self._joining_since: float | None = None  # Set while a host that was starting counts as down.
 
     def close(self) -> None:
@@ -103,6 +104,16 @@ class CacheClient:
             self.note_host_down(NoHostError("the node has no host"))
         has_joined = When(lambda: self.may_ask() and self.journal.joining_since() is None)
         has_joined.wait(min(seconds, _JOIN_SECONDS - max(time.time() - since, 0)))
+
+    def await_host(self, seconds: float) -> None:
+        """Waits for a host that restarts or has stalled, until it has been down for `seconds`."""
+        if self.may_ask():
+            try:
+                self.port.release(self.port.take(self.host_seconds))
+            except NoHostError as error:
+                self.note_host_down(error)
+        if not self.may_ask():
+            When(self.may_ask).wait(self._host_down_since + seconds - now())
 
     def write(self, verb: bytes, cache: bytes, items: typing.Sequence[tuple[bytes, ...]], seconds: float,
               options: typing.Sequence[object] = (), ack: object = None) -> list[typing.Any]:
@@ -188,6 +199,7 @@ class CacheClient:
                 with contextlib.suppress(RuntimeError):  # The interpreter is exiting, or cannot start a thread now.
                     threading.Thread(target=self._reconnect, args=[str(error)], name="vigil-reconnect",
                                      daemon=True).start()
+                    self._host_down_since = now()
                     self._is_host_down, self._joining_since = True, self.journal.joining_since()
 
     def _keep(self, invalidations, are_sets, error):

@@ -1,4 +1,4 @@
-"""Makes a Django job deliver its writes before it ends, or fail.
+"""Makes a Django job with FAIL_OPEN deliver its writes before it ends, or fail.
 
 A CacheNode needs no volume, so its journal may end with the job's container. A write that the journal keeps is
 therefore not safe. A web worker is no job: its host outlives it, and a worker that waited at its end would delay its

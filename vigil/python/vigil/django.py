@@ -22,7 +22,8 @@ from django.core.cache.backends.base import DEFAULT_TIMEOUT, BaseCache
 
 from . import _cache, _job
 from ._arguments import to_ms, to_seconds
-from ._errors import Error, InvalidArgumentError, PermissionDeniedError, UnavailableError, is_transient
+from ._errors import (Error, InvalidArgumentError, OutcomeUnknownError, PermissionDeniedError, ResourceExhaustedError,
+                      UnavailableError, is_transient)
 from ._journal import OF_CACHE, OF_KEY
 from ._local_copy import DEFAULT_MAX_STALENESS
 from ._node import Node
@@ -31,7 +32,8 @@ from ._waiting import in_executor
 __all__ = ["Cache", "DurableCache", "IncrementError", "SessionStore"]
 
 _OPEN_SECONDS = 2  # How long a worker waits for the host process to start, before serving without it.
-# How long add, incr, touch and, with peers, all writes wait for a new master. A failover may take down_after plus this.
+_WRITE_SECONDS = 5  # How long a write waits for a new host, and for a new master. That is several failovers.
+# With FAIL_OPEN, how long add, incr, touch and, with peers, all writes wait. A failover may take down_after plus this.
 _FAILOVER_SECONDS = 2
 # The limits of one request. A larger batch would delay the other workers' requests.
 _BATCH_KEYS_MAX, _BATCH_BYTES_MAX = 1000, 4 << 20
@@ -39,6 +41,7 @@ _KEY_BYTES_MAX = 65_000  # By default a node accepts 64 KiB, including the name 
 # Django sets these keys, of cache_page and of {% cache %}, only after a miss. So such a set invalidates nothing,
 # and its page need not wait for a group to form or to fail over.
 _PAGE_PREFIXES = "views.decorators.cache.", "template.cache."
+_NOT_STORED = InvalidArgumentError, ResourceExhaustedError  # After these errors of a set, a delete can succeed.
 _MISSING = object()
 _log = logging.getLogger("vigil")
 # Django makes a backend for each thread and task, so the nodes are kept here, by their options.
@@ -127,7 +130,7 @@ def _check_sessions(**_):
 
 
 class IncrementError(Error, ValueError):
-    """incr or decr has failed in an outage. Callers that catch ValueError treat the counter as missing."""
+    """With FAIL_OPEN, incr or decr has failed in an outage. Callers that catch ValueError treat the counter as missing."""
 
     def __init__(self, cause: Error):
         super().__init__(cause)
@@ -202,16 +205,19 @@ class _Backend(BaseCache):
 
 
 class Cache(_Backend):
-    """A cache backend whose entries are evicted at max_memory. In an outage incr and decr raise an error. So do add
-    and touch if their outcome is unknown, and a write that can be neither delivered nor kept."""
+    """A cache backend whose entries are evicted at max_memory. In an outage reads and cached pages go on, but a write
+    raises vigil.Error, because the other machines may still serve the old value. FAIL_OPEN lets most writes return."""
 
     def __init__(self, location: str, params: dict[str, typing.Any]):
         super().__init__(location, params)
         self._max_staleness = float(to_seconds(params.get("MAX_STALENESS", DEFAULT_MAX_STALENESS)))
         if not self._max_staleness >= 3:
             raise InvalidArgumentError(f"MAX_STALENESS is {self._max_staleness}; allowed: 3 seconds or more")
-        if self._options.get("peers") and not self._options["shared"]:
-            raise InvalidArgumentError('with peers, only a shared node keeps failed writes; remove "shared" from OPTIONS')
+        self._fails_open = params.get("FAIL_OPEN", False)
+        if not isinstance(self._fails_open, bool):  # A "false" from the environment would count as true.
+            raise InvalidArgumentError(f"FAIL_OPEN is {self._fails_open!r}; allowed: True or False")
+        if self._fails_open and self._options.get("peers") and not self._options["shared"]:
+            raise InvalidArgumentError('with peers, FAIL_OPEN needs a shared node; remove "shared" from OPTIONS')
 
     def get(self, key, default=None, version=None):
         if (caches := self._reader()) is None:
@@ -244,6 +250,9 @@ class Cache(_Backend):
         items = [(self._key(key, version), _dumps(value)) for key, value in data.items()]
         are_pages = all(str(key).startswith(_PAGE_PREFIXES) for key in data)
         replies = self._write(b"CACHE.SET", items, "TTL", ttl, invalidates=not are_pages)
+        too_large = [item[:1] for item, reply in zip(items, replies) if isinstance(reply, _NOT_STORED)]
+        if too_large and not are_pages:
+            self._write(OF_KEY, too_large)
         return [key for key, reply in zip(data, replies) if reply != b"OK"]
 
     def delete(self, key, version=None):
@@ -310,32 +319,46 @@ class Cache(_Backend):
             raise IncrementError(total)
         return total
 
-    def _update(self, key, *words):
-        """Returns the reply, or the Error in an outage."""
+    def _await_node(self, seconds_if_open):
+        """Waits for a node that is starting. Returns how long a write may then wait for the group."""
         caches = self.node._caches
         caches.await_group()
+        if not self._fails_open:
+            caches.await_host(_WRITE_SECONDS)
+        return max(caches.host_seconds, seconds_if_open if self._fails_open else _WRITE_SECONDS)
+
+    def _update(self, key, *words):
+        """Returns the reply. With FAIL_OPEN, returns the Error in an outage."""
         try:
-            return caches.update(self._name, key, words, max(_FAILOVER_SECONDS, caches.host_seconds))
+            return self.node._caches.update(self._name, key, words, self._await_node(_FAILOVER_SECONDS))
         except Error as error:
-            if not is_transient(error) and not error.may_have_been_applied:
+            if not self._fails_open or (not is_transient(error) and not error.may_have_been_applied):
                 raise
             _log.warning("the update of %r has failed: %s", key, error)
             return error
 
     def _write(self, verb, items, *options, invalidates=True):
         """Returns the replies of CacheClient.write(). An outage costs only one time-out, even with several batches."""
+        if not items:
+            return []
         caches, replies = self.node._caches, []
         errors: list[Error] = []
-        caches.await_group(math.inf if invalidates else 0)
-        patience = max(caches.host_seconds, _FAILOVER_SECONDS if invalidates and caches.has_peers else 0)
+        patience = self._await_node(_FAILOVER_SECONDS * caches.has_peers) if invalidates else caches.host_seconds
         for batch in _batches(items):
             seconds = 0.001 if any(error.may_have_been_applied for error in errors) else patience
             replies += caches.write(verb, self._name, batch, seconds, options)
             errors += [reply for reply in replies[-len(batch):] if isinstance(reply, Error)]
         for error in errors:
-            if isinstance(error, InvalidArgumentError) and verb != b"CACHE.SET":  # A value may just be too large.
+            if verb == b"CACHE.SET" and isinstance(error, _NOT_STORED):
+                continue
+            if isinstance(error, InvalidArgumentError):
                 raise error
-        if errors and caches.has_peers:
+            if invalidates and not self._fails_open:
+                raise OutcomeUnknownError(
+                    f"the cache's write is not confirmed ({error}), so other machines may still serve the old value. "
+                    "This machine keeps the write as an invalidation, and delivers it when it reaches its group. To "
+                    'let such writes return, set "FAIL_OPEN": True beside "BACKEND"')
+        if errors and invalidates and self._fails_open and caches.has_peers:
             _job.deliver_before_exit(caches.journal)
         if errors:
             _log.warning("%d failed writes are kept as invalidations: %s", len(errors), errors[0])
