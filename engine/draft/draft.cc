@@ -238,7 +238,6 @@ bool Draft::Rename(const KeyRef& from, const KeyRef& to) {
   Delete(from);
   Put(to, moved.value, moved.expires_at, moved.type);
   if (head.due != WallTime{}) SetTimer(to, head);
-  if (head.id != 0) rare().renamed_pages.Add(locks_.data().ShardOfPages(to.database, head.id));
   return true;
 }
 

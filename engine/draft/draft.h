@@ -242,7 +242,6 @@ class Draft {
     std::string messages;                 // The encoded kPublish effects.
     std::bitset<256> flushed;
     bool changes_databases = false;
-    ShardList renamed_pages;  // The shards with the pages of the collections that were renamed.
     std::vector<Gap> gaps;
     size_t gap_bytes = 0;
     // The state at the savepoint of each change that was modified since, with its index in

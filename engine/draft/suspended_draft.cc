@@ -1,6 +1,5 @@
 #include "engine/draft/suspended_draft.h"
 
-#include <algorithm>
 #include <cassert>
 #include <iterator>
 #include <utility>
@@ -8,7 +7,7 @@
 namespace vigil::engine {
 
 void SuspendedDraft::Resume(Draft& draft) {
-  assert(draft.empty() && std::ranges::includes(draft.locks_.shards(), page_shards_));
+  assert(draft.empty());
   draft.changes_.TakeFrom(changes_);
   draft.rare_ = std::move(rare_);
   draft.totals_ = totals_;
@@ -23,8 +22,6 @@ bool SuspendedDraft::Suspend(Draft& draft) {
   for (; detached_ < draft.changes_.size(); ++detached_) Detach(draft, draft.changes_[detached_]);
   draft.record_.clear();
   draft.rare().messages.clear();
-  const absl::Span<const size_t> shards = draft.rare().renamed_pages.Sorted();
-  page_shards_.assign(shards.begin(), shards.end());
   bytes_ = draft.held_bytes();
   changes_.TakeFrom(draft.changes_);
   rare_ = std::move(draft.rare_);

@@ -16,9 +16,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <vector>
 
-#include "absl/types/span.h"
 #include "engine/base/small_vector.h"
 #include "engine/draft/draft.h"
 
@@ -27,17 +25,15 @@ namespace vigil::engine {
 class SuspendedDraft {
  public:
   // Moves the changes into `draft`, whose transaction need declare only the keys that it uses.
-  // REQUIRES: `draft` is empty, and page_shards() are locked. No stored key that the earlier drafts
-  // have read has changed since, because the changes of a collection rely on its other pages.
+  // REQUIRES: `draft` is empty, and the shards of the earlier drafts are locked. No stored key that
+  // those drafts have read has changed since (read_set.h), because the changes of a collection rely
+  // on its other pages.
   void Resume(Draft& draft);
   // Takes the changes of `draft`, which is empty afterwards. Returns false, and takes nothing, if
   // they include an internal key that describes whole databases (Draft::PutOwn).
   // REQUIRES: this object is new, or was resumed into `draft`. The draft has no savepoint.
   [[nodiscard]] bool Suspend(Draft& draft);
 
-  // Returns the shards that hold the pages of renamed collections. A LockPlan cannot find those
-  // shards, because it looks only at the stored keys.
-  absl::Span<const size_t> page_shards() const { return page_shards_; }
   // Estimates the memory that the changes take.
   size_t bytes() const { return sizeof(*this) + bytes_; }
 
@@ -48,7 +44,6 @@ class SuspendedDraft {
   std::unique_ptr<Draft::Rare> rare_;
   Draft::Totals totals_;
   uint64_t revision_ = 0;
-  std::vector<size_t> page_shards_;
   size_t detached_ = 0;  // The changes before this index have been through Detach().
   size_t bytes_ = 0;
 };

@@ -37,7 +37,7 @@ struct TransactionScope {
   // that system. Only such writes are then allowed, and they treat no key as expired.
   bool from_source = false;
   bool manual_flush = false;  // True if the caller persists the record itself (see Log::Announce).
-  // The shards that Transact() locks besides those of `keys` (SuspendedDraft::page_shards).
+  // The shards that Transact() locks besides those of `keys` (ReadSet::shards).
   absl::Span<const size_t> more_shards = {};
 };
 inline constexpr TransactionScope kPlainWrite;

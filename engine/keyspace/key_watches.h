@@ -1,9 +1,10 @@
-// KeyWatches tracks the keys of one shard that clients watch with Redis' WATCH. Comparing versions
-// is not enough, because it does not reveal that a missing key was created and deleted again.
+// KeyWatches tracks the watched keys of one shard, for Redis' WATCH and for a ReadSet. Comparing
+// versions is not enough for WATCH, because it does not reveal that a missing key was created and
+// deleted again. For a ReadSet it would take too long.
 //
-// All watchers of a key share a token, which a write of the key revokes. A full sync builds new
-// shards, and so revokes all tokens. A client stops watching by dropping its token, which needs no
-// lock. The entries of dropped tokens are purged whenever the number of entries has doubled.
+// A watcher holds a token, which a change of any of its keys revokes. A full sync builds new shards,
+// and so revokes all tokens. A watcher stops watching by dropping its token, which needs no lock.
+// The entries of dropped tokens are purged after as many additions and writes as there are entries.
 //
 // Pure. Thread-safety: thread-compatible.
 #ifndef VIGIL_ENGINE_KEYSPACE_KEY_WATCHES_H_
@@ -11,41 +12,76 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <memory>
 #include <unordered_map>
 
 namespace vigil::engine {
 
 class KeyWatches {
+  using Identity = std::shared_ptr<const char>;
+
  public:
-  using Token = std::shared_ptr<const char>;
+  // Holds the identity of the KeyWatches that has made it, until it is revoked.
+  using Token = std::shared_ptr<Identity>;
 
-  Token Add(uint64_t hash) {
-    if (tokens_.size() >= purge_at_) {
-      std::erase_if(tokens_, [](const auto& each) { return each.second.expired(); });
-      purge_at_ = 2 * tokens_.size() + kPurgedAtLeast;
+  Token NewToken() {
+    if (identity_ == nullptr) identity_ = std::make_shared<char>();
+    return std::make_shared<Identity>(identity_);
+  }
+  bool IsValid(const Token& token) const {
+    return token != nullptr && *token != nullptr && *token == identity_;
+  }
+
+  // `exists` is false if the key is missing or has expired. Only a command can change such a key.
+  void Add(uint64_t hash, uint8_t database, bool exists, const Token& token) {
+    PurgeIfDue();
+    watches_.emplace(hash, Watch{token, database, exists});
+  }
+
+  // `by_command` is false for an expiry or an eviction.
+  void OnChange(uint64_t hash, bool by_command) {
+    if (!watches_.empty()) [[unlikely]]
+      Revoke(hash, by_command);
+  }
+  void OnFlush(uint8_t database) {
+    for (const auto& [hash, watch] : watches_) {
+      if (watch.exists && watch.database == database) watch.Revoke();
     }
-    Token token = tokens_[hash].lock();
-    if (token == nullptr) tokens_[hash] = token = std::make_shared<char>();
-    return token;
   }
 
-  void OnWrite(uint64_t hash) {
-    if (!tokens_.empty()) tokens_.erase(hash);
-  }
-
-  bool IsValid(uint64_t hash, const Token& token) const {
-    const auto it = tokens_.find(hash);
-    return token != nullptr && it != tokens_.end() && it->second.lock() == token;
-  }
-
-  size_t size() const { return tokens_.size(); }
+  size_t size() const { return watches_.size(); }
 
  private:
-  static constexpr size_t kPurgedAtLeast = 16;
+  struct Watch {
+    void Revoke() const {
+      if (const Token held = token.lock()) *held = nullptr;
+    }
 
-  std::unordered_map<uint64_t, Token::weak_type> tokens_;
-  size_t purge_at_ = kPurgedAtLeast;
+    Token::weak_type token;
+    uint8_t database;
+    bool exists;
+  };
+
+  [[gnu::noinline]] void Revoke(uint64_t hash, bool by_command) {
+    for (auto [at, end] = watches_.equal_range(hash); at != end;) {
+      const bool is_changed = by_command || at->second.exists;
+      if (is_changed) at->second.Revoke();
+      at = is_changed ? watches_.erase(at) : std::next(at);
+    }
+    PurgeIfDue();
+  }
+
+  void PurgeIfDue() {
+    if (calls_until_purge_-- > 0) return;
+    std::erase_if(watches_, [](const auto& each) { return each.second.token.expired(); });
+    constexpr size_t kCallsMin = 16;  // Spares a small table a purge at each call.
+    calls_until_purge_ = watches_.size() + kCallsMin;
+  }
+
+  Identity identity_;
+  std::unordered_multimap<uint64_t, Watch> watches_;
+  size_t calls_until_purge_ = 0;
 };
 
 }  // namespace vigil::engine

@@ -116,7 +116,7 @@ CellDraft Shard::Draft(const RecordView& effect, const std::shared_ptr<LargeMemo
 [[gnu::flatten]] bool Shard::Apply(uint64_t hash, const RecordView& effect, Cell* found,
                                    CellDraft* draft) {
   if (!ChangesKey(effect)) return false;
-  if (effect.cause == Cause::kCommand) watches_.OnWrite(hash);
+  watches_.OnChange(hash, effect.cause == Cause::kCommand);
   options_.observer->OnChange(effect.database, effect.key, effect.cause == Cause::kCommand);
   if (found == nullptr) {
     if (effect.database < databases_.size() && effect.type == RecordType::kSet &&
@@ -194,7 +194,7 @@ void Shard::Load(uint64_t hash, const RecordView& entry) {
 
 void Shard::Restore(uint64_t hash, uint8_t database, std::string_view key,
                     const RecordView* entry) {
-  watches_.OnWrite(hash);
+  watches_.OnChange(hash, /*by_command=*/true);  // A restored key may have been missing.
   options_.observer->OnChange(database, key, /*by_command=*/false);
   if (Cell* const cell = table_.Find(hash, database, key)) Remove(hash, *cell, /*evicted=*/false);
   if (entry != nullptr) Load(hash, *entry);
@@ -271,6 +271,7 @@ void Shard::Flush(uint8_t number, uint64_t floor) {
   Database& database = Of(number);
   if (floor <= database.floor) return;
   if (digest_ != nullptr) digest_->OnFlush(number, floor);
+  watches_.OnFlush(number);
   // Count the keys that are newer than the flush, which survive it. They exist if a replay applies
   // the flush to a newer state.
   size_t keys = 0;

@@ -166,19 +166,19 @@ uint64_t Transaction::StoredVersion(const KeyRef& key) {
 KeyWatch Transaction::Watch(std::string_view key, int database) {
   const KeyRef at = Locate(locks().at().Physical(database), key);
   if (at.stored.shard == nullptr) return {};
-  return {.database = at.database,
-          .version = StoredVersion(at),
-          .token = at.stored.shard->watches().Add(at.stored.hash)};
+  KeyWatches& watches = at.stored.shard->watches();
+  KeyWatch watch{at.database, StoredVersion(at), watches.NewToken()};
+  watches.Add(at.stored.hash, at.database, /*exists=*/watch.version != 0, watch.token);
+  return watch;
 }
 
-// Detects a change in two ways. Every command that writes the key invalidates the watch's token. A
-// flush, an expiry or an eviction is detected by comparing the key's version.
+// Compares the key's version, too, because an expiry revokes the token only once it is logged.
 bool Transaction::Changed(std::string_view key, int database, const KeyWatch& watch) {
   const KeyRef at = Locate(locks().at().Physical(database), key);
   const uint64_t version = StoredVersion(at);
   if (proposes()) DependOn(at, version);
   return at.stored.shard == nullptr || watch.database != at.database || watch.version != version ||
-         !at.stored.shard->watches().IsValid(at.stored.hash, watch.token);
+         !at.stored.shard->watches().IsValid(watch.token);
 }
 
 // --- The external replica

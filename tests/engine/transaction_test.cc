@@ -15,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/random.h"
 #include "engine/base/reason.h"
+#include "engine/draft/read_set.h"
 #include "engine/log/change_filter.h"
 #include "engine/transaction/running_bodies.h"
 #include "engine/types/invocation.h"
@@ -57,6 +58,18 @@ class EngineTransaction : public EngineTest {
     between();
     EXPECT_TRUE(Run({{"k"}}, ask, Mode::kRead).ok());
     return changed;
+  }
+
+  // Returns true if a ReadSet with "k" is still valid after `between`.
+  bool StaysValid(const std::function<void()>& between) {
+    ReadSet reads;
+    bool is_valid = false;
+    const auto read = [&](Transaction& t) { t.Get("k", 0), reads.Add(t); };
+    const auto ask = [&](Transaction& t) { is_valid = reads.IsValid(t.locks(), t.LocalNow()); };
+    EXPECT_TRUE(Run({{"k"}}, read, Mode::kPropose).ok());
+    between();
+    EXPECT_TRUE(Run({}, ask, Mode::kPropose).ok());
+    return is_valid;
   }
 };
 
@@ -537,12 +550,40 @@ TEST_F(EngineTransaction, AWatchOnAReplicaNoticesRecordsAndAFullSync) {
   }));
 }
 
+TEST_F(EngineTransaction, AReadSetIsValidUntilItsKeyChanges) {
+  OpenMasterInMemory();
+  const auto flush = [&](int database) { ASSERT_TRUE(Flush(*engine_, {database}, kAtOnce).ok()); };
+  EXPECT_TRUE(StaysValid([&] { Set("other", "v"), flush(0); }));
+  EXPECT_FALSE(StaysValid([&] { Set("k", "v"); }));
+  EXPECT_TRUE(StaysValid([&] { flush(1); }));
+  EXPECT_FALSE(StaysValid([&] { flush(0); }));
+  Set("k", "v");
+  EXPECT_FALSE(StaysValid([&] { ASSERT_TRUE(DeleteKey(*engine_, "k", kAtOnce).ok()); }));
+  Set("k", "v", {clock_.Wall().ms + 1});
+  EXPECT_FALSE(StaysValid([&] { clock_.Advance(absl::Seconds(1)); })) << "nothing is logged yet";
+  EXPECT_TRUE(StaysValid([&] { EXPECT_EQ(engine_->DeleteExpired(), 1u); }));
+  EXPECT_FALSE(StaysValid([&] { ASSERT_TRUE(SwapDatabases(*engine_, 0, 1, kAtOnce).ok()); }));
+}
+
+TEST_F(EngineTransaction, AReadSetEndsWithAFullSync) {
+  OpenInMemory();
+  EXPECT_FALSE(StaysValid([&] {
+    ASSERT_TRUE(engine_->BeginStaging(9).ok());
+    ASSERT_TRUE(engine_->CommitStaging({}).ok());
+  }));
+}
+
 TEST(KeyWatches, DroppedWatchesArePurged) {
   KeyWatches watches;
-  const KeyWatches::Token kept = watches.Add(0);
-  for (uint64_t hash = 1; hash < 1000; ++hash) watches.Add(hash);
+  const KeyWatches::Token kept = watches.NewToken();
+  watches.Add(0, /*database=*/0, /*exists=*/true, kept);
+  for (uint64_t hash = 1; hash < 1000; ++hash) watches.Add(hash, 0, true, watches.NewToken());
   EXPECT_LT(watches.size(), 20u);
-  EXPECT_TRUE(watches.IsValid(0, kept));
+  for (int i = 0; i < 40; ++i) watches.OnChange(1000, /*by_command=*/true);
+  EXPECT_EQ(watches.size(), 1u);
+  EXPECT_TRUE(watches.IsValid(kept));
+  watches.OnChange(0, /*by_command=*/false);
+  EXPECT_FALSE(watches.IsValid(kept));
 }
 
 }  // namespace

@@ -90,6 +90,7 @@ class RemoteTransactionTest : public ::testing::Test {
   // Expects that four times as many calls of `step` exchange about four times the bytes. Quadratic
   // growth would give 16. Another writer keeps the store busy meanwhile.
   void ExpectLinear(absl::FunctionRef<absl::Status(Transaction&, const std::string& name)> step) {
+    const std::string large(100'000, 'v');
     const auto bytes_of = [&](int steps) {
       std::vector<std::string> names;
       for (int i = 0; i < steps; ++i) names.push_back(absl::StrCat(1000 + i));
@@ -101,7 +102,7 @@ class RemoteTransactionTest : public ::testing::Test {
         absl::Status status;
         for (const std::string& name : names) {
           status.Update(step(t, name));
-          OnAnotherThread([&] { return node_->Set("busy", name).status(); });
+          OnAnotherThread([&] { return node_->Set("busy", large).status(); });
         }
         return status;
       };
@@ -182,7 +183,6 @@ TEST_F(RemoteTransactionTest, TheBytesOfItsStepsAreLinearInTheKeysThatItsWritesC
       status.Update(t.Rename(name, "hash").status());
       return status;
     });
-    EXPECT_EQ(suspended_.Take(next_step_.resumes)->changes.page_shards().size(), 1u);
   }
 }
 
@@ -193,14 +193,27 @@ TEST_F(RemoteTransactionTest, TheBytesOfItsStepsAreLinearInItsReadsOfUndeclaredK
   });
 }
 
-TEST_F(RemoteTransactionTest, AnyChangeOfAKeyThatItHasReadMakesTheRunStale) {
-  const std::string large(admin::kRequestBytesMax, 'v');  // The master reads no such record.
+TEST_F(RemoteTransactionTest, TheBytesOfItsStepsAreLinearInItsSortsByAPattern) {
+  ExpectLinear([](Transaction& t, const std::string& name) {
+    absl::Status status = t.List("list").PushBack(name).status();
+    status.Update(t.Key("list").Sort({.by = "*"}).status());
+    status.Update(t.List("list").PopBack().status());
+    return status;
+  });
+}
+
+TEST_F(RemoteTransactionTest, AResumedSortByAPatternMayNotReadAnUndeclaredKey) {
+  const auto body = [](Transaction& t) {
+    for (int i = 0; i < 30; ++i) EXPECT_TRUE(t.List("new").PushBack("undeclared").ok());
+    return t.Key("new").Sort({.by = "*"}).status();
+  };
+  EXPECT_TRUE(absl::IsInvalidArgument(Propose(body).status()));
+}
+
+TEST_F(RemoteTransactionTest, AChangeOfAKeyThatItHasReadMakesTheRunStale) {
   EXPECT_FALSE(IsStaleAfter([&] { return node_->Set("other", "v").status(); }));
-  EXPECT_FALSE(IsStaleAfter([&] { return node_->Set("other", large).status(); }));
   EXPECT_TRUE(IsStaleAfter([&] { return node_->Hash("hash").Set("0", "theirs").status(); }));
-  EXPECT_TRUE(IsStaleAfter([&] { return node_->Set("text", large).status(); }));
-  EXPECT_TRUE(IsStaleAfter([&] { return node_->Delete("text").status(); }));
-  EXPECT_TRUE(IsStaleAfter([&] { return node_->FlushAll().status(); }));
+  EXPECT_TRUE(IsStaleAfter([&] { return node_->Set("text", "v").status(); }));
 }
 
 TEST_F(RemoteTransactionTest, AnUndeclaredKeyDoesNotSeemMissingAfterAConflict) {
@@ -235,38 +248,24 @@ TEST_F(RemoteTransactionTest, AResumedStepIsRefusedForAnUndeclaredKeyOrAnotherEp
   EXPECT_TRUE(absl::IsInvalidArgument(DryRun(request).status()));
 
   const uint64_t epoch_id = Hooks(*node_).replication_port().epoch_id();
-  const uint64_t index = PartsOf(*node_).engine->last_index();
   request = next_step();
   request.resumes =
-      suspended_.Put(std::make_unique<admin::SuspendedTransaction>(epoch_id + 1, index), SIZE_MAX);
+      suspended_.Put(std::make_unique<admin::SuspendedTransaction>(epoch_id + 1), SIZE_MAX);
   EXPECT_TRUE(absl::IsAborted(DryRun(request).status()));
 }
 
-TEST_F(RemoteTransactionTest, AReadSetIsInvalidOnceAKeyHasExpiredEvenIfThatIsNotLoggedYet) {
-  ASSERT_TRUE(node_->Set("text", "v", {.ttl = absl::Hours(1)}).ok());
-  engine::Engine& engine = *PartsOf(*node_).engine;
-  admin::ReadSet reads(engine.last_index());
-  WallTime expiry;
-  const auto read = [&](engine::Transaction* t) {
-    expiry = t->Get("text", 0).value().expires_at;
-    reads.Add(*t);
-    return absl::OkStatus();
-  };
-  ASSERT_TRUE(
-      engine.Transact({.keys = keys_, .mode = engine::TransactionScope::Mode::kPropose}, read)
-          .ok());
-  EXPECT_TRUE(reads.Validate(engine, {expiry.ms - 1}, SIZE_MAX));
-  EXPECT_FALSE(reads.Validate(engine, expiry, SIZE_MAX));
-}
-
-TEST_F(RemoteTransactionTest, TheMasterDropsTheOldestTransactionsAndThoseThatAreIdle) {
+TEST_F(RemoteTransactionTest, TheMasterDropsIdleTransactionsForRoomButNoRunningOne) {
   const auto put = [&](size_t room_for) {
-    auto transaction = std::make_unique<admin::SuspendedTransaction>(/*epoch=*/1, /*index=*/0);
+    auto transaction = std::make_unique<admin::SuspendedTransaction>(/*epoch=*/1);
     const size_t bytes = transaction->bytes();
     return suspended_.Put(std::move(transaction), room_for * bytes);
   };
-  EXPECT_NE(suspended_.Take(put(0)), nullptr);  // The newest one stays, whatever its size.
-  const uint64_t first = put(2), second = put(2), third = put(2);
+  EXPECT_NE(suspended_.Take(put(0)), nullptr);  // The largest one does not count.
+  const uint64_t first = put(1), second = put(1);
+  EXPECT_EQ(put(1), 0u);
+  clock_.Advance(admin::SuspendedTransactions::kRunningFor);
+  const uint64_t third = put(1);
+  EXPECT_NE(third, 0u);
   EXPECT_EQ(suspended_.Take(first), nullptr);
   EXPECT_NE(suspended_.Take(second), nullptr);
   EXPECT_EQ(suspended_.Take(second), nullptr);

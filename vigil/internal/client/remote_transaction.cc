@@ -12,16 +12,34 @@
 #include "vigil/internal/write/log_position.h"
 
 namespace vigil {
+namespace {
 
-void RemoteTransaction::Commands::Add(std::string_view proposal) {
+// Calls visit(encoded, is_check) with each command of `proposal`.
+void ForEachProposed(std::string_view proposal,
+                     absl::FunctionRef<void(std::string_view, bool)> visit) {
   for (internal::TupleReader in(proposal); !in.done();) {
     const std::string_view rest = in.rest();
     const bool is_check = in.Read<Command>().rule == internal::kCheckRule;
-    const std::string_view encoded = rest.substr(0, rest.size() - in.rest().size());
-    if (is_check && !checks.emplace(encoded).second) continue;
+    visit(rest.substr(0, rest.size() - in.rest().size()), is_check);
+  }
+}
+
+}  // namespace
+
+void RemoteTransaction::Commands::Add(std::string_view proposal) {
+  ForEachProposed(proposal, [this](std::string_view encoded, bool is_check) {
+    if (is_check && !checks.emplace(encoded).second) return;
     if (!is_check) writes += encoded;
     bytes += encoded.size();
-  }
+  });
+}
+
+bool RemoteTransaction::Commands::HasAllChecksOf(std::string_view proposal) const {
+  bool has_all = true;
+  ForEachProposed(proposal, [&](std::string_view encoded, bool is_check) {
+    has_all &= !is_check || checks.contains(encoded);
+  });
+  return has_all;
 }
 
 std::string RemoteTransaction::Commands::Encode() const {
@@ -52,7 +70,7 @@ absl::StatusOr<Proposal> RemoteTransaction::Run(Body body) && {
   return Proposal{commands_.Encode(), last_.now, last_.point, result_status, ack(), stale};
 }
 
-absl::StatusOr<admin::DryRunReply> RemoteTransaction::Ask(const admin::DryRunRequest& request) {
+RemoteTransaction::Answer RemoteTransaction::Ask(const admin::DryRunRequest& request) {
   size_t bytes = key_bytes_ + commands_.bytes;
   if (request.step != nullptr) bytes += BytesOf(*request.step);
   if (bytes > admin::kRequestBytesMax) {
@@ -92,29 +110,43 @@ absl::StatusOr<admin::DryRunReply> RemoteTransaction::Ask(const admin::DryRunReq
   return std::move(reply);
 }
 
-bool RemoteTransaction::Step(admin::DryRunRequest request, const Keys& used) {
+std::optional<RemoteTransaction::Answer> RemoteTransaction::Resume(admin::DryRunRequest request,
+                                                                   const Keys& named) {
+  if (last_.suspended == 0) return std::nullopt;
+  request.resumes = last_.suspended;
+  for (const admin::NamedKey& key : named) {
+    if (keys_.contains(key)) request.keys.push_back(key);
+  }
+  // A sort by a pattern may read any declared key, but sending them all would take too long. The
+  // first step has read them all, so only the read of an undeclared key brings a new check.
+  const bool sorts = !options_.all_keys && request.step != nullptr && UsesAnyKey(*request.step) &&
+                     request.keys.size() == named.size();
+  request.all_keys |= sorts;
+  Answer reply = Ask(request);
+  if (absl::IsUnavailable(reply.status())) return reply;
+  // Only the master's answer to a replay is final, because it may have lost the transaction.
+  if (!reply.ok() || (sorts && !commands_.HasAllChecksOf(reply->proposal))) return std::nullopt;
+  return reply;
+}
+
+bool RemoteTransaction::Step(admin::DryRunRequest request, const Keys& named) {
   if (!failure_.ok()) return false;
   // A shorter transaction is cheaper to replay than to keep on the master.
   constexpr size_t kSuspendedBytesMin = 512;
   request.suspends = key_bytes_ + commands_.bytes >= kSuspendedBytesMin;
-  request.resumes = std::exchange(last_.suspended, 0);
-  const bool resumes = request.resumes != 0;
-  request.keys.clear();
-  for (const admin::NamedKey& key : resumes ? used : keys_) {
-    if (keys_.contains(key)) request.keys.push_back(key);
-  }
   request.all_keys = options_.all_keys;
-  if (!resumes) request.proposal = commands_.Encode();
   request.accepts_patches = WantsPatches(request.reads);
   if (last_.now != absl::Time()) request.now = last_.now;
-  absl::StatusOr<admin::DryRunReply> reply = Ask(request);
-  // The master may have lost the transaction. Only its answer to a replay is final.
-  if (resumes && !reply.ok() && !absl::IsUnavailable(reply.status()))
-    return Step(std::move(request), used);
+  std::optional<Answer> resumed = Resume(request, named);
+  if (!resumed) {
+    request.keys.assign(keys_.begin(), keys_.end());
+    request.proposal = commands_.Encode();
+  }
+  Answer reply = resumed ? *std::move(resumed) : Ask(request);
   failure_ = reply.status();
   if (!reply.ok()) return false;
   last_ = *std::move(reply);
-  if (!resumes) commands_ = {};
+  if (!resumed) commands_ = {};
   commands_.Add(last_.proposal);
   for (size_t i = 0; i < request.reads.size(); ++i) {
     admin::FoundKey &key = fetched_[request.reads[i]].key, &found = last_.found[i];
@@ -185,8 +217,7 @@ absl::Status RemoteTransaction::ExecuteCommand(const Command& command, Outcome& 
   });
   // A command that runs only at the commit changes nothing now.
   if (writes && !RunsOnMaster(command)) request.reads.assign(keys.begin(), keys.end());
-  if (!Step(std::move(request), UsesAnyKey(command) && !options_.all_keys ? keys_ : keys))
-    return failure_;
+  if (!Step(std::move(request), keys)) return failure_;
   if (!last_.refusal.ok()) return engine::WithReason(engine::ToReason(last_.reason), last_.refusal);
   outcome.tuple.assign(last_.outcome);
   return absl::OkStatus();

@@ -19,6 +19,7 @@
 #define VIGIL_INTERNAL_CLIENT_REMOTE_TRANSACTION_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -57,12 +58,16 @@ class RemoteTransaction final : public RunningTransaction {
 
  private:
   using Keys = std::set<admin::NamedKey>;
+  using Answer = absl::StatusOr<admin::DryRunReply>;
   // The reads and writes of the steps so far.
   struct Commands {
-    void Add(std::string_view proposal);  // `proposal` is that of a DryRunReply.
-    std::string Encode() const;           // Returns all checks, and then the writes in their order.
+    // In these methods, `proposal` is that of a DryRunReply.
+    void Add(std::string_view proposal);
+    bool HasAllChecksOf(std::string_view proposal) const;
+    std::string Encode() const;  // Returns all checks, and then the writes in their order.
 
-    std::set<std::string> checks;  // Two steps that read the same key return the same check.
+    std::set<std::string, std::less<>>
+        checks;  // Two steps that read the same key return the same check.
     std::string writes;
     size_t bytes = 0;
   };
@@ -73,10 +78,12 @@ class RemoteTransaction final : public RunningTransaction {
 
   absl::Status ExecuteCommand(const Command& command, Outcome& outcome) override;
   Fetched& Fetch(std::string_view key, const ReadOptions& options);
-  // Sends one step, which may use the keys `used`, to the master. Returns false if this step or an
+  // Sends one step, which names the keys `named`, to the master. Returns false if this step or an
   // earlier step has failed.
-  bool Step(admin::DryRunRequest request, const Keys& used);
-  absl::StatusOr<admin::DryRunReply> Ask(const admin::DryRunRequest& request);
+  bool Step(admin::DryRunRequest request, const Keys& named);
+  // Sends a step without the earlier ones. Returns nullopt if the step must be sent with them.
+  std::optional<Answer> Resume(admin::DryRunRequest request, const Keys& named);
+  Answer Ask(const admin::DryRunRequest& request);
   // Returns true if a patch can replace the value of each of `keys`, and that is worth the effort.
   bool WantsPatches(const std::vector<admin::NamedKey>& keys) const;
   template <typename Result>

@@ -1,6 +1,5 @@
 #include "vigil/internal/rpc/dry_run.h"
 
-#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -33,7 +32,6 @@ struct LockedStep {
   void Suspend();
 
   const DryRunRequest& request;
-  const engine::Engine& engine;
   const ReplicationPort& port;
   engine::Transaction& transaction;
   // The transaction that this step resumes, and afterwards the one to keep. Either may be null.
@@ -46,10 +44,8 @@ absl::Status LockedStep::RestoreEarlierSteps() const {
   internal::Request replay = ReplayRequest(request.proposal, *request.now);
   if (absl::Status s = engine::CheckArguments(replay.command()); !s.ok()) return s;
   if (suspended != nullptr) {
-    // Reading more of the log would cost more than a replay, and would hold the locks for longer.
-    const size_t log_bytes_max = std::min(16 * suspended->bytes(), kRequestBytesMax);
     if (suspended->epoch_id != port.epoch_id() ||
-        !suspended->reads.Validate(engine, transaction.LocalNow(), log_bytes_max))
+        !suspended->reads.IsValid(transaction.locks(), transaction.LocalNow()))
       return CannotResume();
     suspended->changes.Resume(transaction.draft());
   }
@@ -86,8 +82,7 @@ absl::Status LockedStep::Read() {
 }
 
 void LockedStep::Suspend() {
-  if (suspended == nullptr)
-    suspended = std::make_unique<SuspendedTransaction>(port.epoch_id(), engine.last_index());
+  if (suspended == nullptr) suspended = std::make_unique<SuspendedTransaction>(port.epoch_id());
   suspended->reads.Add(transaction);
   if (!suspended->changes.Suspend(transaction.draft()) ||
       suspended->bytes() > transaction.HeldBytesMax())
@@ -136,11 +131,11 @@ absl::StatusOr<DryRunReply> DryRun(const DryRunRequest& request, engine::Engine&
   if (request.resumes != 0) {
     earlier = suspended.Take(request.resumes);
     if (earlier == nullptr || !request.now) return CannotResume();
-    scope.more_shards = earlier->changes.page_shards();
+    scope.more_shards = earlier->reads.shards();
   }
   DryRunReply reply;
   const absl::StatusOr<uint64_t> ran = engine.Transact(scope, [&](engine::Transaction* locked) {
-    return LockedStep{request, engine, port, *locked, earlier, reply}.Run();
+    return LockedStep{request, port, *locked, earlier, reply}.Run();
   });
   if (absl::IsFailedPrecondition(ran.status())) return NotForClients();
   if (!ran.ok()) return ran.status();

@@ -5,17 +5,23 @@
 namespace vigil::admin {
 
 uint64_t SuspendedTransactions::Put(Owned transaction, size_t bytes_max) {
-  const MonoTime expires_at = clock_.Mono() + kIdleMax;
+  const MonoTime now = clock_.Mono();
   Entries dropped;  // Destroyed after the lock is released, because that may take long.
   uint64_t id = 0;
   {
     const MutexLock lock(mu_);
     bytes_ += transaction->bytes();
-    while (bytes_ > bytes_max && !entries_.empty()) dropped.insert(Extract(entries_.begin()));
+    sizes_.insert(transaction->bytes());
     id = ++last_id_;
-    entries_.emplace(id, Entry{std::move(transaction), expires_at});
+    const Entries::iterator own = entries_.emplace(id, Entry{std::move(transaction), now}).first;
+    while (!Fit(bytes_max) && now - entries_.begin()->second.kept_at >= kRunningFor)
+      dropped.insert(Extract(entries_.begin()));
+    if (!Fit(bytes_max)) {
+      dropped.insert(Extract(own));
+      return 0;
+    }
   }
-  timer_.Began(expires_at);
+  timer_.Began(now + kIdleMax);
   return id;
 }
 
@@ -29,13 +35,16 @@ SuspendedTransactions::Owned SuspendedTransactions::Take(uint64_t id) {
 MonoTime SuspendedTransactions::Expire(MonoTime now) {
   Entries dropped;
   const MutexLock lock(mu_);
-  while (!entries_.empty() && entries_.begin()->second.expires_at <= now)
+  while (!entries_.empty() && entries_.begin()->second.kept_at + kIdleMax <= now)
     dropped.insert(Extract(entries_.begin()));
-  return entries_.empty() ? MonoTime::InfiniteFuture() : entries_.begin()->second.expires_at;
+  return entries_.empty() ? MonoTime::InfiniteFuture()
+                          : entries_.begin()->second.kept_at + kIdleMax;
 }
 
 SuspendedTransactions::Entries::node_type SuspendedTransactions::Extract(Entries::iterator entry) {
-  bytes_ -= entry->second.transaction->bytes();
+  const size_t bytes = entry->second.transaction->bytes();
+  bytes_ -= bytes;
+  sizes_.erase(sizes_.find(bytes));
   return entries_.extract(entry);
 }
 

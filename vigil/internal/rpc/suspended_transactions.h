@@ -11,25 +11,25 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 
 #include "absl/time/time.h"
 #include "engine/base/random.h"
 #include "engine/concurrency/clock.h"
 #include "engine/concurrency/executor.h"
 #include "engine/concurrency/mutex.h"
+#include "engine/draft/read_set.h"
 #include "engine/draft/suspended_draft.h"
-#include "vigil/internal/rpc/read_set.h"
 #include "vigil/internal/tasks/deadline_timer.h"
 
 namespace vigil::admin {
 
 struct SuspendedTransaction {
-  // `epoch` and `index` name the end of the log that the transaction first reads.
-  SuspendedTransaction(uint64_t epoch, uint64_t index) : epoch_id(epoch), reads(index) {}
+  explicit SuspendedTransaction(uint64_t epoch) : epoch_id(epoch) {}
   size_t bytes() const { return reads.bytes() + changes.bytes(); }
 
   const uint64_t epoch_id;
-  ReadSet reads;
+  engine::ReadSet reads;
   engine::SuspendedDraft changes;
 };
 
@@ -39,14 +39,18 @@ class SuspendedTransactions {
   // Far longer than a round trip. No message says that a transaction has ended, so it stays for this
   // long after its last step.
   static constexpr absl::Duration kIdleMax = absl::Seconds(2);
+  // For this long after a step, a transaction counts as running, and is not dropped for another. If
+  // running transactions displaced each other, each would be gone before its next step. A client
+  // whose steps are further apart makes too few of them for their replays to matter.
+  static constexpr absl::Duration kRunningFor = absl::Milliseconds(100);
 
   // `executor` frees the transactions that have become too old. It must have one thread.
   SuspendedTransactions(Executor& executor, const Clock& clock)
       : clock_(clock), timer_(executor, clock, [this](MonoTime now) { return Expire(now); }) {}
 
-  // Keeps `transaction`, and returns its id. Drops the oldest others until all fit into `bytes_max`,
-  // or until no other is left. Dropping a transaction for its own size would save nothing, because
-  // each of its steps would build it again.
+  // Keeps `transaction`, and returns its id. Drops the oldest others until all except the largest
+  // fit into `bytes_max`. If only running ones are left to drop, drops `transaction` instead, and
+  // returns 0. The largest does not count, because each of its steps would otherwise build it again.
   uint64_t Put(Owned transaction, size_t bytes_max);
   // Removes and returns the transaction `id`. Returns null if it is gone.
   Owned Take(uint64_t id);
@@ -56,10 +60,13 @@ class SuspendedTransactions {
  private:
   struct Entry {
     Owned transaction;
-    MonoTime expires_at;
+    MonoTime kept_at;
   };
   using Entries = std::map<uint64_t, Entry>;
 
+  bool Fit(size_t bytes_max) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    return bytes_ - *sizes_.rbegin() <= bytes_max;
+  }
   Entries::node_type Extract(Entries::iterator entry) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   const Clock& clock_;
@@ -68,7 +75,8 @@ class SuspendedTransactions {
   // node, or from before a restart, names nothing.
   uint64_t last_id_ ABSL_GUARDED_BY(mu_) = RandomFromSystem() / 2;
   Entries entries_ ABSL_GUARDED_BY(mu_);
-  size_t bytes_ ABSL_GUARDED_BY(mu_) = 0;
+  std::multiset<size_t> sizes_ ABSL_GUARDED_BY(mu_);  // The bytes() of each entry.
+  size_t bytes_ ABSL_GUARDED_BY(mu_) = 0;             // Their sum.
   DeadlineTimer timer_;  // Declared last, because its callback uses the other members.
 };
 
