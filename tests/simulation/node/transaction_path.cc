@@ -14,6 +14,7 @@ TransactionPath::Run TransactionPath::RunBody(Call& call, engine::TransactionSco
   bool given_up = false;  // by the body alone
   const auto body = [&](engine::Transaction* transaction) {
     TransactionImpl handle(*transaction);
+    call.OnRunBegins();
     run.result_status = call.Body(handle);
     given_up = !run.result_status.ok() && transaction->status().ok();
     if (mode == engine::TransactionScope::Mode::kPropose) {
@@ -58,21 +59,36 @@ void TransactionPath::Propose(const std::shared_ptr<Call>& call, const Freshness
         if (!read_at.ok() || with_.clock.Mono() >= call->deadline)
           return call->OnDone(absl::UnavailableError("nothing was applied"));
         if (!run->index.ok()) return call->OnDone(run->index.status());
-        Forward(call, *run, *read_at);
+        Commit(call,
+               Proposal{.commands = run->commands,
+                        .now = run->now,
+                        .point = ReadPoint(ToLogPosition(*read_at)),
+                        .result_status = run->result_status,
+                        .ack = call->ack},
+               *read_at);
       });
 }
 
-void TransactionPath::Forward(const std::shared_ptr<Call>& call, const Run& run,
-                              const Position& read_at) {
-  absl::StatusOr<Proposal> proposal = Proposal{.commands = run.commands,
-                                               .now = run.now,
-                                               .point = ReadPoint(ToLogPosition(read_at)),
-                                               .result_status = run.result_status,
-                                               .ack = call->ack};
+absl::StatusOr<admin::DryRunReply> TransactionPath::Step(const admin::DryRunRequest& request,
+                                                         Position& read_at) {
+  suspended_.Expire(with_.clock.Mono());
+  absl::StatusOr<admin::DryRunReply> reply;
+  with_.reads.Read(  // A local read answers at once.
+      Freshness::Local(), with_.clock.Mono(),
+      [&] { reply = admin::DryRun(request, with_.engine, with_.writes.port(), suspended_); },
+      [&](const absl::StatusOr<Position>& at) {
+        if (!at.ok()) reply = at.status();
+        if (reply.ok()) reply->point = ReadPoint(ToLogPosition(read_at = *at));
+      });
+  return reply;
+}
+
+void TransactionPath::Commit(const std::shared_ptr<Call>& call, absl::StatusOr<Proposal> proposal,
+                             const Position& read_at) {
   internal::Request batch =
       call->loop.BatchOf(proposal, call->deadline - with_.clock.Mono()).value();
   call->OnProposed(read_at);
-  with_.forwards.Write(batch.command(), [this, call, result_status = run.result_status](
+  with_.forwards.Write(batch.command(), [this, call, result_status = proposal->result_status](
                                             const absl::StatusOr<ForwardReply>& reply) {
     if (absl::IsAborted(reply.status())) {
       const absl::Duration left = call->deadline - with_.clock.Mono();

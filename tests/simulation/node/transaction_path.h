@@ -1,7 +1,8 @@
 // TransactionPath: a single-threaded replacement for vigil/internal/node/transactions.h. The body
 // gets the product's Transaction. On a master the product's Writer commits it, as in Transact. On a
 // replica the engine makes a batch of checks and effects, which is forwarded; if a check fails, the
-// replica backs off as the product's ProposalLoop says, catches up, and runs the body again.
+// replica backs off as the product's ProposalLoop says, catches up, and runs the body again. It also
+// answers the steps of clients' transactions, with the product's DryRun.
 //
 // Thread-compatible. If the process dies, its calls are never answered.
 #ifndef VIGIL_TESTS_SIMULATION_NODE_TRANSACTION_PATH_H_
@@ -19,6 +20,7 @@
 #include "tests/simulation/node/read_path.h"
 #include "tests/simulation/node/write_path.h"
 #include "tests/simulation/world/node_clock.h"
+#include "vigil/internal/rpc/dry_run.h"
 #include "vigil/internal/write/proposal.h"
 #include "vigil/transaction.h"
 
@@ -35,11 +37,15 @@ class TransactionPath {
     ForwardPath& forwards;
     const NodeClock& clock;
   };
-  explicit TransactionPath(const Surroundings& surroundings) : with_(surroundings) {}
+  explicit TransactionPath(const Surroundings& surroundings) : with_(surroundings) {
+    stopped_.Stop();
+  }
 
   class Call {
    public:
     virtual ~Call() = default;
+    virtual void OnRunBegins() = 0;
+    // Within one run, the body may be called again. It must then make the same calls.
     virtual absl::Status Body(Transaction& transaction) = 0;
     // The last run of the body was applied on this node, or is being forwarded.
     virtual void OnApplied(const Position& at) = 0;
@@ -53,6 +59,11 @@ class TransactionPath {
     MonoTime deadline;
   };
   void Update(const std::shared_ptr<Call>& call);
+  // Forwards a run of the body. After a conflict, the body runs again on this node.
+  void Commit(const std::shared_ptr<Call>& call, absl::StatusOr<Proposal> proposal,
+              const Position& read_at);
+  // As NodeCalls does for a DryRunRequest. `read_at` gets the end of the log that the step saw.
+  absl::StatusOr<admin::DryRunReply> Step(const admin::DryRunRequest& request, Position& read_at);
 
  private:
   struct Run {
@@ -64,9 +75,10 @@ class TransactionPath {
   Run RunBody(Call& call, engine::TransactionScope::Mode mode, MonoTime deadline,
               uint64_t gate = 0);
   void Propose(const std::shared_ptr<Call>& call, const Freshness& freshness);
-  void Forward(const std::shared_ptr<Call>& call, const Run& run, const Position& read_at);
 
   const Surroundings with_;
+  Executor stopped_;  // It starts no thread, so Step() expires the transactions.
+  admin::SuspendedTransactions suspended_{stopped_, with_.clock};
 };
 
 }  // namespace vigil::simulation

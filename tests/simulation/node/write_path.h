@@ -57,6 +57,7 @@ class WritePath final : private ReplicationPort {
   void Flush() override;
 
   Writer& writer() { return writer_; }
+  const ReplicationPort& port() const { return *this; }
 
  private:
   // --- ReplicationPort

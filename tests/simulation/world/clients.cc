@@ -4,6 +4,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "tests/simulation/node/client_run.h"
 #include "tests/simulation/world/ledger_update.h"
 #include "tests/support/get_many.h"
 #include "vigil/internal/write/command.h"
@@ -229,6 +230,8 @@ void Clients::Update(Process& process) {
   const auto update = std::make_shared<LedgerUpdate>(world_, process, ++written_, AnyChannel());
   update->ack = AnyAck();
   update->deadline = process.clock().Mono() + kLongTimeout;
+  if (world_.profile.client_transactions && world_.random.Uniform(2) == 0)
+    return std::make_shared<ClientRun>(world_, processes_, process, update)->Start();
   process.transactions().Update(update);
 }
 

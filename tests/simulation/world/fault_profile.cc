@@ -43,6 +43,7 @@ constexpr std::pair<std::string_view, bool FaultProfile::*> kKinds[] = {
     {"slow_disks", &FaultProfile::slow_disks},
     {"failing_disks", &FaultProfile::failing_disks},
     {"collections", &FaultProfile::collections},
+    {"client_transactions", &FaultProfile::client_transactions},
     {"caches", &FaultProfile::caches},
     {"few_kept_invalidations", &FaultProfile::few_kept_invalidations},
     {"oversized_loads", &FaultProfile::oversized_loads},
@@ -420,6 +421,7 @@ FaultProfile FaultProfile::Draw(Random& random, const std::vector<std::string>& 
   if (kinds.empty() && rare.Uniform(32) == 0) profile.Force("copied_directory");
   if (kinds.empty() && rare.Uniform(32) == 0) profile.Force("damage");
   profile.silent_deaths = kinds.empty() && rare.Uniform(4) == 0;
+  profile.client_transactions = kinds.empty() && rare.Uniform(4) == 0;
   for (const std::string& kind : kinds) {
     if (!profile.Force(kind)) std::abort();  // bugs.txt has a wrong word
   }

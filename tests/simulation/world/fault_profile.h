@@ -145,7 +145,8 @@ struct FaultProfile {
 
   // CollectionClients and RecipeClients run, too. Transactions use a list.
   bool collections = false;
-  bool caches = false;  // CacheClients run, too
+  bool client_transactions = false;  // Half of the transactions begin as a ClientRun.
+  bool caches = false;               // CacheClients run, too
   // A process may keep only two failed Sets, and two other invalidations. It needs `caches`.
   bool few_kept_invalidations = false;
   // Some loaded values are too large to share, because the master counts 100,000 followers. It needs

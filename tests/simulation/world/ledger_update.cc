@@ -41,13 +41,14 @@ absl::Status LedgerUpdate::SignList(Transaction& transaction, SerialTransactions
   return list.PopFront().status();
 }
 
+void LedgerUpdate::OnRunBegins() { text_ = absl::StrCat("t", number, ".", ++runs_); }
+
 absl::Status LedgerUpdate::Body(Transaction& transaction) {
   const auto get = [&](const std::string& key) -> std::optional<std::string> {
     const auto value = transaction.Get(key);
     if (!value) return std::nullopt;
     return std::string(value->data);
   };
-  text_ = absl::StrCat("t", number, ".", ++runs_);
   SerialTransactions::Run run{.update = number};
   for (const size_t i : {0, 1}) run.read[names_[i]] = get(names_[i]);
   run.written = {{names_[1], text_}, {names_[2], text_}};

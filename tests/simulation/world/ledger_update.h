@@ -25,6 +25,7 @@ class LedgerUpdate final : public TransactionPath::Call {
   // No other call has this `unique` number.
   LedgerUpdate(World& world, Process& process, uint64_t unique, std::string channel);
 
+  void OnRunBegins() override;
   absl::Status Body(Transaction& transaction) override;
   void OnApplied(const Position& at) override;
   void OnProposed(const Position& read_at) override;
