@@ -4,7 +4,7 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
-#include <cstdlib>
+#include <new>
 
 namespace vigil::replication {
 namespace {
@@ -18,11 +18,11 @@ const unsigned char* Bytes(std::string_view s) {
 std::string Hmac(std::string_view key, std::string_view message) {
   unsigned char out[EVP_MAX_MD_SIZE];
   unsigned int size = 0;
-  // Abort if HMAC() fails, which happens only when memory runs out. Continuing without a hash would
-  // let anybody authenticate.
+  // HMAC() fails only when memory runs out. Continuing without a hash would let anybody
+  // authenticate.
   if (HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()), Bytes(message), message.size(),
            out, &size) == nullptr) {
-    std::abort();
+    throw std::bad_alloc();
   }
   return {reinterpret_cast<const char*>(out), size};
 }
