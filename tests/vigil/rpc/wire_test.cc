@@ -151,6 +151,21 @@ TEST(AdminWire, AnUnknownEnumeratorIsRefused) {
   EXPECT_TRUE(absl::IsInvalidArgument(DecodeRequest(request, bytes).status()));
 }
 
+TEST(AdminWire, UnknownFieldsAreSkippedAndMalformedOnesAreRefused) {
+  using namespace std::string_literals;
+  const Request request = GetManyRequest{.keys = {"a", ""}, .database = -1};
+  const std::string bytes = "\x0a\x01\x61\x0a\x00\x10"s + std::string(9, '\xff') + "\x01";
+  EXPECT_EQ(EncodeRequest(request), bytes);
+  // The field 15 as a varint, as 64 bits, as bytes and as 32 bits.
+  for (const std::string& unknown : {"x\x81\x01"s, "y12345678"s, "z\x02--"s, "}1234"s}) {
+    EXPECT_EQ(EncodeRequest(DecodeRequest(request, unknown + bytes).value()), bytes);
+    for (size_t size = 1; size < unknown.size(); ++size)
+      EXPECT_FALSE(DecodeRequest(request, bytes + unknown.substr(0, size)).ok()) << unknown;
+  }
+  for (const std::string& bad : {"\x00\x00"s, "\x7f"s, "z" + std::string(9, '\xff') + "\x01"})
+    EXPECT_TRUE(absl::IsInvalidArgument(DecodeRequest(request, bad).status()));
+}
+
 TEST(InfoJson, HasPlainNumbersNamesAndSeconds) {
   NodeStatus status{.role = {.role = NodeRole::kMaster, .epoch = 3, .reason = "\"a\"\n"}};
   status.unreplicated.age = absl::Milliseconds(1500);

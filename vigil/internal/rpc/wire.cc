@@ -1,5 +1,6 @@
 #include "vigil/internal/rpc/wire.h"
 
+#include <bit>
 #include <cmath>
 #include <cstdint>
 #include <map>
@@ -21,6 +22,7 @@
 #include "google/protobuf/wrappers.pb.h"
 #include "vigil/internal/option_text.h"
 #include "vigil/internal/rpc/fields.h"
+#include "vigil/internal/rpc/wire_format.h"
 #include "vigil/internal/write/command.h"
 #include "vigil/metrics.h"
 
@@ -57,12 +59,8 @@ Schema& TheSchema() {
   return *schema;
 }
 
-std::unique_ptr<pb::Message> NewMessage(const pb::Descriptor* type) {
-  return std::unique_ptr<pb::Message>(TheSchema().factory.GetPrototype(type)->New());
-}
-
-std::unique_ptr<pb::Message> NewMessage(const std::string& type) {
-  return NewMessage(TheSchema().pool.FindMessageTypeByName(type));
+const pb::Descriptor* TypeNamed(const std::string& name) {
+  return TheSchema().pool.FindMessageTypeByName(name);
 }
 
 const pb::MethodDescriptor& DescriptorOf(const Request& request) {
@@ -70,10 +68,43 @@ const pb::MethodDescriptor& DescriptorOf(const Request& request) {
   return *TheSchema().pool.FindMethodByName(absl::StrCat(method.service, ".", method.name));
 }
 
-// Fills a message with the fields of a struct.
+// Covers the types that proto/admin/ uses. It has no packed fields, no zigzag numbers and none of 32
+// fixed bits.
+uint32_t TagOf(const Field& field) {
+  switch (field.type()) {
+    case Field::TYPE_STRING:
+    case Field::TYPE_BYTES:
+    case Field::TYPE_MESSAGE:
+      return admin::TagOf(field.number(), WireType::kLengthDelimited);
+    case Field::TYPE_FIXED64:
+    case Field::TYPE_DOUBLE:
+      return admin::TagOf(field.number(), WireType::kFixed64);
+    default:
+      return admin::TagOf(field.number(), WireType::kVarint);
+  }
+}
+
+// Returns the field `name` of `type`, or null. The search begins after `previous`, because a struct
+// mostly has the order of its message.
+const Field* FindField(const pb::Descriptor& type, std::string_view name, const Field* previous) {
+  const int count = type.field_count(), first = previous == nullptr ? 0 : previous->index() + 1;
+  for (int i = first; i < first + count; ++i) {
+    const Field* const field = type.field(i < count ? i : i - count);
+    if (field->name() == name) return field;
+  }
+  return nullptr;
+}
+
+// Appends the fields of a struct to a message of `type`.
 class Encoder {
  public:
-  explicit Encoder(pb::Message& to) : to_(&to), how_(*to.GetReflection()) {}
+  // Returns the message whose fields fill(encoder) has passed to the encoder.
+  static std::string Encode(const pb::Descriptor* type, const auto& fill) {
+    std::string bytes;
+    Encoder encoder(type, bytes);
+    fill(encoder);
+    return bytes;
+  }
 
   template <typename T>
   void operator()(const char* name, const T& from, const auto&... /*columns*/) {
@@ -82,35 +113,31 @@ class Encoder {
       if (Find(kMoreCounters)) Put(NamedCounter{name, from});
     }
   }
-  // Returns an encoder for the nested message `name`. Used for messages that have no C++ struct.
-  Encoder Inner(const char* name) {
-    Find(name);
-    return Inner();
+  // Adds the nested message `name`, as Encode() does. Used for messages that have no C++ struct.
+  void Inner(const char* name, const auto& fill) {
+    if (Find(name)) PutMessage(fill);
   }
 
  private:
-  bool Find(const char* name) {
-    field_ = to_->GetDescriptor()->FindFieldByName(name);
-    return field_ != nullptr;
-  }
-  Encoder Inner() {
-    return Encoder(field_->is_repeated() ? *how_.AddMessage(to_, field_)
-                                         : *how_.MutableMessage(to_, field_));
-  }
+  Encoder(const pb::Descriptor* type, std::string& to) : type_(type), to_(to) {}
+  bool Find(std::string_view name) { return (field_ = FindField(*type_, name, field_)) != nullptr; }
+  // Returns true if a zero or an empty string differs from an absent field.
+  bool SendsDefault() const { return field_->is_repeated() || field_->has_presence(); }
 
-  void Put(bool from) { how_.SetBool(to_, field_, from); }
-  void Put(int from) { how_.SetInt32(to_, field_, from); }
-  void Put(int64_t from) { how_.SetInt64(to_, field_, from); }
-  void Put(uint32_t from) { how_.SetUInt32(to_, field_, from); }
-  void Put(uint64_t from) { how_.SetUInt64(to_, field_, from); }
-  void Put(double from) { how_.SetDouble(to_, field_, from); }
+  void PutMessage(const auto& fill) {
+    const size_t begin = to_.size();
+    Encoder inner(field_->message_type(), to_);
+    fill(inner);
+    NestInField(TagOf(*field_), begin, to_);
+  }
+  void PutNumber(uint64_t bits) {
+    if (bits != 0 || SendsDefault()) AppendNumber(TagOf(*field_), bits, to_);
+  }
+  void Put(double from) { PutNumber(std::bit_cast<uint64_t>(from)); }
   void Put(const std::string& from) {
-    std::string sent = field_->type() == Field::TYPE_STRING ? AsUtf8(from) : from;
-    if (field_->is_repeated()) {
-      how_.AddString(to_, field_, std::move(sent));
-    } else {
-      how_.SetString(to_, field_, std::move(sent));
-    }
+    if (from.empty() && !SendsDefault()) return;
+    if (field_->type() != Field::TYPE_STRING) return AppendBytes(TagOf(*field_), from, to_);
+    AppendBytes(TagOf(*field_), AsUtf8(from), to_);
   }
   void Put(absl::Duration from) {
     if (from == absl::InfiniteDuration()) return;
@@ -140,24 +167,26 @@ class Encoder {
   }
   template <typename T>
   void Put(const T& from) {
-    if constexpr (std::is_enum_v<T>) {
-      how_.SetEnumValue(to_, field_, static_cast<int>(from));
+    if constexpr (std::is_enum_v<T> || std::is_integral_v<T>) {
+      PutNumber(static_cast<uint64_t>(from));
     } else {
-      VisitFields(from, Inner());
+      PutMessage([&](Encoder& inner) { VisitFields(from, inner); });
     }
   }
 
-  pb::Message* const to_;
-  const pb::Reflection& how_;
+  const pb::Descriptor* const type_;
+  std::string& to_;
   const Field* field_ = nullptr;
 };
 
-// Fills the fields of a struct from a message. Clears `valid` if an enumeration has an unknown
-// value.
+// Fills the fields of a struct from a message of `type`. Clears `valid` if the message is malformed,
+// a text is not UTF-8, or an enumeration has an unknown value.
 class Decoder {
  public:
-  Decoder(const pb::Message& from, bool& valid)
-      : from_(from), how_(*from.GetReflection()), valid_(valid) {}
+  Decoder(const pb::Descriptor* type, std::string_view bytes, bool& valid)
+      : type_(type), valid_(valid) {
+    valid_ &= ParseFields(bytes, from_);
+  }
 
   template <typename T>
   void operator()(const char* name, T& to, const auto&... /*columns*/) {
@@ -172,31 +201,33 @@ class Decoder {
   }
 
  private:
-  bool Find(const char* name) {
-    field_ = from_.GetDescriptor()->FindFieldByName(name);
-    return field_ != nullptr;
+  // Selects the field `name`. If the field has several values, the last one counts.
+  bool Find(std::string_view name) {
+    if ((field_ = FindField(*type_, name, field_)) == nullptr) return false;
+    value_ = {};
+    ForEachValue([] {});
+    return true;
   }
-  Decoder Inner() {
-    return {field_->is_repeated() ? how_.GetRepeatedMessage(from_, field_, index_)
-                                  : how_.GetMessage(from_, field_),
-            valid_};
+  // Sets value_ to each value of the selected field in turn, and calls `visit`.
+  void ForEachValue(const auto& visit) {
+    const uint32_t tag = TagOf(*field_);
+    for (const WireField& each : from_) {
+      if (each.tag != tag) continue;
+      value_ = each;
+      visit();
+    }
   }
   int EnumNumber() {
-    const int number = how_.GetEnumValue(from_, field_);
+    const int number = static_cast<int>(value_.bits);
     if (field_->enum_type()->FindValueByNumber(number)) return number;
     valid_ = false;
     return 0;
   }
 
-  void Get(bool& to) { to = how_.GetBool(from_, field_); }
-  void Get(int& to) { to = how_.GetInt32(from_, field_); }
-  void Get(int64_t& to) { to = how_.GetInt64(from_, field_); }
-  void Get(uint32_t& to) { to = how_.GetUInt32(from_, field_); }
-  void Get(uint64_t& to) { to = how_.GetUInt64(from_, field_); }
-  void Get(double& to) { to = how_.GetDouble(from_, field_); }
+  void Get(double& to) { to = std::bit_cast<double>(value_.bits); }
   void Get(std::string& to) {
-    to = field_->is_repeated() ? how_.GetRepeatedString(from_, field_, index_)
-                               : how_.GetString(from_, field_);
+    to = value_.bytes;
+    valid_ &= field_->type() != Field::TYPE_STRING || AsUtf8(to) == to;
   }
   void Get(absl::Duration& to) {
     std::optional<Seconds> got;
@@ -206,12 +237,12 @@ class Decoder {
   }
   void Get(Duration& to) { Get(static_cast<absl::Duration&>(to)); }
   void Get(FailoverMode& to) {
-    const bool is_available = how_.GetString(from_, field_) == ToString(FailoverMode::kAvailable);
+    const bool is_available = value_.bytes == ToString(FailoverMode::kAvailable);
     to = is_available ? FailoverMode::kAvailable : FailoverMode::kStrict;
   }
   // A node of Vigil 0.7 names no default Ack. Its writes wait for kMemory, unless it was told more.
   void Get(Ack& to) {
-    if (option_text::Parse(how_.GetString(from_, field_), to)) to = Ack::kMemory;
+    if (option_text::Parse(std::string(value_.bytes), to)) to = Ack::kMemory;
   }
   void Get(absl::Time& to) {
     absl::Duration since;
@@ -237,40 +268,42 @@ class Decoder {
   }
   template <typename T>
   void Get(std::optional<T>& to) {
-    if (how_.HasField(from_, field_)) Get(to.emplace());
+    if (value_.tag != 0) Get(to.emplace());
   }
   template <typename T>
   void Get(std::vector<T>& to) {
-    for (index_ = 0; index_ < how_.FieldSize(from_, field_); ++index_) Get(to.emplace_back());
+    ForEachValue([&] { Get(to.emplace_back()); });
   }
   template <typename T>
   void Get(T& to) {
     if constexpr (std::is_enum_v<T>) {
       to = static_cast<T>(EnumNumber());
+    } else if constexpr (std::is_integral_v<T>) {
+      to = static_cast<T>(value_.bits);
     } else {
-      VisitFields(to, Inner());
+      VisitFields(to, Decoder(field_->message_type(), value_.bytes, valid_));
     }
   }
 
-  const pb::Message& from_;
-  const pb::Reflection& how_;
+  const pb::Descriptor* const type_;
   bool& valid_;
+  WireFields from_;
   const Field* field_ = nullptr;
-  int index_ = 0;  // The index of the current element of a repeated field.
+  WireField value_;  // All zero if the message lacks the selected field.
 };
 
 template <typename Variant>
 std::string Encode(const pb::Descriptor* type, const Variant& from) {
-  const auto message = NewMessage(type);
-  std::visit([&](const auto& each) { VisitFields(each, Encoder(*message)); }, from);
-  return message->SerializeAsString();
+  return Encoder::Encode(type, [&](Encoder& to) {
+    std::visit([&](const auto& each) { VisitFields(each, to); }, from);
+  });
 }
 
 template <typename Variant>
 absl::StatusOr<Variant> Decode(const pb::Descriptor* type, std::string_view bytes, Variant to) {
-  const auto message = NewMessage(type);
-  bool valid = message->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
-  if (valid) std::visit([&](auto& each) { VisitFields(each, Decoder(*message, valid)); }, to);
+  bool valid = true;
+  Decoder from(type, bytes, valid);
+  if (valid) std::visit([&](auto& each) { VisitFields(each, from); }, to);
   if (valid) return to;
   return absl::InvalidArgumentError(
       absl::StrCat("not a valid ", type->full_name(), " (is it from another version of Vigil?)"));
@@ -330,7 +363,8 @@ std::string JsonOf(const pb::Message& message) {
   if (type.file()->package() == "google.protobuf") {
     Seconds time;
     bool valid = true;
-    VisitFields(time, Decoder(message, valid));
+    const std::string bytes = message.SerializeAsString();
+    VisitFields(time, Decoder(&type, bytes, valid));
     return Sprintf("%.15g", static_cast<double>(time.seconds) + time.nanos / 1e9);
   }
   std::vector<std::string> members;
@@ -356,6 +390,15 @@ void AddWithImports(const pb::FileDescriptor& file, Encoder& to) {
   for (int i = 0; i < file.dependency_count(); ++i) AddWithImports(*file.dependency(i), to);
 }
 
+void AddServices(Encoder& to) {
+  for (const pb::FileDescriptorProto& each : TheSchema().files.file()) {
+    for (const pb::ServiceDescriptorProto& service : each.service()) {
+      const std::string name = absl::StrCat(each.package(), ".", service.name());
+      to.Inner("service", [&](Encoder& inner) { inner("name", name); });
+    }
+  }
+}
+
 }  // namespace
 
 std::string EncodeRequest(const Request& request) {
@@ -377,10 +420,10 @@ absl::StatusOr<Reply> DecodeReply(const Request& like, std::string_view bytes) {
 }
 
 std::string Reflect(std::string_view request) {
-  const auto in = NewMessage("grpc.reflection.v1.ServerReflectionRequest");
   std::optional<std::string> name, symbol, list;
-  if (bool valid = in->ParseFromArray(request.data(), static_cast<int>(request.size()))) {
-    Decoder get(*in, valid);
+  bool valid = true;
+  Decoder get(TypeNamed("grpc.reflection.v1.ServerReflectionRequest"), request, valid);
+  if (valid) {
     get("file_by_filename", name);
     get("file_containing_symbol", symbol);
     get("list_services", list);
@@ -389,28 +432,28 @@ std::string Reflect(std::string_view request) {
   const pb::FileDescriptor* const file = name     ? schema.pool.FindFileByName(*name)
                                          : symbol ? schema.pool.FindFileContainingSymbol(*symbol)
                                                   : nullptr;
-  const auto out = NewMessage("grpc.reflection.v1.ServerReflectionResponse");
-  if (file != nullptr) {
-    Encoder files = Encoder(*out).Inner("file_descriptor_response");
-    AddWithImports(*file, files);
-  } else if (list) {
-    Encoder services = Encoder(*out).Inner("list_services_response");
-    for (const pb::FileDescriptorProto& each : schema.files.file()) {
-      for (const pb::ServiceDescriptorProto& service : each.service())
-        services.Inner("service")("name", absl::StrCat(each.package(), ".", service.name()));
+  const auto* const type = TypeNamed("grpc.reflection.v1.ServerReflectionResponse");
+  return Encoder::Encode(type, [&](Encoder& out) {
+    if (file != nullptr) {
+      out.Inner("file_descriptor_response", [&](Encoder& to) { AddWithImports(*file, to); });
+    } else if (list) {
+      out.Inner("list_services_response", AddServices);
+    } else {
+      out.Inner("error_response", [](Encoder& to) {
+        to("error_code", static_cast<int>(absl::StatusCode::kNotFound));
+        to("error_message", std::string("no such file or symbol"));
+      });
     }
-  } else {
-    Encoder error = Encoder(*out).Inner("error_response");
-    error("error_code", static_cast<int>(absl::StatusCode::kNotFound));
-    error("error_message", std::string("no such file or symbol"));
-  }
-  return out->SerializeAsString();
+  });
 }
 
 }  // namespace vigil::admin
 
 std::string vigil::InfoJson(const NodeStatus& status) {
-  const auto message = admin::NewMessage("vigil.admin.v1.NodeStatus");
-  admin::VisitFields(status, admin::Encoder(*message));
-  return admin::JsonOf(*message);
+  const auto* const type = admin::TypeNamed("vigil.admin.v1.NodeStatus");
+  const std::unique_ptr<google::protobuf::Message> message(
+      admin::TheSchema().factory.GetPrototype(type)->New());
+  const auto fill = [&](admin::Encoder& to) { admin::VisitFields(status, to); };
+  return message->ParseFromString(admin::Encoder::Encode(type, fill)) ? admin::JsonOf(*message)
+                                                                      : "null";
 }
