@@ -23,7 +23,7 @@ from django.core.cache.backends.base import DEFAULT_TIMEOUT, BaseCache
 from . import _cache, _job
 from ._arguments import to_ms, to_seconds
 from ._errors import (Error, InvalidArgumentError, OutcomeUnknownError, PermissionDeniedError, ResourceExhaustedError,
-                      UnavailableError, is_transient)
+                      UnavailableError, error_of, is_transient)
 from ._journal import OF_CACHE, OF_KEY
 from ._local_copy import DEFAULT_MAX_STALENESS
 from ._node import Node
@@ -42,6 +42,7 @@ _KEY_BYTES_MAX = 65_000  # By default a node accepts 64 KiB, including the name 
 # and its page need not wait for a group to form or to fail over.
 _PAGE_PREFIXES = "views.decorators.cache.", "template.cache."
 _NOT_STORED = InvalidArgumentError, ResourceExhaustedError  # After these errors of a set, a delete can succeed.
+_ADVICE = "Check that this machine's host runs and reaches the other machines. See also FAIL_OPEN in docs/python.md"
 _MISSING = object()
 _log = logging.getLogger("vigil")
 # Django makes a backend for each thread and task, so the nodes are kept here, by their options.
@@ -332,8 +333,11 @@ class Cache(_Backend):
         try:
             return self.node._caches.update(self._name, key, words, self._await_node(_FAILOVER_SECONDS))
         except Error as error:
-            if not self._fails_open or (not is_transient(error) and not error.may_have_been_applied):
+            if not is_transient(error) and not error.may_have_been_applied:
                 raise
+            if not self._fails_open:
+                raise error_of(error.code, f"the cache's group has not confirmed the update. {_ADVICE}",
+                               error.may_have_been_applied) from error
             _log.warning("the update of %r has failed: %s", key, error)
             return error
 
@@ -355,13 +359,12 @@ class Cache(_Backend):
                 raise error
             if invalidates and not self._fails_open:
                 raise OutcomeUnknownError(
-                    f"the cache's write is not confirmed ({error}), so other machines may still serve the old value. "
-                    "This machine keeps the write as an invalidation, and delivers it when it reaches its group. To "
-                    'let such writes return, set "FAIL_OPEN": True beside "BACKEND"')
+                    "the cache's group has not confirmed the write, so other machines may still serve the old value. "
+                    f"This machine delivers the write later, as an invalidation. {_ADVICE}") from error
         if errors and invalidates and self._fails_open and caches.has_peers:
             _job.deliver_before_exit(caches.journal)
         if errors:
-            _log.warning("%d failed writes are kept as invalidations: %s", len(errors), errors[0])
+            _log.warning("failed writes are kept as invalidations (%d of this call): %s", len(errors), errors[0])
         return replies
 
     @staticmethod
