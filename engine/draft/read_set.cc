@@ -32,7 +32,7 @@ bool ReadSet::IsValid(const LockPlan& locks, WallTime now) const {
 }
 
 size_t ReadSet::bytes() const {
-  constexpr size_t kKeyBytes = 112;  // A node of hashes_, and a node and a bucket of a KeyWatches.
+  constexpr size_t kKeyBytes = 136;  // A node of hashes_, and an entry of a KeyWatches.
   return hashes_.size() * kKeyBytes;
 }
 

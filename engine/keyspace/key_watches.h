@@ -15,6 +15,7 @@
 #include <iterator>
 #include <memory>
 #include <unordered_map>
+#include <vector>
 
 namespace vigil::engine {
 
@@ -36,7 +37,7 @@ class KeyWatches {
   // `exists` is false if the key is missing or has expired. Only a command can change such a key.
   void Add(uint64_t hash, uint8_t database, bool exists, const Token& token) {
     PurgeIfDue();
-    watches_.emplace(hash, Watch{token, database, exists});
+    watches_[hash].push_back({token, database, exists});
   }
 
   // `by_command` is false for an expiry or an eviction.
@@ -45,12 +46,14 @@ class KeyWatches {
       Revoke(hash, by_command);
   }
   void OnFlush(uint8_t database) {
-    for (const auto& [hash, watch] : watches_) {
-      if (watch.exists && watch.database == database) watch.Revoke();
+    for (const auto& [hash, of_key] : watches_) {
+      for (const Watch& watch : of_key) {
+        if (watch.exists && watch.database == database) watch.Revoke();
+      }
     }
   }
 
-  size_t size() const { return watches_.size(); }
+  size_t size() const { return watches_.size(); }  // The number of keys.
 
  private:
   struct Watch {
@@ -64,23 +67,30 @@ class KeyWatches {
   };
 
   [[gnu::noinline]] void Revoke(uint64_t hash, bool by_command) {
-    for (auto [at, end] = watches_.equal_range(hash); at != end;) {
-      const bool is_changed = by_command || at->second.exists;
-      if (is_changed) at->second.Revoke();
-      at = is_changed ? watches_.erase(at) : std::next(at);
+    if (const auto found = watches_.find(hash); found != watches_.end()) {
+      std::erase_if(found->second, [by_command](const Watch& watch) {
+        const bool is_changed = by_command || watch.exists;
+        if (is_changed) watch.Revoke();
+        return is_changed;
+      });
+      if (found->second.empty()) watches_.erase(found);
     }
     PurgeIfDue();
   }
 
   void PurgeIfDue() {
     if (calls_until_purge_-- > 0) return;
-    std::erase_if(watches_, [](const auto& each) { return each.second.token.expired(); });
     constexpr size_t kCallsMin = 16;  // Spares a small table a purge at each call.
-    calls_until_purge_ = watches_.size() + kCallsMin;
+    calls_until_purge_ = kCallsMin;
+    for (auto at = watches_.begin(); at != watches_.end();) {
+      std::erase_if(at->second, [](const Watch& watch) { return watch.token.expired(); });
+      calls_until_purge_ += at->second.size();
+      at = at->second.empty() ? watches_.erase(at) : std::next(at);
+    }
   }
 
   Identity identity_;
-  std::unordered_multimap<uint64_t, Watch> watches_;
+  std::unordered_map<uint64_t, std::vector<Watch>> watches_;  // By the key's hash.
   size_t calls_until_purge_ = 0;
 };
 
