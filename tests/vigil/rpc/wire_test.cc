@@ -166,6 +166,15 @@ TEST(AdminWire, UnknownFieldsAreSkippedAndMalformedOnesAreRefused) {
     EXPECT_TRUE(absl::IsInvalidArgument(DecodeRequest(request, bad).status()));
 }
 
+TEST(AdminWire, AMessageThatOccursTwiceIsMerged) {
+  const Request first = GetRequest{.freshness = Freshness{.level = Freshness::kAtLeast}};
+  const std::string both =
+      EncodeRequest(first) + EncodeRequest(GetRequest{.freshness = Freshness{.index = 7}});
+  const Freshness got = std::get<GetRequest>(DecodeRequest(first, both).value()).freshness.value();
+  EXPECT_EQ(got.level, Freshness::kAtLeast);
+  EXPECT_EQ(got.index, 7u);
+}
+
 TEST(InfoJson, HasPlainNumbersNamesAndSeconds) {
   NodeStatus status{.role = {.role = NodeRole::kMaster, .epoch = 3, .reason = "\"a\"\n"}};
   status.unreplicated.age = absl::Milliseconds(1500);

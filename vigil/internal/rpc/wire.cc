@@ -281,7 +281,11 @@ class Decoder {
     } else if constexpr (std::is_integral_v<T>) {
       to = static_cast<T>(value_.bits);
     } else {
-      VisitFields(to, Decoder(field_->message_type(), value_.bytes, valid_));
+      Decoder inner(field_->message_type(), {}, valid_);
+      const auto parse = [&] { valid_ &= ParseFields(value_.bytes, inner.from_); };
+      // Protobuf merges the values of a message field that is not repeated.
+      field_->is_repeated() ? parse() : ForEachValue(parse);
+      VisitFields(to, inner);
     }
   }
 

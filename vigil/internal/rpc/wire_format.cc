@@ -45,7 +45,7 @@ void AppendNumber(uint32_t tag, uint64_t bits, std::string& to) {
 void AppendBytes(uint32_t tag, std::string_view bytes, std::string& to) {
   // Leave room for the small fields after a large value, which would otherwise double the buffer.
   constexpr size_t kSpareBytes = 128;
-  to.reserve(to.size() + bytes.size() + kSpareBytes);
+  if (bytes.size() > to.capacity()) to.reserve(to.size() + bytes.size() + kSpareBytes);
   internal::AppendVarint(tag, to);
   internal::AppendPrefixed(bytes.size(), bytes, to);
 }
