@@ -219,13 +219,13 @@ class DefaultWrites(CacheTest):
     def expect_all_to_raise(self, cache):
         for write in (lambda: cache.set("k", 1), lambda: cache.set_many({"k": 1}), lambda: cache.delete("k"),
                       lambda: cache.delete_many("k"), cache.clear, lambda: cache.set("k", 1, 0),
-                      lambda: cache.set("k", bytes(64 << 20))):
+                      lambda: cache.set("k", bytes(64 << 20)), lambda: cache.set("template.cache.by_hand", 1)):
             self.assertRaisesRegex(vigil.OutcomeUnknownError, "may still serve the old value", write)
         for update in lambda: cache.add("k", 1), lambda: cache.touch("k"), lambda: cache.incr("k"):
             with self.assertRaises(vigil.Error) as raised:
                 update()
             self.assertNotIsInstance(raised.exception, ValueError)
-        self.assertEqual((cache.get("other"), cache.get_or_set("other", 2), cache.set("template.cache.a", 3)), (None, 2, None))
+        self.assertEqual((cache.get("other"), cache.get_or_set("other", 2)), (None, 2))
 
     def test_each_write_raises_on_a_machine_that_has_lost_its_group_and_is_delivered_later(self):
         members = dict(zip("ab", programs.free_addresses(2)))
@@ -472,12 +472,14 @@ os.kill(os.getpid(), signal.SIGSTOP)  # The process keeps the lock on its file.
     def test_a_refused_directory_fails_no_cached_page(self):
         self.directory.chmod(0o777)
         self.assertEqual(self.run_python("""
-import logging, django.conf, django.http, django.test
+import logging, django.conf, django.http, django.template, django.test
 from django.views.decorators.cache import cache_page
 logging.disable()
 django.conf.settings.configure(ALLOWED_HOSTS=["*"], USE_I18N=False,
                                CACHES={"default": {"BACKEND": "vigil.django.Cache", "OPTIONS": {"socket_dir": "."}}})
-print(cache_page(60)(lambda _: django.http.HttpResponse("page"))(django.test.RequestFactory().get("/")).content)
+engine = django.template.Engine(builtins=["django.templatetags.cache"])
+page = engine.from_string("{% cache 60 a %}pa{% endcache %}{% cache 0 b %}ge{% endcache %}").render(django.template.Context())
+print(cache_page(60)(lambda _: django.http.HttpResponse(page))(django.test.RequestFactory().get("/")).content)
 """), "b'page'\n")
 
     def test_a_new_session_fails_at_its_first_attempt(self):

@@ -7,10 +7,12 @@ from __future__ import annotations
 
 import contextlib
 import hashlib
+import inspect
 import logging
 import math
 import pickle
 import re
+import traceback
 import types
 import typing
 import warnings
@@ -41,6 +43,7 @@ _KEY_BYTES_MAX = 65_000  # By default a node accepts 64 KiB, including the name 
 # Django sets these keys, of cache_page and of {% cache %}, only after a miss. So such a set invalidates nothing,
 # and its page need not wait for a group to form or to fail over.
 _PAGE_PREFIXES = "views.decorators.cache.", "template.cache."
+_PAGE_MODULES = "django.middleware.cache", "django.templatetags.cache"
 _NOT_STORED = InvalidArgumentError, ResourceExhaustedError  # After these errors of a set, a delete can succeed.
 _ADVICE = "Check that this machine's host runs and reaches the other machines. See also FAIL_OPEN in docs/python.md"
 _MISSING = object()
@@ -106,6 +109,12 @@ class _AwaitedLoads(_cache.Cache):
         caches = self._node._caches
         with contextlib.suppress(Error):  # In an outage this machine caches the value alone.
             caches.update(self._name, key, ("EXISTS",), caches.host_seconds)
+
+
+def _is_page_fill(key):
+    """The key alone does not tell, because an application may set such a key to replace a fragment."""
+    return str(key).startswith(_PAGE_PREFIXES) and any(
+        frame.f_globals.get("__name__") in _PAGE_MODULES for frame, _ in traceback.walk_stack(inspect.currentframe()))
 
 
 def _batches(items):
@@ -237,23 +246,25 @@ class Cache(_Backend):
                 if (value := self._decode(key, found.get(name), _MISSING)) is not _MISSING}
 
     def set(self, key, value, timeout=DEFAULT_TIMEOUT, version=None):
+        if not _is_page_fill(key):
+            self._set_many({key: value}, timeout, version, invalidates=True)
+            return
         try:
-            self.set_many({key: value}, timeout, version)
+            self._set_many({key: value}, timeout, version, invalidates=False)
         except Error as error:
-            if not str(key).startswith(_PAGE_PREFIXES):
-                raise
             _log.warning("a page is not cached: %s", error)
 
     def set_many(self, data, timeout=DEFAULT_TIMEOUT, version=None):
+        return self._set_many(data, timeout, version, invalidates=True)
+
+    def _set_many(self, data, timeout, version, invalidates):
         if (ttl := self._ttl_ms(timeout)) == 0:
-            self.delete_many(data, version)
+            self._write(OF_KEY, [(self._key(key, version),) for key in data], invalidates=invalidates)
             return []
         items = [(self._key(key, version), _dumps(value)) for key, value in data.items()]
-        are_pages = all(str(key).startswith(_PAGE_PREFIXES) for key in data)
-        replies = self._write(b"CACHE.SET", items, "TTL", ttl, invalidates=not are_pages)
-        too_large = [item[:1] for item, reply in zip(items, replies) if isinstance(reply, _NOT_STORED)]
-        if too_large and not are_pages:
-            self._write(OF_KEY, too_large)
+        replies = self._write(b"CACHE.SET", items, "TTL", ttl, invalidates=invalidates)
+        if invalidates:
+            self._write(OF_KEY, [item[:1] for item, reply in zip(items, replies) if isinstance(reply, _NOT_STORED)])
         return [key for key, reply in zip(data, replies) if reply != b"OK"]
 
     def delete(self, key, version=None):
@@ -360,7 +371,7 @@ class Cache(_Backend):
             if invalidates and not self._fails_open:
                 raise OutcomeUnknownError(
                     "the cache's group has not confirmed the write, so other machines may still serve the old value. "
-                    f"This machine delivers the write later, as an invalidation. {_ADVICE}") from error
+                    f"If this machine stays, it delivers an invalidation later. {_ADVICE}") from error
         if errors and invalidates and self._fails_open and caches.has_peers:
             _job.deliver_before_exit(caches.journal)
         if errors:
