@@ -48,13 +48,17 @@ TEST(Simulation, KeepsTheInvariantsAndHeals) {
   uint64_t checks = 0;
   uint64_t pipelined = 0;
   uint64_t silent_deaths = 0;
+  uint64_t paused_steps = 0;
   std::map<std::string, uint64_t> reads = {
       {"plain_read", 0}, {"stale_read_refused", 0}, {"read_in_sync_check", 0}};
-  std::map<std::string, uint64_t> client_runs = {
-      {"step_resumed", 0}, {"step_not_resumed", 0}, {"client_run_proposed", 0}};
+  std::map<std::string, uint64_t> client_runs = {{"step_resumed", 0},
+                                                 {"step_not_resumed", 0},
+                                                 {"step_lacks_room", 0},
+                                                 {"client_run_proposed", 0}};
   RunSeeds(kSeeds, {}, [&](const Outcome& outcome) {
     for (auto& [kind, times] : reads) times += Count(outcome, kind);
     for (auto& [kind, times] : client_runs) times += Count(outcome, kind);
+    paused_steps += Count(outcome, "step_paused");
     checks += Count(outcome, "check");
     repeated += outcome.transactions_repeated;
     pipelined += outcome.pipelined_batches;
@@ -81,6 +85,7 @@ TEST(Simulation, KeepsTheInvariantsAndHeals) {
   EXPECT_GT(messages, 100 * kSeeds);
   for (const auto& [kind, times] : reads) EXPECT_GT(times, 10 * kSeeds) << kind;
   for (const auto& [kind, times] : client_runs) EXPECT_GT(times, kSeeds) << kind;
+  EXPECT_GT(paused_steps, 0u);
 }
 
 TEST(Simulation, KeepsTheInvariantsWithMoreSeeds) {

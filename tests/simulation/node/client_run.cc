@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "vigil/internal/client/remote_transaction.h"
+#include "vigil/types/list.h"
 
 namespace vigil::simulation {
 namespace {
@@ -19,6 +20,7 @@ ClientRun::ClientRun(World& world, std::vector<std::unique_ptr<Process>>& proces
       home_(home),
       home_starts_(home.starts()),
       call_(std::move(call)),
+      further_steps_(world.random.Uniform(4) == 0 ? 10 : 0),
       keys_(call_->keys) {
   // The master keeps only a transaction of some size.
   static const std::string kLongName(400, 'k');
@@ -35,15 +37,21 @@ void ClientRun::RunBody() {
     return call_->OnDone(absl::UnavailableError("nothing was applied"));
   size_t step = 0;
   std::optional<admin::DryRunRequest> next;
-  const auto answer = [&](const admin::Request& request) -> absl::StatusOr<admin::Reply> {
+  absl::Duration next_pause;
+  const auto answer = [&](const admin::Request& request,
+                          absl::Duration pause) -> absl::StatusOr<admin::Reply> {
     if (step < answers_.size()) return answers_[step++];
     next = std::get<admin::DryRunRequest>(request);
+    next_pause = pause;
     return absl::UnavailableError("the answer is not here yet");
   };
   const TransactOptions options{.ack = call_->ack};
-  absl::StatusOr<Proposal> proposal =
-      RemoteTransaction(keys_, options, answer).Run([&](Transaction& t) { return call_->Body(t); });
-  if (next) return Send(*next);
+  const auto body = [&](Transaction& t) {
+    for (uint64_t i = 0; i < further_steps_; ++i) t.List(keys_.back()).Size().IgnoreError();
+    return call_->Body(t);
+  };
+  absl::StatusOr<Proposal> proposal = RemoteTransaction(keys_, options, answer).Run(body);
+  if (next) return Send(*next, next_pause);
   if (!proposal.ok()) return call_->OnDone(proposal.status());
   if (proposal->stale) return home_.transactions().Update(call_);
   ++world_.faults["client_run_proposed"];
@@ -54,10 +62,11 @@ bool ClientRun::Carries(const Process& from, const Process& to) {
   return world_.network.Reaches(from.machine(), to.machine()) && !world_.network.Loses();
 }
 
-void ClientRun::Send(const admin::DryRunRequest& request) {
+void ClientRun::Send(const admin::DryRunRequest& request, absl::Duration pause) {
+  if (pause > absl::ZeroDuration()) ++world_.faults["step_paused"];
   const auto self = shared_from_this();
   const size_t step = answers_.size();
-  home_.Post(kResendAfter, [self, step] {
+  home_.Post(pause + kResendAfter, [self, step] {
     if (self->answers_.size() == step) self->RunBody();
   });
   const uint64_t first = world_.random.Uniform(processes_.size());
@@ -65,7 +74,7 @@ void ClientRun::Send(const admin::DryRunRequest& request) {
     Process& master = *processes_[(first + i) % processes_.size()];
     if (!master.alive() || !master.member().commit_point().epoch) continue;
     if (!Carries(home_, master)) return;
-    return master.Post(world_.network.Delay(),
+    return master.Post(pause + world_.network.Delay(),
                        [self, &master, request, step] { self->Serve(master, request, step); });
   }
 }
@@ -73,6 +82,7 @@ void ClientRun::Send(const admin::DryRunRequest& request) {
 void ClientRun::Serve(Process& master, const admin::DryRunRequest& request, size_t step) {
   Position read_at;
   const Answer answer = master.transactions().Step(request, read_at);
+  if (answer.ok() && answer->lacks_room) ++world_.faults["step_lacks_room"];
   if (request.resumes != 0) ++world_.faults[answer.ok() ? "step_resumed" : "step_not_resumed"];
   if (request.resumes != 0 && answer.ok() && step == answers_.size())
     CheckAgainstReplay(master, request, *answer);

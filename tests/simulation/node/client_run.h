@@ -36,7 +36,7 @@ class ClientRun : public std::enable_shared_from_this<ClientRun> {
 
   void RunBody();
   // Sends `request` until it is answered, or until the time-out.
-  void Send(const admin::DryRunRequest& request);
+  void Send(const admin::DryRunRequest& request, absl::Duration pause);
   void Serve(Process& master, const admin::DryRunRequest& request, size_t step);
   void CheckAgainstReplay(Process& master, admin::DryRunRequest request,
                           const admin::DryRunReply& resumed);
@@ -47,6 +47,7 @@ class ClientRun : public std::enable_shared_from_this<ClientRun> {
   Process& home_;
   const uint64_t home_starts_;
   const std::shared_ptr<TransactionPath::Call> call_;
+  const uint64_t further_steps_;  // Reads before the body, so that some runs are long.
   std::vector<KeyName> keys_;
   std::vector<Answer> answers_;
   std::string proposal_;  // The reads and writes in answers_.

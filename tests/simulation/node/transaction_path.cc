@@ -72,10 +72,14 @@ void TransactionPath::Propose(const std::shared_ptr<Call>& call, const Freshness
 absl::StatusOr<admin::DryRunReply> TransactionPath::Step(const admin::DryRunRequest& request,
                                                          Position& read_at) {
   suspended_.Expire(with_.clock.Mono());
+  // Every second machine has room only for the largest transaction, so that the others back off.
+  const size_t bytes_max = with_.host.machine() % 2 == 0 ? SIZE_MAX : 0;
   absl::StatusOr<admin::DryRunReply> reply;
   with_.reads.Read(  // A local read answers at once.
       Freshness::Local(), with_.clock.Mono(),
-      [&] { reply = admin::DryRun(request, with_.engine, with_.writes.port(), suspended_); },
+      [&] {
+        reply = admin::DryRun(request, with_.engine, with_.writes.port(), suspended_, bytes_max);
+      },
       [&](const absl::StatusOr<Position>& at) {
         if (!at.ok()) reply = at.status();
         if (reply.ok()) reply->point = ReadPoint(ToLogPosition(read_at = *at));

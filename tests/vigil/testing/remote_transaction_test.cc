@@ -33,12 +33,16 @@ class RemoteTransactionTest : public ::testing::Test {
  protected:
   absl::StatusOr<admin::DryRunReply> DryRun(const admin::DryRunRequest& request) {
     return admin::DryRun(request, *PartsOf(*node_).engine, Hooks(*node_).replication_port(),
-                         suspended_);
+                         suspended_, bytes_max_);
   }
 
   // Runs `body` once, and commits nothing.
   absl::StatusOr<Proposal> Propose(Transaction::Body body) {
-    const auto call = [this](const admin::Request& any) -> absl::StatusOr<admin::Reply> {
+    const auto call = [this](const admin::Request& any,
+                             absl::Duration pause) -> absl::StatusOr<admin::Reply> {
+      clock_.Advance(pause);
+      if (clock_.Mono() < filled_until_)
+        suspended_.Put(std::make_unique<admin::SuspendedTransaction>(/*epoch=*/1), SIZE_MAX);
       if (loses_one_in_ != 0 && faults_.Uniform(loses_one_in_) == 0)
         suspended_.Expire(MonoTime::InfiniteFuture());
       const auto& request = std::get<admin::DryRunRequest>(any);
@@ -130,6 +134,9 @@ class RemoteTransactionTest : public ::testing::Test {
   ManualClock clock_;
   Executor executor_{{.begun = false}};
   admin::SuspendedTransactions suspended_{executor_, clock_};
+  size_t bytes_max_ = SIZE_MAX;
+  MonoTime filled_until_ =
+      clock_.Mono();  // Until then, another transaction has a step before each request.
   Random faults_{1};
   uint64_t loses_one_in_ = 0;
   size_t bytes_ = 0;
@@ -202,6 +209,28 @@ TEST_F(RemoteTransactionTest, TheBytesOfItsStepsAreLinearInItsSortsByAPattern) {
   });
 }
 
+TEST_F(RemoteTransactionTest, TheBytesOfItsStepsAreLinearWhileAnotherFillsTheBudget) {
+  bytes_max_ = 0;
+  ExpectLinear([&](Transaction& t, const std::string& name) {
+    if (name == "1000") filled_until_ = clock_.Mono() + absl::Seconds(5);
+    return t.Hash("hash").Set(name, std::string(300, 'v')).status();
+  });
+}
+
+TEST_F(RemoteTransactionTest, OneOfFewStepsDoesNotWaitWhileAnotherFillsTheBudget) {
+  bytes_max_ = 0;
+  filled_until_ = MonoTime::InfiniteFuture();
+  const MonoTime began = clock_.Mono();
+  const auto body = [](Transaction& t) {
+    absl::Status status;
+    for (int i = 0; i < 8; ++i) status.Update(t.Append("text", std::string(600, 'v')).status());
+    return status;
+  };
+  EXPECT_EQ(Propose(body).value().result_status, absl::OkStatus());
+  EXPECT_EQ(next_step_.resumes, 0u);
+  EXPECT_EQ(clock_.Mono(), began);
+}
+
 TEST_F(RemoteTransactionTest, AResumedSortByAPatternMayNotReadAnUndeclaredKey) {
   const auto body = [](Transaction& t) {
     for (int i = 0; i < 30; ++i) EXPECT_TRUE(t.List("new").PushBack("undeclared").ok());
@@ -252,27 +281,6 @@ TEST_F(RemoteTransactionTest, AResumedStepIsRefusedForAnUndeclaredKeyOrAnotherEp
   request.resumes =
       suspended_.Put(std::make_unique<admin::SuspendedTransaction>(epoch_id + 1), SIZE_MAX);
   EXPECT_TRUE(absl::IsAborted(DryRun(request).status()));
-}
-
-TEST_F(RemoteTransactionTest, TheMasterDropsIdleTransactionsForRoomButNoRunningOne) {
-  const auto put = [&](size_t room_for) {
-    auto transaction = std::make_unique<admin::SuspendedTransaction>(/*epoch=*/1);
-    const size_t bytes = transaction->bytes();
-    return suspended_.Put(std::move(transaction), room_for * bytes);
-  };
-  EXPECT_NE(suspended_.Take(put(0)), nullptr);  // The largest one does not count.
-  const uint64_t first = put(1), second = put(1);
-  EXPECT_EQ(put(1), 0u);
-  clock_.Advance(admin::SuspendedTransactions::kRunningFor);
-  const uint64_t third = put(1);
-  EXPECT_NE(third, 0u);
-  EXPECT_EQ(suspended_.Take(first), nullptr);
-  EXPECT_NE(suspended_.Take(second), nullptr);
-  EXPECT_EQ(suspended_.Take(second), nullptr);
-  const MonoTime expiry = suspended_.Expire(clock_.Mono());
-  EXPECT_EQ(expiry, clock_.Mono() + admin::SuspendedTransactions::kIdleMax);
-  suspended_.Expire(expiry);
-  EXPECT_EQ(suspended_.Take(third), nullptr);
 }
 
 }  // namespace

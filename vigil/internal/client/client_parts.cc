@@ -176,7 +176,13 @@ absl::StatusOr<Receipt> ClientParts::Update(Items<KeyName> keys, Transaction::Bo
   options.ack = AckOf(options, async_.Resolve(Ack::kDefault));
   if (absl::Status s = CheckTransactOptions(options); !s.ok()) return s;
   const MonoTime deadline = clock_.Mono() + timeout;
-  const auto call = [&](admin::Request request) {
+  const auto call = [&](admin::Request request,
+                        absl::Duration pause) -> absl::StatusOr<admin::Reply> {
+    if (pause > absl::ZeroDuration() && pause >= deadline - clock_.Mono()) {
+      return absl::UnavailableError(
+          "the master has had no room for this transaction beside other large ones; try again");
+    }
+    absl::SleepFor(pause);
     // The commit of a transaction that writes checks what the transaction has read.
     std::get<admin::DryRunRequest>(request).any_age = any_age || !options.read_only;
     return Call({}, request, deadline - clock_.Mono());

@@ -1,6 +1,7 @@
 #include "vigil/internal/client/remote_transaction.h"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 #include <variant>
 
@@ -78,7 +79,7 @@ RemoteTransaction::Answer RemoteTransaction::Ask(const admin::DryRunRequest& req
         "the keys and writes of the transaction have ", bytes, " bytes; allowed for a client: ",
         admin::kRequestBytesMax, ". Nothing was applied; use a Batch or a procedure"));
   }
-  absl::StatusOr<admin::Reply> answer = call_(request);
+  absl::StatusOr<admin::Reply> answer = call_(request, Pause());
   if (absl::IsUnavailable(answer.status()) && steps_ > 0) {
     // A long body uses up the time-out, and the error of its last step blames the master.
     return engine::WithReason(
@@ -146,6 +147,7 @@ bool RemoteTransaction::Step(admin::DryRunRequest request, const Keys& named) {
   failure_ = reply.status();
   if (!reply.ok()) return false;
   last_ = *std::move(reply);
+  lacks_of_room_ += last_.lacks_room ? 1 : 0;
   if (!resumed) commands_ = {};
   commands_.Add(last_.proposal);
   for (size_t i = 0; i < request.reads.size(); ++i) {
@@ -158,6 +160,14 @@ bool RemoteTransaction::Step(admin::DryRunRequest request, const Keys& named) {
     }
   }
   return true;
+}
+
+absl::Duration RemoteTransaction::Pause() const {
+  constexpr int kUnpausedMax = 8;  // A transaction of few steps ends sooner by replaying them.
+  // With this factor, a pause is about half of all earlier ones, so the run oversleeps little.
+  constexpr double kGrowth = 1.5;
+  if (!last_.lacks_room || lacks_of_room_ <= kUnpausedMax) return absl::ZeroDuration();
+  return absl::Milliseconds(10) * std::pow(kGrowth, lacks_of_room_ - kUnpausedMax);
 }
 
 bool RemoteTransaction::WantsPatches(const std::vector<admin::NamedKey>& keys) const {

@@ -14,6 +14,10 @@
 // They do not report the keys as missing, because a read cannot return an error and the body may
 // rely on a key that it has already seen.
 //
+// If the master has no room to keep the transaction, the next step replays the earlier ones. After a
+// few such replays the run backs off exponentially. So it has few replays, however many steps it
+// has, and others can finish meanwhile.
+//
 // Thread-safety: an object may be used only by the thread that created it.
 #ifndef VIGIL_INTERNAL_CLIENT_REMOTE_TRANSACTION_H_
 #define VIGIL_INTERNAL_CLIENT_REMOTE_TRANSACTION_H_
@@ -37,7 +41,9 @@ namespace vigil {
 
 class RemoteTransaction final : public RunningTransaction {
  public:
-  using CallMaster = absl::FunctionRef<absl::StatusOr<admin::Reply>(const admin::Request&)>;
+  // Sends the request after `pause`, which is usually zero.
+  using CallMaster =
+      absl::FunctionRef<absl::StatusOr<admin::Reply>(const admin::Request&, absl::Duration pause)>;
 
   RemoteTransaction(Items<KeyName> keys, const TransactOptions& options, CallMaster call);
   absl::StatusOr<Proposal> Run(Body body) &&;
@@ -84,6 +90,7 @@ class RemoteTransaction final : public RunningTransaction {
   // Sends a step without the earlier ones. Returns nullopt if the step must be sent with them.
   std::optional<Answer> Resume(admin::DryRunRequest request, const Keys& named);
   Answer Ask(const admin::DryRunRequest& request);
+  absl::Duration Pause() const;  // Returns the pause before the next request.
   // Returns true if a patch can replace the value of each of `keys`, and that is worth the effort.
   bool WantsPatches(const std::vector<admin::NamedKey>& keys) const;
   template <typename Result>
@@ -96,7 +103,8 @@ class RemoteTransaction final : public RunningTransaction {
   const CallMaster call_;
   Keys keys_;  // The declared keys.
   size_t key_bytes_ = 0;
-  size_t steps_ = 0;  // How many steps the master has answered.
+  size_t steps_ = 0;       // How many steps the master has answered.
+  int lacks_of_room_ = 0;  // How many of those had DryRunReply::lacks_room.
   Commands commands_;
   std::map<admin::NamedKey, Fetched> fetched_;
   admin::DryRunReply last_;

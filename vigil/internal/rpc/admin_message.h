@@ -243,6 +243,7 @@ struct DryRunReply {
   uint64_t swapped_at = 0;  // The log index of the last swap of databases.
   // Names the transaction that the master has kept, for one DryRunRequest::resumes, or is 0.
   uint64_t suspended = 0;
+  bool lacks_room = false;  // True if `suspended` is 0 because other transactions fill the budget.
 };
 
 // One step of a client's transaction. The master computes the step's result without applying

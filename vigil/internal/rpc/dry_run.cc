@@ -11,7 +11,6 @@
 #include "engine/base/reason.h"
 #include "engine/transaction/transaction.h"
 #include "engine/types/signature.h"
-#include "vigil/internal/rpc/reply_budget.h"
 #include "vigil/internal/write/proposal.h"
 #include "vigil/internal/write/transaction_impl.h"
 #include "vigil/internal/write/versions.h"
@@ -84,8 +83,9 @@ absl::Status LockedStep::Read() {
 void LockedStep::Suspend() {
   if (suspended == nullptr) suspended = std::make_unique<SuspendedTransaction>(port.epoch_id());
   suspended->reads.Add(transaction);
+  // The engine limits the changes, but sees only the reads of this step.
   if (!suspended->changes.Suspend(transaction.draft()) ||
-      suspended->bytes() > transaction.HeldBytesMax())
+      suspended->reads.bytes() > transaction.HeldBytesMax())
     suspended = nullptr;
 }
 
@@ -118,7 +118,8 @@ absl::Status LockedStep::Run() {
 }  // namespace
 
 absl::StatusOr<DryRunReply> DryRun(const DryRunRequest& request, engine::Engine& engine,
-                                   const ReplicationPort& port, SuspendedTransactions& suspended) {
+                                   const ReplicationPort& port, SuspendedTransactions& suspended,
+                                   size_t suspended_bytes_max) {
   const int databases = engine.limits().databases;
   std::vector<KeyName> keys;
   for (const auto& [key, database] : request.keys) {
@@ -139,8 +140,10 @@ absl::StatusOr<DryRunReply> DryRun(const DryRunRequest& request, engine::Engine&
   });
   if (absl::IsFailedPrecondition(ran.status())) return NotForClients();
   if (!ran.ok()) return ran.status();
-  if (request.suspends && earlier != nullptr)
-    reply.suspended = suspended.Put(std::move(earlier), ReplyBudget::LimitFor(engine.max_memory()));
+  if (request.suspends && earlier != nullptr) {
+    reply.suspended = suspended.Put(std::move(earlier), suspended_bytes_max);
+    reply.lacks_room = reply.suspended == 0;
+  }
   return reply;
 }
 

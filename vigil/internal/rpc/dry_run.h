@@ -8,6 +8,8 @@
 #ifndef VIGIL_INTERNAL_RPC_DRY_RUN_H_
 #define VIGIL_INTERNAL_RPC_DRY_RUN_H_
 
+#include <cstddef>
+
 #include "absl/status/statusor.h"
 #include "engine/engine.h"
 #include "vigil/internal/rpc/admin_message.h"
@@ -19,9 +21,10 @@ namespace vigil::admin {
 // Runs one step, and fills in all fields of the reply except `point` and `swapped_at`. Returns
 // kAborted if a key that the transaction has read has changed since, or if the transaction cannot
 // be resumed. An error of the step's own command is not returned, but is stored in
-// DryRunReply::refusal.
+// DryRunReply::refusal. `suspended_bytes_max` is the budget of `suspended`.
 absl::StatusOr<DryRunReply> DryRun(const DryRunRequest& request, engine::Engine& engine,
-                                   const ReplicationPort& port, SuspendedTransactions& suspended);
+                                   const ReplicationPort& port, SuspendedTransactions& suspended,
+                                   size_t suspended_bytes_max);
 
 }  // namespace vigil::admin
 

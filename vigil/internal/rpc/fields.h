@@ -160,7 +160,7 @@ VIGIL_FIELDS(FoundKey, F(info), F(data), F(patch))
 VIGIL_FIELDS(DryRunRequest, F(keys), F(all_keys), F(proposal), F(step), F(reads), F(now),
              F(any_age), F(versions), F(suspends), F(resumes), F(accepts_patches))
 VIGIL_FIELDS(DryRunReply, F(proposal), F(outcome), F(refusal), F(reason), F(found), F(now),
-             F(point), F(swapped_at), F(popped), F(suspended))
+             F(point), F(swapped_at), F(popped), F(suspended), F(lacks_room))
 VIGIL_FIELDS(ChangeMembersRequest, F(kind), F(name), F(newcomer), F(address))
 VIGIL_FIELDS(CheckRequest, )
 VIGIL_FIELDS(BackupRequest, F(dir))

@@ -137,7 +137,10 @@ NodeCalls::Result NodeCalls::operator()(const DryRunRequest& request) const {
   absl::StatusOr<DryRunReply> reply;
   const absl::StatusOr<ReadPoint> point = node.Read(
       Freshness::Local(),
-      [&] { reply = DryRun(request, engine, Hooks(node).replication_port(), suspended); },
+      [&] {
+        reply = DryRun(request, engine, Hooks(node).replication_port(), suspended,
+                       ReplyBudget::LimitFor(engine.max_memory()));
+      },
       std::min(timeout, kReadWaitMax));
   if (!point.ok()) return absl::UnavailableError(point.status().message());
   // Have the client retry if databases were swapped (SWAPDB) while this step of its transaction
