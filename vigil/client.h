@@ -22,8 +22,9 @@
 //     are refused (kFailedPrecondition). Update needs ClientAccess::kReadWrite, even with
 //     read_only.
 //   - The master keeps the changed values of running Updates. Besides the largest, they may take a
-//     quarter of max_memory, but at least 16 MiB and at most 128 MiB. Beyond that, an Update of more
-//     than a few commands waits for the others, and fails at its time-out (kUnavailable).
+//     quarter of max_memory, but at least 16 MiB, and 128 MiB at most or without a limit. Beyond
+//     that, an Update of more than about 25 commands waits for the others, in no fixed order. It
+//     fails near its time-out (kUnavailable).
 //   - With all_keys, the first read of an undeclared key is a round trip, too. After a conflict,
 //     that read may return a newer value than the earlier reads, and the body then runs again.
 //     After any other failure, such as a time-out, that read finds no key, and Update fails.

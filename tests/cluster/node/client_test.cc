@@ -3,17 +3,23 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <functional>
 #include <future>
+#include <memory>
 #include <mutex>
 #include <set>
 #include <string>
 #include <thread>
+#include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "tests/cluster/live_group.h"
 #include "tests/support/process/free_port.h"
+#include "vigil/internal/client/client_parts.h"
+#include "vigil/internal/client/client_runtime.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/vigil.h"
 
@@ -207,6 +213,48 @@ TEST(Client, ASortByAPatternSeesTheWritesOfItsUpdate) {
     return t.List("names").Get(0);
   };
   EXPECT_EQ(client->Update({}, body, {.all_keys = true}).value().value, "new");
+}
+
+// Makes the master seem to have no room for any transaction.
+class FullMaster final : public admin::AdminTransport {
+ public:
+  explicit FullMaster(std::unique_ptr<AdminTransport> real) : real_(std::move(real)) {}
+
+  uint64_t Call(const std::string& address, admin::Request request, absl::Duration timeout,
+                std::function<void(admin::RpcResult)> done) override {
+    return real_->Call(address, std::move(request), timeout, [done](admin::RpcResult result) {
+      auto* const step =
+          result.reply.ok() ? std::get_if<admin::DryRunReply>(&*result.reply) : nullptr;
+      if (step != nullptr) step->lacks_room = std::exchange(step->suspended, 0) != 0;
+      done(std::move(result));
+    });
+  }
+  void Cancel(uint64_t call) override { real_->Cancel(call); }
+  void Disconnect(const std::string& address) override { real_->Disconnect(address); }
+  void Close() override { real_->Close(); }
+
+ private:
+  const std::unique_ptr<AdminTransport> real_;
+};
+
+TEST(Client, ALongUpdateBacksOffFromAFullMasterAndThenSaysSo) {
+  LiveGroup group(1);
+  const ClientOptions options{.addresses = {AddressOfNode(group, 0)}};
+  ClientNetwork network =
+      MakeGrpcClientNetwork(ClientRuntime::OrNew(nullptr, options.addresses).value(), {});
+  network.to_nodes = std::make_unique<FullMaster>(std::move(network.to_nodes));
+  const auto client = ConnectOver(std::move(network), options, kClientPatience).value();
+  int steps = 0;
+  const auto endless = [&](Transaction& t) {
+    absl::Status status = t.Set("k", std::string(600, 'v')).status();
+    for (; status.ok(); ++steps) status = t.Append("k", "v").status();
+    return status;
+  };
+  const absl::Status late = client->Update({"k"}, endless, {.timeout = absl::Seconds(2)}).status();
+  EXPECT_TRUE(absl::IsUnavailable(late)) << late;
+  EXPECT_THAT(late.ToString(), ::testing::HasSubstr("no room"));
+  EXPECT_LT(steps, 64);
+  EXPECT_TRUE(absl::IsNotFound(client->Get("k").status()));
 }
 
 TEST(Client, AnUpdateWhoseCommandsUseUpItsTimeOutSaysSo) {

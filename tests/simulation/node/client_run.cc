@@ -20,7 +20,7 @@ ClientRun::ClientRun(World& world, std::vector<std::unique_ptr<Process>>& proces
       home_(home),
       home_starts_(home.starts()),
       call_(std::move(call)),
-      further_steps_(world.random.Uniform(4) == 0 ? 10 : 0),
+      further_steps_(world.random.Uniform(4) == 0 ? 26 : 0),
       keys_(call_->keys) {
   // The master keeps only a transaction of some size.
   static const std::string kLongName(400, 'k');

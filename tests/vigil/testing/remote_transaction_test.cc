@@ -223,12 +223,30 @@ TEST_F(RemoteTransactionTest, OneOfFewStepsDoesNotWaitWhileAnotherFillsTheBudget
   const MonoTime began = clock_.Mono();
   const auto body = [](Transaction& t) {
     absl::Status status;
-    for (int i = 0; i < 8; ++i) status.Update(t.Append("text", std::string(600, 'v')).status());
+    for (int i = 0; i < 20; ++i) status.Update(t.Append("text", std::string(600, 'v')).status());
     return status;
   };
   EXPECT_EQ(Propose(body).value().result_status, absl::OkStatus());
   EXPECT_EQ(next_step_.resumes, 0u);
   EXPECT_EQ(clock_.Mono(), began);
+}
+
+TEST_F(RemoteTransactionTest, ItDoesNotWaitForRoomAfterAConflict) {
+  bytes_max_ = 0;
+  filled_until_ = MonoTime::InfiniteFuture();
+  options_.all_keys = true;
+  const auto body = [&](Transaction& t) {
+    for (const MonoTime began = clock_.Mono(); clock_.Mono() == began;) {
+      if (absl::Status s = t.Append("text", std::string(600, 'v')).status(); !s.ok()) return s;
+    }
+    OnAnotherThread([&] { return node_->Set("text", "theirs").status(); });
+    EXPECT_TRUE(absl::IsAborted(t.Append("text", "v").status()));
+    const MonoTime conflict = clock_.Mono();
+    EXPECT_FALSE(t.Find("undeclared"));
+    EXPECT_EQ(clock_.Mono(), conflict);
+    return absl::OkStatus();
+  };
+  EXPECT_TRUE(Propose(body).value().stale);
 }
 
 TEST_F(RemoteTransactionTest, AResumedSortByAPatternMayNotReadAnUndeclaredKey) {

@@ -168,6 +168,14 @@ absl::StatusOr<Outcome> ClientParts::Write(const Command& command) {
   return std::move(outcome.Get());
 }
 
+absl::Status ClientParts::AwaitRoom(absl::Duration pause, MonoTime deadline) {
+  // Leave time for the remaining steps and the commit.
+  constexpr absl::Duration kLeftMin = absl::Milliseconds(200);
+  const MonoTime now = clock_.Mono();
+  if (deadline - now < kLeftMin) return absl::UnavailableError("the time-out is nearly used up");
+  return poller_.SleepUntil(now + std::min(pause, (deadline - now) / 2));
+}
+
 absl::StatusOr<Receipt> ClientParts::Update(Items<KeyName> keys, Transaction::Body body,
                                             TransactOptions options, bool any_age) {
   const absl::Duration timeout = internal::Resolve(options.timeout, timeout_);
@@ -178,11 +186,9 @@ absl::StatusOr<Receipt> ClientParts::Update(Items<KeyName> keys, Transaction::Bo
   const MonoTime deadline = clock_.Mono() + timeout;
   const auto call = [&](admin::Request request,
                         absl::Duration pause) -> absl::StatusOr<admin::Reply> {
-    if (pause > absl::ZeroDuration() && pause >= deadline - clock_.Mono()) {
-      return absl::UnavailableError(
-          "the master has had no room for this transaction beside other large ones; try again");
+    if (pause > absl::ZeroDuration()) {
+      if (absl::Status s = AwaitRoom(pause, deadline); !s.ok()) return s;
     }
-    absl::SleepFor(pause);
     // The commit of a transaction that writes checks what the transaction has read.
     std::get<admin::DryRunRequest>(request).any_age = any_age || !options.read_only;
     return Call({}, request, deadline - clock_.Mono());

@@ -72,6 +72,8 @@ class ClientParts {
 
  private:
   absl::StatusOr<Outcome> Write(const Command& command);
+  // Pauses an Update for which the master has no room. Fails if its `deadline` is near.
+  absl::Status AwaitRoom(absl::Duration pause, MonoTime deadline);
   admin::RpcResult CallOnce(const CallTarget& target, const std::string& address,
                             const admin::Request& request, MonoTime deadline);
 

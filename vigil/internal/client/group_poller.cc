@@ -122,6 +122,12 @@ absl::Status GroupPoller::AwaitAnswer(MonoTime deadline) {
   }
 }
 
+absl::Status GroupPoller::SleepUntil(MonoTime deadline) {
+  MutexLock lock(mu_);
+  while (!stopped_ && changed_.WaitUntil(mu_, deadline)) continue;
+  return stopped_ ? ClientClosed() : absl::OkStatus();
+}
+
 absl::StatusOr<std::string> GroupPoller::AwaitAddress(const CallTarget& target, MonoTime deadline) {
   MutexLock lock(mu_);
   for (bool in_time = true;; in_time = changed_.WaitUntil(mu_, deadline)) {

@@ -35,7 +35,7 @@ class GroupPoller {
 
   // Starts polling. Returns kResourceExhausted if no thread can be started.
   absl::Status Start() { return job_.Start(); }
-  // Stops polling, and makes AwaitAnswer() and AwaitAddress() return kCancelled. Idempotent.
+  // Stops polling, and makes the methods that wait return kCancelled. Idempotent.
   void Stop();
 
   // Waits until a node has answered that can name the others, or all addresses have been tried.
@@ -43,6 +43,7 @@ class GroupPoller {
   // Returns the address of `target`. If the target is not reachable but may become so, waits until
   // `deadline`.
   absl::StatusOr<std::string> AwaitAddress(const CallTarget& target, MonoTime deadline);
+  absl::Status SleepUntil(MonoTime deadline);
   // Returns true if the last poll of `address` failed, or no poll of it has been answered yet.
   bool HasFailed(const std::string& address) const;
   Topology topology() const;

@@ -1,6 +1,7 @@
 #include "vigil/internal/client/remote_transaction.h"
 
 #include <algorithm>
+#include <bit>
 #include <cmath>
 #include <utility>
 #include <variant>
@@ -81,12 +82,17 @@ RemoteTransaction::Answer RemoteTransaction::Ask(const admin::DryRunRequest& req
   }
   absl::StatusOr<admin::Reply> answer = call_(request, Pause());
   if (absl::IsUnavailable(answer.status()) && steps_ > 0) {
+    const char* const advice =
+        last_.lacks_room
+            ? ", and the master had no room for it beside other large ones. Try again with a "
+              "longer time-out, or use a Batch or a procedure"
+            : ". If those have used up its time-out, raise it, or use a Batch or a procedure";
     // A long body uses up the time-out, and the error of its last step blames the master.
     return engine::WithReason(
         engine::ReasonIn(answer.status()),
-        absl::UnavailableError(absl::StrCat(
-            answer.status().message(), "; nothing was applied. The transaction had made ", steps_,
-            " round trips. If those have used up its time-out, use a Batch or a procedure")));
+        absl::UnavailableError(absl::StrCat(answer.status().message(),
+                                            "; nothing was applied. The transaction had made ",
+                                            steps_, " round trips", advice)));
   }
   if (absl::IsAborted(
           answer.status())) {  // The master's text is about a check that the body never made.
@@ -147,6 +153,9 @@ bool RemoteTransaction::Step(admin::DryRunRequest request, const Keys& named) {
   failure_ = reply.status();
   if (!reply.ok()) return false;
   last_ = *std::move(reply);
+  // A very long transaction may lose its room now and then. Counting anew whenever the steps have
+  // doubled keeps the bytes of all replays linear.
+  if (std::has_single_bit(steps_)) lacks_of_room_ = 0;
   lacks_of_room_ += last_.lacks_room ? 1 : 0;
   if (!resumed) commands_ = {};
   commands_.Add(last_.proposal);
@@ -166,7 +175,8 @@ absl::Duration RemoteTransaction::Pause() const {
   constexpr int kUnpausedMax = 8;  // A transaction of few steps ends sooner by replaying them.
   // With this factor, a pause is about half of all earlier ones, so the run oversleeps little.
   constexpr double kGrowth = 1.5;
-  if (!last_.lacks_room || lacks_of_room_ <= kUnpausedMax) return absl::ZeroDuration();
+  if (!failure_.ok() || !last_.lacks_room || lacks_of_room_ <= kUnpausedMax)
+    return absl::ZeroDuration();
   return absl::Milliseconds(10) * std::pow(kGrowth, lacks_of_room_ - kUnpausedMax);
 }
 

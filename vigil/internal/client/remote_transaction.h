@@ -104,7 +104,7 @@ class RemoteTransaction final : public RunningTransaction {
   Keys keys_;  // The declared keys.
   size_t key_bytes_ = 0;
   size_t steps_ = 0;       // How many steps the master has answered.
-  int lacks_of_room_ = 0;  // How many of those had DryRunReply::lacks_room.
+  int lacks_of_room_ = 0;  // How many recent steps had DryRunReply::lacks_room.
   Commands commands_;
   std::map<admin::NamedKey, Fetched> fetched_;
   admin::DryRunReply last_;
