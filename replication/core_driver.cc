@@ -74,14 +74,14 @@ void CoreDriver::Process(Event event) {
 }
 
 void CoreDriver::Tick() {
-  const MonoTime now = ports_.clock.Mono();
-  const bool stalled = now - ticked_at_ > core_.options().link_timeout / 2;
-  ticked_at_ = now;
-  WatchDisk(now, stalled);
   if (auto taken = engine_.TakeDigest()) Step(DigestTaken{*std::move(taken)});
   if (auto check_result = engine_.TakeCheckResult())
     Step(CheckResultApplied{*std::move(check_result)});
-  Step(Ticked{.stalled = stalled});
+  const MonoTime now = ports_.clock.Mono();
+  const Ticked tick = TickAfter(now - std::exchange(ticked_at_, now), core_.options());
+  WatchDisk(now, tick.stalled);
+  // Do not read the clock again. A pause in between would reach the core without being reported.
+  Step(tick, now);
   ProbeFreshness(now);
   if (ports_.crashed()) return;
   dropped_.Tidy();
@@ -120,9 +120,9 @@ void CoreDriver::ProbeFreshness(MonoTime now) {
   Step(ReadAsked{.token = 0, .deadline = now + kProbeTimeout});
 }
 
-void CoreDriver::Step(Event event) {
+void CoreDriver::Step(Event event, MonoTime now) {
   const uint64_t commit = core_.commit();
-  Actions actions = core_.Step(std::move(event), ports_.clock.Mono());
+  Actions actions = core_.Step(std::move(event), now);
   // Execute the actions before publishing, so that no state becomes visible before it is on disk.
   for (Event& outcome : ExecuteActions(actions, ports_, core_, dropped_, log_limiter_))
     Step(std::move(outcome));

@@ -11,6 +11,7 @@
 #define VIGIL_REPLICATION_CORE_DRIVER_H_
 
 #include <cstdint>
+#include <utility>
 
 #include "engine/concurrency/clock.h"
 #include "engine/engine.h"
@@ -49,7 +50,8 @@ class CoreDriver {
   void Tick();
   void WatchDisk(MonoTime now, bool stalled);
   void ProbeFreshness(MonoTime now);
-  void Step(Event event);
+  void Step(Event event) { Step(std::move(event), ports_.clock.Mono()); }
+  void Step(Event event, MonoTime now);
   void AwaitDisk(const CommitPoint& commit);
 
   const ActionPorts ports_;

@@ -59,10 +59,15 @@ void StatusPublisher::PublishCommit(const ReplicationCore& core) {
 
 void StatusPublisher::RankLinks(const ReplicationCore& core) {
   const std::vector<NodeId> replicas = core.master()->QuickReplicas();
-  std::vector<LinkId> quick, non_voters;
+  std::vector<LinkId> quick, non_voters, out_of_sync;
   for (const auto& [link, replica] : core.replica_links()) {
     if (absl::c_linear_search(replicas, replica.id)) quick.push_back(link);
     if (!core.master()->Votes(replica.id)) non_voters.push_back(link);
+    if (!core.master()->replicas().at(replica.id).in_sync) out_of_sync.push_back(link);
+  }
+  if (out_of_sync != out_of_sync_) {
+    out_of_sync_ = std::move(out_of_sync);
+    links_.SetOutOfSync(out_of_sync_);
   }
   if (non_voters != non_voters_) {
     non_voters_ = std::move(non_voters);
@@ -101,6 +106,7 @@ bool StatusPublisher::UpdateStatus(const ReplicationCore& core, const DroppedCou
       .isolated = core.is_isolated(),
       .stalled = core.is_stalled(),
       .good_replicas = core.good_replicas(),
+      .in_sync = replica.in_sync(),
       .syncing = replica.replacing(),
       .master_last = replica.master_last(),
       .missing_records = core.missing_records(),

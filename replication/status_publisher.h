@@ -78,6 +78,7 @@ class StatusPublisher {
   // The streams to the replicas that acknowledge first (MasterCore::QuickReplicas).
   std::vector<LinkId> quick_;
   std::vector<LinkId> non_voters_;
+  std::vector<LinkId> out_of_sync_;
   std::string role_reason_ = "started";
   bool disk_hangs_ = false;
   bool reported_settled_ = false;

@@ -34,6 +34,7 @@ struct ReplicatorStatus {
   bool isolated = false;
   bool stalled = false;  // True on a master whose records have waited too long for a commit.
   int good_replicas = 0;
+  bool in_sync = false;          // On a replica: see ReplicaCore::in_sync.
   bool syncing = false;          // True during a full sync or a rewind.
   uint64_t master_last = 0;      // On a replica: the last known end of the master's log.
   uint64_t missing_records = 0;  // On a master: the number of records lost in the failover.

@@ -7,9 +7,10 @@
 namespace vigil::replication {
 
 void InSyncReplicas::Expect(const std::vector<NodeId>& nodes, MonoTime now) {
-  for (const NodeId id : nodes) included_[id] = {.after = last_};
-  expected_ = nodes;
-  expected_until_ = now + kPatience;
+  for (const NodeId id : nodes) {
+    included_[id] = {.after = last_};
+    expected_[id] = now;
+  }
 }
 
 void InSyncReplicas::OnLog(uint64_t last, uint64_t awaited, MonoTime now) {
@@ -22,13 +23,13 @@ void InSyncReplicas::OnLog(uint64_t last, uint64_t awaited, MonoTime now) {
 }
 
 void InSyncReplicas::OnApplied(NodeId id, uint64_t applied, MonoTime now) {
+  expected_.erase(id);
   if (const auto found = lagging_.find(id); found != lagging_.end()) {
     Lagging& replica = found->second;
     replica.applied = applied;
     if (!std::exchange(replica.linked, true)) replica.late_at = now;
     return;
   }
-  std::erase(expected_, id);
   Included& replica = included_.try_emplace(id, Included{.after = last_}).first->second;
   replica.applied = std::max(replica.applied, applied);
   Release();
@@ -36,14 +37,28 @@ void InSyncReplicas::OnApplied(NodeId id, uint64_t applied, MonoTime now) {
 
 void InSyncReplicas::OnUnlinked(NodeId id) {
   if (const auto found = lagging_.find(id); found != lagging_.end()) found->second.linked = false;
-  std::erase(expected_, id);
+  expected_.erase(id);
   included_.erase(id);
   Release();
 }
 
+void InSyncReplicas::OnReconnecting(NodeId id, MonoTime now) {
+  if (!included_.contains(id)) return OnUnlinked(id);
+  expected_.try_emplace(id, now);
+}
+
+void InSyncReplicas::OnPaused(absl::Duration pause, MonoTime now) {
+  const auto postpone = [&](MonoTime& since) { since = std::min(since + pause, now); };
+  for (Target& wait : waits_) postpone(wait.since);
+  for (auto& [id, since] : expected_) postpone(since);
+  for (auto& [id, replica] : lagging_) postpone(replica.target.since);
+}
+
 std::vector<NodeId> InSyncReplicas::OnTick(MonoTime now) {
   // A node that has not come does not count as lagging, so its first acknowledgement includes it.
-  while (!expected_.empty() && now >= expected_until_) OnUnlinked(expected_.back());
+  for (const auto& [id, since] : std::map(expected_)) {
+    if (now - since >= kPatience) OnUnlinked(id);
+  }
   for (auto& [id, replica] : lagging_) {
     if (!replica.linked) continue;
     if (now - replica.target.since >= kPatience) replica.late_at = now;
@@ -69,7 +84,8 @@ std::vector<NodeId> InSyncReplicas::OnTick(MonoTime now) {
 
 bool InSyncReplicas::IsInSync(NodeId id) const {
   const auto found = included_.find(id);
-  return found != included_.end() && found->second.applied >= found->second.after;
+  return found != included_.end() && !expected_.contains(id) &&
+         found->second.applied >= found->second.after;
 }
 
 bool InSyncReplicas::MeasuresLag() const {

@@ -8,7 +8,8 @@
 //
 // A write waits for each replica that was included before the write's record was appended. A
 // new master has included nobody yet. So for kPatience, its writes also wait for the nodes that it
-// *expects* to follow it.
+// *expects* to follow it. A master likewise expects a replica whose stream has ended only so that
+// the two nodes can authenticate again.
 //
 // Pure. Thread-compatible.
 // Invariants: released() never falls. Each replica that is in sync has applied the log up to
@@ -45,6 +46,12 @@ class InSyncReplicas {
   void OnApplied(NodeId id, uint64_t applied, MonoTime now);
   // The replica's stream has ended. No write waits for the replica any longer.
   void OnUnlinked(NodeId id);
+  // The replica's stream has ended, but the replica is about to open another. If the replica is
+  // included, it stays so for kPatience.
+  void OnReconnecting(NodeId id, MonoTime now);
+  // The master has not run for `pause`. It has sent no record and read no acknowledgement during that
+  // time, which therefore counts against no replica.
+  void OnPaused(absl::Duration pause, MonoTime now);
   // Returns the replicas that have just begun to count as lagging.
   std::vector<NodeId> OnTick(MonoTime now);
 
@@ -80,9 +87,8 @@ class InSyncReplicas {
   uint64_t released_ = 0;
   std::deque<Target> waits_;  // Ascending, and all above released_.
   std::map<NodeId, Included> included_;
-  // The included nodes that have not acknowledged anything yet, and when they cease to be expected.
-  std::vector<NodeId> expected_;
-  MonoTime expected_until_;
+  // The nodes whose first acknowledgement on a new stream is awaited, and since when.
+  std::map<NodeId, MonoTime> expected_;
   // An entry outlasts the replica's stream, so that reconnecting does not shorten the probation.
   std::map<NodeId, Lagging> lagging_;
 };

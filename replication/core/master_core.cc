@@ -70,7 +70,9 @@ std::vector<NodeId> MasterCore::ExcludeLaggingReplicas(MonoTime now) {
 }
 
 void MasterCore::CopyInSyncState(NodeId id) {
-  replicas_.at(id).in_sync = in_sync_.IsInSync(id);
+  // An expected replica without a vote has no entry while it has no stream.
+  if (const auto it = replicas_.find(id); it != replicas_.end())
+    it->second.in_sync = in_sync_.IsInSync(id);
   point_.in_sync = in_sync_.released();
 }
 
@@ -130,12 +132,22 @@ void MasterCore::CountStream(NodeId id, bool formed, absl::Duration patience, Mo
 void MasterCore::OnUnlinked(NodeId id, bool silent) {
   const auto it = replicas_.find(id);
   if (it == replicas_.end()) return;
-  it->second.linked = false;
-  in_sync_.OnUnlinked(id);
-  CopyInSyncState(id);
   if (!silent) it->second.formed = false;
+  in_sync_.OnUnlinked(id);
+  ForgetStream(id);
+}
+
+void MasterCore::OnReconnecting(NodeId id, MonoTime now) {
+  if (!replicas_.contains(id)) return;
+  in_sync_.OnReconnecting(id, now);
+  ForgetStream(id);
+}
+
+void MasterCore::ForgetStream(NodeId id) {
+  replicas_.at(id).linked = false;
+  CopyInSyncState(id);
   if (Votes(id)) return RestartFillWindow();
-  replicas_.erase(it);
+  replicas_.erase(id);
   point_.followers = replicas_.size();
 }
 
@@ -148,6 +160,10 @@ void MasterCore::RefreshRecentHeartbeats(absl::Duration silence, MonoTime now) {
   for (auto& [id, replica] : replicas_) {
     if (now - replica.heard <= silence) replica.heard = now;
   }
+}
+
+void MasterCore::DiscountSilence(absl::Duration pause, MonoTime now) {
+  for (auto& [id, replica] : replicas_) replica.heard = std::min(replica.heard + pause, now);
 }
 
 bool MasterCore::IsIsolated(MonoTime now, absl::Duration timeout) const {

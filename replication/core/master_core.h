@@ -82,6 +82,8 @@ class MasterCore {
   }
   void OnAwaited(uint64_t last, uint64_t awaited, MonoTime now);
   std::vector<NodeId> ExcludeLaggingReplicas(MonoTime now);
+  // See InSyncReplicas::OnPaused.
+  void ExtendInSyncWaits(absl::Duration pause, MonoTime now) { in_sync_.OnPaused(pause, now); }
   // Returns how many bytes of fills may be held. That is zero while a replica's lag is measured.
   uint64_t HeldFillBytesMax() const {
     return in_sync_.MeasuresLag() ? 0 : fill_window_.held_bytes_max();
@@ -100,9 +102,14 @@ class MasterCore {
   // Records that a replica's stream has closed. `silent` is true if the stream timed out. The
   // replica may then still be up, and counts for GoodReplicas() until `max_lag` has passed.
   void OnUnlinked(NodeId id, bool silent = false);
+  // Like OnUnlinked() for a silent stream, but see InSyncReplicas::OnReconnecting.
+  void OnReconnecting(NodeId id, MonoTime now);
 
   // Treats each replica that was heard from within the last `silence` as heard from at `now`.
   void RefreshRecentHeartbeats(absl::Duration silence, MonoTime now);
+
+  // Subtracts `pause`, during which this node could hear nobody, from each replica's silence.
+  void DiscountSilence(absl::Duration pause, MonoTime now);
 
   // True if the master and the members heard from within `timeout` do not form a quorum.
   bool IsIsolated(MonoTime now, absl::Duration timeout) const;
@@ -141,6 +148,7 @@ class MasterCore {
  private:
   bool Recompute();
   void RestartFillWindow();
+  void ForgetStream(NodeId id);
   void CopyInSyncState(NodeId id);
   int Holders(uint64_t index) const;  // Counts the voting replicas that hold `index`.
   uint64_t OfThisEpoch(uint64_t index) const;

@@ -60,6 +60,13 @@ void MasterRole::OnProgress(const LogProgressed& log, MonoTime now) {
   core_.OnLocalHeld(log.held);
 }
 
+void MasterRole::OnPaused(absl::Duration pause, MonoTime now) {
+  core_.ExtendInSyncWaits(pause, now);
+  // After a pause of link_timeout, the other members may have replaced this master. It then counts
+  // as isolated until it hears a quorum, so that it refuses writes instead of losing them.
+  if (pause < options_.link_timeout) core_.DiscountSilence(pause, now);
+}
+
 void MasterRole::OnTick(MonoTime now, Actions& actions) {
   // Evaluate the isolation timeout as of the next tick, so that isolation is never detected late.
   isolated_ = core_.IsIsolated(now + options_.tick(), options_.isolation_timeout);
@@ -123,6 +130,12 @@ void MasterRole::Unlink(LinkId link, bool silent) {
   core_.OnUnlinked(it->second.id, silent);
   core_.reads().Forget(link);
   links_.erase(it);
+}
+
+void MasterRole::AwaitReconnection(LinkId link, MonoTime now) {
+  core_.OnReconnecting(links_.at(link).id, now);
+  core_.reads().Forget(link);
+  links_.erase(link);
 }
 
 void MasterRole::CloseSilentLinks(MonoTime now, Actions& actions) {

@@ -37,6 +37,8 @@ class MasterRole {
   // the end of the log.
   void Advance(uint64_t last, MonoTime now, Actions& actions);
   void OnProgress(const LogProgressed& log, MonoTime now);
+  // Call this before OnTick() if this node has not run for `pause`.
+  void OnPaused(absl::Duration pause, MonoTime now);
   // Updates isolated(), good_replicas() and lacks_replicas().
   void OnTick(MonoTime now, Actions& actions);
   // Updates only good_replicas() and lacks_replicas().
@@ -53,6 +55,9 @@ class MasterRole {
   // Removes a stream, or does nothing if `link` is unknown. `silent` is true if the stream timed
   // out.
   void Unlink(LinkId link, bool silent = false);
+  // Like Unlink(), but writes wait a moment for the replica's next stream. REQUIRES: `link` is in
+  // links().
+  void AwaitReconnection(LinkId link, MonoTime now);
   void CloseSilentLinks(MonoTime now, Actions& actions);
   void RefreshRecentHeartbeats(absl::Duration silence, MonoTime now) {
     core_.RefreshRecentHeartbeats(silence, now);

@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "replication/core/in_sync_replicas.h"
 #include "replication/protocol/send_window.h"
 
 namespace vigil::replication {
@@ -146,6 +147,8 @@ void ReplicaCore::OnTick(const LogProgressed& progress, MonoTime now, Actions& a
     congested_ = false;
   else if (linked() && silence > heartbeat + 2 * options_.tick() + kLateRecords)
     congested_ = true;
+  // The master may have stopped waiting for this node, in a message that is still on its way.
+  if (now - stream_.records_at > heartbeat + InSyncReplicas::kPatience) stream_.in_sync = false;
   if (phase_ == Phase::kIdle) {
     if (resync_ && dial_failed_ && progress.loading && !needs_repair()) {
       DropResync(actions);
@@ -211,7 +214,9 @@ void ReplicaCore::OnMessage(MessageReceived& event, const LogProgressed& progres
     if (!awaits_entries || end->last == 0)
       return Abort("end of entries out of order", now, actions);
     resync_->OnEntriesEnd(*end, actions);
-  } else if (!std::holds_alternative<Arriving>(*message)) {
+  } else if (const auto* part = std::get_if<Arriving>(message)) {
+    OnPart(*part, progress, now, actions);
+  } else {
     Abort("a message that only a replica sends", now, actions);
   }
 }
@@ -349,9 +354,11 @@ void ReplicaCore::OnRecords(Records records,
   const bool new_round = records.round > stream_.round;
   stream_.seen += !records.ack_later;
   stream_.ack_later = records.ack_later && !new_round;
-  congested_ = records.sent_ns != 0 &&
-               stream_.delay.OnMessage({records.sent_ns}, now) > kLateRecords &&
-               !records.records.empty();
+  const absl::Duration delay =
+      records.sent_ns == 0 ? absl::ZeroDuration() : stream_.delay.OnMessage({records.sent_ns}, now);
+  congested_ = delay > kLateRecords && !records.records.empty();
+  stream_.in_sync = records.in_sync && delay < InSyncReplicas::kPatience;
+  stream_.records_at = now;
   stream_.commit = std::max(stream_.commit, records.commit);
   stream_.master_last = std::max(stream_.master_last, records.end);
   if (!stream_.first_end) stream_.first_end = records.end;
@@ -382,6 +389,18 @@ void ReplicaCore::OnRecords(Records records,
   }
   actions.push_back(Apply{link(), std::move(records.records).ToString()});
   Sync(std::min(records.sync, records.last), actions);
+}
+
+// Echoes a ReadIndex round without waiting for the rest of a large message. The echo states only that
+// this node has promised no later epoch, so it needs none of the records.
+void ReplicaCore::OnPart(const Arriving& part, const LogProgressed& progress, MonoTime now,
+                         Actions& actions) {
+  if (!linked()) return;
+  stream_.master_last = std::max(stream_.master_last, part.end);
+  if (part.round <= stream_.round) return;
+  stream_.round = part.round;
+  if (stream_.switched) return;  // `progress` may still describe the old log.
+  Acknowledge(progress, now, actions);
 }
 
 void ReplicaCore::Sync(uint64_t index, Actions& actions) {

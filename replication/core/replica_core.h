@@ -145,6 +145,8 @@ class ReplicaCore {
   const std::string& refusal() const { return refusal_; }
   uint64_t commit() const { return stream_.commit; }
   uint64_t master_last() const { return stream_.master_last; }
+  // True if the master counts this node as in sync, according to a report that is not outdated.
+  bool in_sync() const { return stream_.in_sync; }
   // `last` is the end of this node's log.
   FollowedLog Followed(uint64_t last) const;
   // True if more records seem to be queued in the network: the last message carried records and
@@ -182,6 +184,8 @@ class ReplicaCore {
     size_t bytes_since_ack = 0;
     bool asked_for_repair = false;  // True if this stream's Hello had `damaged` set.
     QueueingDelay delay;
+    bool in_sync = false;
+    MonoTime records_at;  // When the last whole Records message arrived.
   };
 
   const Epoch& epoch() const { return upstream_.master().epoch; }
@@ -200,6 +204,7 @@ class ReplicaCore {
   void CommitResync(Actions& actions);
   void OnRecords(Records records, const std::vector<ConfigurationLog::Entry>& configurations,
                  const LogProgressed& progress, MonoTime now, Actions& actions);
+  void OnPart(const Arriving& part, const LogProgressed& progress, MonoTime now, Actions& actions);
   void Sync(uint64_t index, Actions& actions);
   bool CompletesQuorum(uint64_t last) const;
   void CommitWhatBothHold(const LogProgressed& progress);

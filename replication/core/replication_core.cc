@@ -192,6 +192,7 @@ void ReplicationCore::On(const Ticked& event, MonoTime now) {
   AdvanceReadsByReceipt();
   if (master_) {
     if (!master_->drain().paused()) master_->membership().OnTick(log_.last, now, actions_);
+    if (event.pause > absl::ZeroDuration()) master_->OnPaused(event.pause, now);
     master_->OnTick(now, actions_);
     AdvanceCheck(now);
     if (checks_timeouts) master_->CloseSilentLinks(now, actions_);
@@ -506,6 +507,10 @@ void ReplicationCore::On(MessageReceived& event, MonoTime now) {
     if (IsDownstream(link)) return master_->OnAck(link, *ack, log_.last, now, actions_);
     relay_.OnAck(link, *ack, now);
     return reads_.AddChained(link, now);
+  }
+  if (std::holds_alternative<Reauthenticating>(event.message) && !IsUpstream(link)) {
+    if (IsDownstream(link)) master_->AwaitReconnection(link, now);
+    return actions_.push_back(CloseLink{link, "credentials have changed"});
   }
   if (!IsUpstream(link)) return;
   if (const Refused* refused = std::get_if<Refused>(&event.message);

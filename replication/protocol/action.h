@@ -63,7 +63,15 @@ struct Ticked {
   // True if this node itself has stalled since the last tick. It could not read messages during
   // that time, so a silent peer may still be alive.
   bool stalled = false;
+  // How late this tick is, if at least one tick was missed. The node did not run during that time.
+  absl::Duration pause = {};
 };
+
+// Returns the tick that comes `gap` after the previous tick.
+inline Ticked TickAfter(absl::Duration gap, const Options& options) {
+  return {.stalled = gap > options.link_timeout / 2,
+          .pause = gap > 2 * options.tick() ? gap - options.tick() : absl::ZeroDuration()};
+}
 
 // Delivers the options passed to Replicator::SetOptions.
 struct OptionsChanged {

@@ -8,7 +8,9 @@
 
 #include <memory>
 #include <string>
+#include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "replication/protocol/action.h"
 #include "replication/protocol/message.h"
 
@@ -22,6 +24,11 @@ class Link {
 
   // Blocks until the message is queued for sending. Returns false if the link is closed.
   virtual bool Send(Message message) = 0;
+
+  // Like Send. If the transport splits the message, it sends a new result of `marks` with each part.
+  virtual bool SendMarked(Message message, absl::FunctionRef<Arriving()> /*marks*/) {
+    return Send(std::move(message));
+  }
 
   // True if the next Send will not block, provided that the message is at most 1 MiB and no other
   // thread sends first.

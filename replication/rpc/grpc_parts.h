@@ -2,7 +2,7 @@
 //
 // gRPC delivers a message only when all of it has arrived. On a slow network, a value of many
 // megabytes would take longer than the replica waits for a heartbeat. When the message is split,
-// each part counts as a heartbeat.
+// each part counts as a heartbeat (see Arriving in message.h).
 //
 // On a busy machine, merely copying such a message can also exceed the timeout. So neither end
 // copies more than one part at a time. Together the parts are the protobuf encoding of the message,

@@ -45,18 +45,28 @@ class ClientLink final : public Link,
 
  private:
   absl::Status OnMessage(v1::FromMaster in) override {
-    if (master_.is_revoked()) return RevokedError();
+    if (master_.is_revoked()) return AskToEnd();
+    absl::StatusOr<Message> message = Arriving{in.part().end(), in.part().round()};
     auto whole = parts_.Add(std::move(in));
     if (!whole.ok()) return whole.status();
-    absl::StatusOr<Message> message = Arriving{};
     if (whole->has_value()) message = FromProto(**std::move(whole));
     if (!message.ok()) return message.status();
     handler_.OnMessage(id_, *std::move(message));
     return absl::OkStatus();
   }
 
+  // Lets the master end the stream, because cancelling the stream here would not tell the master
+  // that this node stays. The master's messages are dropped from now on, so the stream times out if
+  // the master ignores the request.
+  absl::Status AskToEnd() {
+    if (std::exchange(asked_to_end_, true)) return absl::OkStatus();
+    v1::FromReplica out;
+    ToProto(Reauthenticating{}, &out);
+    return stream_.writer().Put(std::move(out)) ? absl::OkStatus() : RevokedError();
+  }
+
   void OnEnd(const absl::Status& status) override {
-    std::string why(status.message());
+    std::string why((asked_to_end_ ? RevokedError() : status).message());
     if (absl::IsUnauthenticated(status))
       handler_.OnMessage(id_, Refused{.promise = {}, .why = why});
     handler_.OnClosed(id_, std::move(why));
@@ -66,6 +76,7 @@ class ClientLink final : public Link,
   const LinkId id_;
   LinkHandler& handler_;
   PartCollector parts_;
+  bool asked_to_end_ = false;
   // Declared last, because the stream's callbacks use the other members.
   GrpcClientStream<v1::FromReplica, v1::FromMaster> stream_;
 };
@@ -118,8 +129,17 @@ class ServerLink final : public Link, public GrpcServerStream<v1::FromReplica, v
         compress_(compress) {}
 
   bool Send(Message message) override {
+    return SendMarked(std::move(message), [] { return Arriving{}; });
+  }
+
+  bool SendMarked(Message message, absl::FunctionRef<Arriving()> marks) override {
     if (is_revoked()) Cancel();
-    return SendInParts(std::move(message), [this](v1::FromMaster part) {
+    return SendInParts(std::move(message), [&](v1::FromMaster part) {
+      if (part.has_part()) {
+        const Arriving now = marks();
+        part.mutable_part()->set_end(now.end);
+        part.mutable_part()->set_round(now.round);
+      }
       grpc::WriteOptions options;
       if (part.ByteSizeLong() < kCompressedBytesMin) options.set_no_compression();
       return writer().Send(std::move(part), options);
@@ -145,6 +165,7 @@ class ServerLink final : public Link, public GrpcServerStream<v1::FromReplica, v
   }
 
   void OnEnd(const absl::Status& status) override {
+    if (is_revoked()) acceptor_.OnMessage(id_, Reauthenticating{});
     Close();
     acceptor_.OnClosed(
         id_, status.ok() ? "the replica closed the stream" : std::string(status.message()));

@@ -29,9 +29,11 @@ VIGIL_PROTO_FIELDS(v1::Ack, F(epoch), F(held), F(durable), F(formed), F(round), 
                    F(leaving), F(starved))
 VIGIL_PROTO_FIELDS(v1::RewindKeys, F(records), F(more))
 VIGIL_PROTO_FIELDS(v1::DigestReport, F(epoch), F(round), F(id), F(digest), F(unverified))
+void VisitProto(const v1::Reauthenticating&, auto& /*value*/, auto&& /*visit*/) {}
 VIGIL_PROTO_FIELDS(v1::FromReplica, ONE_OF(hello, value, Hello), ONE_OF(ack, value, ReplicaAck),
                    ONE_OF(rewind_keys, value, RewindKeys),
-                   ONE_OF(digest_report, value, DigestReport))
+                   ONE_OF(digest_report, value, DigestReport),
+                   ONE_OF(reauthenticating, value, Reauthenticating))
 
 VIGIL_PROTO_FIELDS(v1::Welcome, F(epoch), F(lineage), F(history), F(configurations), F(full),
                    F(resumed), F(rewind), F(from), F(target), F(nonce), F(keys),
@@ -41,7 +43,7 @@ VIGIL_PROTO_FIELDS(v1::Entries, F(records), F(at), F(floor))
 VIGIL_PROTO_FIELDS(v1::EntriesEnd, F(last))
 VIGIL_PROTO_FIELDS(v1::Records, F(epoch), F(first), F(last), F(records), F(commit), F(end), F(sync),
                    F(round), F(read), F(read_index), F(sent_ns), F(held), F(attachment),
-                   F(ack_later))
+                   F(ack_later), F(in_sync))
 // The field `part` is omitted, because PartCollector reassembles parts before this conversion.
 VIGIL_PROTO_FIELDS(v1::FromMaster, ONE_OF(welcome, value, Welcome), ONE_OF(refused, value, Refused),
                    ONE_OF(entries, value, Entries), ONE_OF(entries_end, value, EntriesEnd),

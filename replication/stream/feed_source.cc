@@ -106,8 +106,7 @@ FeedSource::Progress FeedSource::SendSlice(engine::LogSlice slice, uint64_t last
   Records records = Heartbeat(wanted.read);
   // Do not announce records written since the slice was read. A replica that keeps up would
   // otherwise appear to lag.
-  records.end =
-      std::max<uint64_t>({last, slice.records.empty() ? 0 : slice.last, marks_.master_last});
+  records.end = marks_.End(slice.records.empty() ? last : std::max(last, slice.last));
   const bool awaited =
       records.sync > reported_.sync || (wanted.round && records.round > reported_.round) ||
       records.read > reported_.read || (wanted.commit && records.commit > reported_.commit);
@@ -136,7 +135,7 @@ bool FeedSource::HoldsFills(const Wanted& wanted) const {
 Records FeedSource::Heartbeat(const ReadMark& read) const {
   return {.epoch = epoch_,
           .commit = marks_.commit,
-          .end = std::max<uint64_t>(engine_.last_index(), marks_.master_last),
+          .end = marks_.End(engine_.last_index()),
           .sync = marks_.sync,
           .round = marks_.round,
           .read = read.read,

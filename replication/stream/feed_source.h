@@ -14,6 +14,7 @@
 #ifndef VIGIL_REPLICATION_STREAM_FEED_SOURCE_H_
 #define VIGIL_REPLICATION_STREAM_FEED_SOURCE_H_
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -31,6 +32,9 @@ namespace vigil::replication {
 
 // The watermarks that every Records message carries in addition to the records. Thread-safe.
 struct FeedMarks {
+  // Returns the end of the master's log, given the end of this node's log.
+  uint64_t End(uint64_t last) const { return std::max<uint64_t>(last, master_last); }
+
   std::atomic<uint64_t> commit{0};
   // A writer waits until the replicas have synced the log up to here.
   std::atomic<uint64_t> sync{0};

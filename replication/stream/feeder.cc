@@ -215,6 +215,7 @@ bool Feeder::Send(Message message) {
   if (Records* records = std::get_if<Records>(&message)) {
     const MonoTime now = clock_.Mono();
     records->sent_ns = now.ns;
+    records->in_sync = in_sync_;
     if (!records->ack_later) {
       number = ++messages_.sent;
       if (!records->records.empty()) messages_.with_records = number;
@@ -224,7 +225,8 @@ bool Feeder::Send(Message message) {
     }
   }
   window_.OnSent(RecordBytes(message), number);
-  if (closed_ || !link_->Send(std::move(message))) return false;
+  const auto marks = [this] { return Arriving{marks_.End(engine_.last_index()), marks_.round}; };
+  if (closed_ || !link_->SendMarked(std::move(message), marks)) return false;
   sent_at_ = clock_.Mono();
   return true;
 }

@@ -76,6 +76,8 @@ class Feeder {
   // because its echo does not count.
   void set_votes(bool votes) { votes_ = votes; }
   bool votes() const { return votes_; }
+  // Sets Records::in_sync for the following messages.
+  void set_in_sync(bool in_sync) { in_sync_ = in_sync; }
   // Sends a read index to the replica (message.h).
   void SendReadIndex(const ReadMark& read);
   // Queues a batch of keys to look up for a rewinding replica. Closes the link if another batch is
@@ -106,6 +108,7 @@ class Feeder {
   const FeedMarks& marks_;
   std::atomic<bool> closed_{false};
   std::atomic<bool> votes_{true};
+  std::atomic<bool> in_sync_{false};
 
   // The reasons why a message is due: a caller is waiting, Pace() was called, or a heartbeat is
   // needed.

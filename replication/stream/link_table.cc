@@ -158,6 +158,13 @@ void LinkTable::SetNonVoters(const std::vector<LinkId>& links) {
   }
 }
 
+void LinkTable::SetOutOfSync(const std::vector<LinkId>& links) {
+  MutexLock lock(mu_);
+  for (const auto& [id, inbound] : inbound_) {
+    if (inbound.feeder) inbound.feeder->set_in_sync(!absl::c_linear_search(links, id));
+  }
+}
+
 void LinkTable::SetQuick(const std::vector<LinkId>& quick) {
   MutexLock lock(mu_);
   quick_ = quick;

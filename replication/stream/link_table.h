@@ -51,6 +51,7 @@ class LinkTable final : public Links {
   void SendLogNow() override;
   void SendToVotersNow() override;
   void SetNonVoters(const std::vector<LinkId>& links) override;
+  void SetOutOfSync(const std::vector<LinkId>& links) override;
   void SetQuick(const std::vector<LinkId>& quick) override;
   void Close(LinkId link) override;
 

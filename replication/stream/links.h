@@ -33,6 +33,9 @@ class Links {
   virtual void SendToVotersNow() = 0;
   // Sets which of a master's streams lead to non-voting replicas.
   virtual void SetNonVoters(const std::vector<LinkId>& links) = 0;
+  // Sets which of a master's streams lead to replicas that are not in sync. The other replicas learn
+  // with their next message that they are in sync.
+  virtual void SetOutOfSync(const std::vector<LinkId>& links) = 0;
   // Sets the streams of the fastest replicas that complete a quorum. `quick` is empty if they are
   // unknown.
   virtual void SetQuick(const std::vector<LinkId>& quick) = 0;

@@ -393,6 +393,14 @@ TEST(Replicator, AReplicaThatItsDiskHoldsUpInAFullSyncIsNotGivenUp) {
   EXPECT_EQ(c.status().counters.resumed_full_syncs, 0u) << "the link was given up";
 }
 
+TEST(Replicator, AReplicaLearnsFromItsMasterThatItIsInSync) {
+  EngineGroup group;
+  group.Bootstrap();
+  EXPECT_TRUE(group.Eventually([&] { return group[1].status().in_sync; }));
+  group.Separate();
+  EXPECT_TRUE(group.Eventually([&] { return !group[1].status().in_sync; }));
+}
+
 // Regression test: the master closed their streams, and counted as isolated.
 TEST(Replicator, ReplicasThatApplyALargeRecordAreNotSilent) {
   GroupOptions options;

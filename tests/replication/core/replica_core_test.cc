@@ -811,6 +811,34 @@ TEST_F(ReplicaTest, AMasterWhoseLargeMessageIsArrivingIsNotSilent) {
   }
 }
 
+// Regression test: no quorum confirmed the master's data, and the replica reported no lag.
+TEST_F(ReplicaTest, APartOfALargeMessageTellsTheEndOfTheLogAndGetsItsRoundEchoed) {
+  Receive(Continue());
+  const SendAck* echo = Find<SendAck>(Receive(Arriving{.end = 40, .round = 7}));
+  ASSERT_NE(echo, nullptr);
+  EXPECT_EQ(echo->ack.round, 7u);
+  EXPECT_EQ(echo->ack.held, last);
+  EXPECT_EQ(core.master_last(), 40u);
+  EXPECT_TRUE(Receive(Arriving{.end = 40, .round = 7}).empty());
+}
+
+TEST_F(ReplicaTest, IsInSyncOnlyWhileItsMasterSaysSoInTime) {
+  const auto is_in_sync_after = [&](bool told, int64_t sent_ms, int64_t arrived_ms) {
+    Receive(Records{.epoch = E(3), .sent_ns = At(sent_ms).ns, .in_sync = told}, arrived_ms);
+    return core.in_sync();
+  };
+  Receive(Continue());
+  EXPECT_FALSE(is_in_sync_after(false, 100, 100));
+  EXPECT_TRUE(is_in_sync_after(true, 200, 200));
+  EXPECT_FALSE(is_in_sync_after(true, 300, 600)) << "the report is outdated";
+  EXPECT_TRUE(is_in_sync_after(true, 700, 700));
+  Receive(Arriving{}, 1000);
+  Tick(1050);
+  EXPECT_TRUE(core.in_sync());
+  Tick(1051);
+  EXPECT_FALSE(core.in_sync()) << "the next report is stuck behind a large message";
+}
+
 TEST_F(ReplicaTest, AMasterThatNeverAnswersIsGivenUp) {
   // On a busy machine the master may need this long to authenticate the replica.
   EXPECT_EQ(Find<CloseLink>(Tick(3000)), nullptr);

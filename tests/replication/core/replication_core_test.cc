@@ -491,6 +491,63 @@ TEST(Mastering, AStalledMasterDoesNotTimeOutItsReplicas) {
   EXPECT_EQ(Find<CloseLink>(core.TickAt(6001))->link, 1u);
 }
 
+// "b" is in sync, and a write at index 12 has begun to wait for it at 10 ms.
+struct AwaitingMaster : TestMaster {
+  AwaitingMaster() {
+    Receive(1, HelloOf("b"));
+    Acked(1, 11);
+    now = At(10);
+    Step(LogProgressed{.last = 12, .held = 12, .durable = 12, .awaited = 12});
+  }
+  void TickAfterGap(int64_t ms) {
+    now = now + absl::Milliseconds(ms);
+    Step(TickAfter(absl::Milliseconds(ms), (*this)->options()));
+  }
+  bool WriteWaits() const { return (*this)->master()->commit_point().in_sync < 12; }
+};
+
+// Regression test: the master excluded its replicas, and refused writes as if it were isolated.
+TEST(Mastering, ItsOwnPauseCountsAgainstNoReplica) {
+  AwaitingMaster core;
+  core.TickAfterGap(600);
+  EXPECT_TRUE(core.WriteWaits());
+  EXPECT_FALSE(core->is_isolated());
+  for (int tick = 0; tick < 4; ++tick) core.TickAfterGap(50);
+  EXPECT_FALSE(core.WriteWaits()) << "the time in which the master runs still counts";
+  for (int tick = 0; tick < 5; ++tick) core.TickAfterGap(50);
+  EXPECT_TRUE(core->is_isolated());
+}
+
+TEST(Mastering, AfterAPauseThatAllowsAFailoverItIsIsolatedUntilItHearsAQuorum) {
+  AwaitingMaster core;
+  core.TickAfterGap(2000);
+  EXPECT_TRUE(core.WriteWaits());
+  EXPECT_TRUE(core->is_isolated());
+  core.Acked(1, 12);
+  core.TickAfterGap(50);
+  EXPECT_FALSE(core->is_isolated());
+}
+
+// Regression test: writes returned without the replicas while a secret was rotated.
+TEST(Mastering, AWriteWaitsAMomentForAReplicaThatAuthenticatesAgain) {
+  for (const bool returns : {true, false}) {
+    AwaitingMaster core;
+    EXPECT_NE(Find<CloseLink>(core.Receive(1, Reauthenticating{})), nullptr);
+    core.Step(LinkClosed{1, "closed"});
+    core.TickAt(200);
+    EXPECT_TRUE(core.WriteWaits());
+    if (returns) {
+      core.Receive(2, HelloOf("b"));
+      core.Acked(2, 11);
+      EXPECT_TRUE(core.WriteWaits());
+      core.Acked(2, 12);
+    }
+    core.TickAt(260);
+    EXPECT_FALSE(core.WriteWaits());
+    EXPECT_EQ(core->master()->replicas().at(IdOf("b")).in_sync, returns);
+  }
+}
+
 TEST(Mastering, ANewMasterLacksReplicasUntilTheyAcknowledge) {
   TestMaster core({.min_replicas_to_write = 1});
   EXPECT_TRUE(core->lacks_replicas());

@@ -1,4 +1,4 @@
-// Tests of a stream whose replica does not read, over a Unix socket.
+// Tests of the stream between a master and a replica, over a Unix socket.
 #include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
 
@@ -7,8 +7,11 @@
 #include <future>
 #include <memory>
 #include <string>
+#include <variant>
+#include <vector>
 
 #include "engine/concurrency/clock.h"
+#include "engine/concurrency/signal.h"
 #include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_loop.h"
@@ -28,12 +31,18 @@ class Master final : public LinkAcceptor {
     link->Send(EntriesEnd{});
     return 1;
   }
-  void OnMessage(LinkId, Message) override {
+  void OnMessage(LinkId, Message message) override {
+    if (std::holds_alternative<Reauthenticating>(message)) {
+      first_->Close();
+      reauthenticates_ = true;
+    }
     if (++acks_ == kAcks) all_came_.set_value();
   }
-  void OnClosed(LinkId, std::string) override {}
+  void OnClosed(LinkId, std::string) override { closed_.Notify(); }
 
   std::promise<void> all_came_;
+  std::atomic<bool> reauthenticates_{false};
+  Signal closed_;
   std::shared_ptr<Link> first_;  // set before its replica gets a message
 
  private:
@@ -43,7 +52,9 @@ class Master final : public LinkAcceptor {
 // A replica that its disk holds up in the middle of a message.
 class BusyReplica final : public LinkHandler {
  public:
-  void OnMessage(LinkId, Message) override {
+  void OnMessage(LinkId, Message message) override {
+    if (const auto* part = std::get_if<Arriving>(&message)) parts_.push_back(*part);
+    if (std::holds_alternative<Records>(message)) has_records_.set_value();
     if (messages_++ > 0) return;
     busy_.set_value();
     released_.get_future().wait();
@@ -52,6 +63,8 @@ class BusyReplica final : public LinkHandler {
 
   std::promise<void> busy_;
   std::promise<void> released_;
+  std::vector<Arriving> parts_;  // Read this after has_records_ is set.
+  std::promise<void> has_records_;
 
  private:
   std::atomic<int> messages_{0};
@@ -76,13 +89,15 @@ class GrpcLink : public testing::Test {
   const TempDir folder_;
   const std::string address_ = "unix:" + folder_.path() + "/a";
   const SystemClock clock_;
-  const Credentials credentials_;
+  Credentials credentials_;
+  Credentials replica_credentials_;
   Master master_;
   const std::unique_ptr<Authenticator> authenticator_ =
       MakeAuthenticator(credentials_, address_, clock_, {});
   const std::unique_ptr<GrpcService> links_ = MakeLinkService(master_, *authenticator_);
   GrpcLoop loop_;
-  const std::unique_ptr<Transport> transport_ = MakeGrpcTransport(loop_, credentials_, 1 << 20);
+  const std::unique_ptr<Transport> transport_ =
+      MakeGrpcTransport(loop_, replica_credentials_, 4 << 20);
 };
 
 // Otherwise the master would take the replica for dead.
@@ -122,6 +137,37 @@ TEST_F(GrpcLink, ABusyReaderStopsItsMastersSenderAndNoOtherStream) {
   slow.released_.set_value();
   sent.wait();
 }
+
+TEST_F(GrpcLink, EachPartOfALargeMessageHasTheMarksOfItsOwnTime) {
+  BusyReplica replica;
+  replica.released_.set_value();
+  const auto link = Dial(replica);
+  uint64_t round = 0;
+  ASSERT_TRUE(master_.first_->SendMarked(Records{.records = std::string(2 << 20, 'r')},
+                                         [&] { return Arriving{.end = 9, .round = ++round}; }));
+  replica.has_records_.get_future().wait();
+  ASSERT_GE(replica.parts_.size(), 8u);
+  EXPECT_EQ(replica.parts_.front().end, 9u);
+  EXPECT_EQ(replica.parts_.back().round, replica.parts_.size());
+}
+
+class GrpcLinkRevokedByMaster : public GrpcLink, public testing::WithParamInterface<bool> {};
+
+TEST_P(GrpcLinkRevokedByMaster, DeliversNothingMoreAndTellsTheMasterWhyItEnds) {
+  BusyReplica replica;
+  replica.released_.set_value();
+  auto link = Dial(replica);
+  const uint64_t seen = master_.closed_.Seen();
+  (GetParam() ? credentials_ : replica_credentials_).Replace(Security{.secrets = {"the first"}});
+  master_.first_->Send(Records{});
+  master_.closed_.WaitPast(seen, MonoTime::InfiniteFuture());
+  EXPECT_TRUE(master_.reauthenticates_);
+  link.reset();
+  EXPECT_EQ(replica.has_records_.get_future().wait_for(std::chrono::seconds(0)),
+            std::future_status::timeout);
+}
+
+INSTANTIATE_TEST_SUITE_P(OrByReplica, GrpcLinkRevokedByMaster, testing::Bool());
 
 }  // namespace
 }  // namespace vigil::replication

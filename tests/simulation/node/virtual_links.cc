@@ -62,6 +62,7 @@ class VirtualLinks::Feeder {
   replication::ReadMark read;
   bool asks_for_ack = false;
   bool awaited = false;
+  bool in_sync = false;
   bool ended = false;  // it will never make another message
   // A call of Pump() is planned, soon or for the next heartbeat.
   bool woken = false;
@@ -69,6 +70,7 @@ class VirtualLinks::Feeder {
 
  private:
   bool Keep(Message message) {
+    if (auto* records = std::get_if<replication::Records>(&message)) records->in_sync = in_sync;
     unsent_.push_back(std::move(message));
     return true;
   }
@@ -126,6 +128,11 @@ void VirtualLinks::SendLogNow() {
 void VirtualLinks::SendToVotersNow() {
   for (const auto& [link, feeder] : feeders_) feeder->awaited |= Votes(link);
   Pace();
+}
+
+void VirtualLinks::SetOutOfSync(const std::vector<LinkId>& links) {
+  for (const auto& [link, feeder] : feeders_)
+    feeder->in_sync = std::ranges::count(links, link) == 0;
 }
 
 void VirtualLinks::Pace() {

@@ -44,6 +44,7 @@ class VirtualLinks final : public replication::Links {
   void SendLogNow() override;
   void SendToVotersNow() override;
   void SetNonVoters(const std::vector<LinkId>& links) override { non_voters_ = links; }
+  void SetOutOfSync(const std::vector<LinkId>& links) override;
   void SetQuick(const std::vector<LinkId>&) override {}
   void Close(LinkId link) override;
 
