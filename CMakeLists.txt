@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(vigil VERSION 0.8.0 LANGUAGES CXX
+project(vigil VERSION 0.9.0 LANGUAGES CXX
   DESCRIPTION "Embedded, replicated, in-memory key-value store: Redis with Sentinel, as a library")
 
 if(NOT CMAKE_SYSTEM_NAME STREQUAL "Linux")

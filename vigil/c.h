@@ -56,7 +56,7 @@ typedef struct vigil_node vigil_node;
 typedef struct vigil_options vigil_options;
 typedef struct vigil_error vigil_error;
 
-/* Returns the library's version, such as "0.8.0". The string is static. */
+/* Returns the library's version, such as "0.9.0". The string is static. */
 const char* vigil_version(void);
 
 /* Frees a value, a receipt or a text that the library has returned. NULL is allowed. */

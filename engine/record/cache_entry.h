@@ -8,7 +8,6 @@
 //
 // All versions of a cached type (CacheOptions::version) use the same key, so that one invalidation
 // reaches them all. An entry whose version is not 0 is wrapped in a tombstone that is never fresh.
-// Vigil 0.7, which knows no versions, stores and invalidates such an entry, but does not serve it.
 //
 //   the tombstone's value   | kind u8 | version u32 | fresh_until i64 | value |
 //

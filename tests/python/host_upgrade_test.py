@@ -1,4 +1,4 @@
-"""Django workers of release 0.7 and of this build replace each other, as in a reload.
+"""Django workers of release 0.8 and of this build replace each other, as in a reload.
 
     host_upgrade_test.py LIBRARY OLD_FOLDER
 
@@ -93,11 +93,7 @@ class Reload(programs.ProgramTest):
             worker = Worker(self, is_old, **options).await_caching()
             until(lambda: worker("cache.get('kept')") == "1")
             self.assertEqual(worker("cache.get('deleted')"), "None")
-            # A host of 0.7 does not know the fallbacks, and leaves them to the next new host.
-            until(lambda: [each.parent.name for each in journal.rglob("*") if not each.is_dir()] == ["fallbacks"] * is_old)
-        worker.end(), programs.kill_hosts_in(self.directory)
-        worker = Worker(self, False, **options).await_caching()
-        until(lambda: all(each.is_dir() for each in journal.rglob("*")))
+            until(lambda: all(each.is_dir() for each in journal.rglob("*")))
 
 
 if __name__ == "__main__":

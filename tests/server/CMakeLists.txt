@@ -43,8 +43,8 @@ if(NOT VIGIL_SANITIZE)
   server_test(dashboard_test.slow slow dashboard_test.py InChromium)
   server_test(redis_demo slow ../../examples/redis_deployment/demo.py)
 
-  # The release that a group must be able to upgrade from: 0.7. It is built once.
-  set(old_commit e6bfd6b88ab24a95010c8544ce89cdc5624992a6)
+  # The release that a group must be able to upgrade from: 0.8. It is built once.
+  set(old_commit 32885da209ea2c38206317d4467d5b9d1d561896)
   set(old_folder ${PROJECT_BINARY_DIR}/old/${old_commit})
   set(old_server ${old_folder}/build/bin/vigil-server)
   set(old_application ${old_folder}/build/upgrade_application)

@@ -371,8 +371,7 @@ class Application(Test):
 
         pushed = set(self.lines("pushed"))
         until(lambda: pushed <= set(self.lines("handled")))
-        # The previous release acknowledges a write without an Ack from memory, and may lose it.
-        plain = set(self.lines(f"plain {NEW_APPLICATION}"))
+        plain = {*self.lines(f"plain {NEW_APPLICATION}"), *self.lines(f"plain {OLD_APPLICATION}")}
         scan = cli(self.nodes[0], "scan", "plain:*")
         self.assertEqual(scan.returncode, 0, scan.stderr)
         for node in self.nodes:
@@ -386,7 +385,7 @@ class Application(Test):
         self.assertEqual(self.lines("error"), [])
         self.assertTrue(plain)
         self.assertEqual(sorted(plain - set(scan.stdout.split())), [], "acknowledged, but lost")
-        self.assertEqual(self.lines(f"weak {NEW_APPLICATION}")[:10], [], "acknowledged too early")
+        self.assertEqual(self.lines("weak")[:10], [], "acknowledged too early")
 
     def deploy(self, program):
         """Each node that gets the program is master for a while, beside those that lack it. While

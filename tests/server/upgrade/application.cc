@@ -116,23 +116,11 @@ void InvalidateTags(vigil::Node& node, std::stop_token stop) {
   }
 }
 
-// Names the version in a release that knows the option.
-template <typename Options>
-Options OfThisRelease(Options options) {
-  if constexpr (requires { options.version; }) options.version = 2;
-  return options;
-}
-
 // Both releases load the same keys, and neither may get a value of the other.
 void LoadOwnVersion(vigil::Node& node, std::stop_token stop) {
-  const auto options = OfThisRelease(vigil::CacheOptions());
-  const int own =
-      [](auto each) {
-        return requires { each.version; };
-      }(options)
-          ? 2
-          : 0;
-  const vigil::Cache<int> cache(node, "versioned", options);
+  const std::string release = node.status().server.version;
+  const int own = std::stoi(release.substr(release.find('.') + 1));  // The minor version.
+  const vigil::Cache<int> cache(node, "versioned", {.version = static_cast<uint32_t>(own)});
   for (int i = 0; !stop.stop_requested(); ++i) {
     const std::string key = absl::StrCat(i % 3);
     if (cache.Get(key, [&] { return own; }).value_or(-1) != own) Print("error another version");

@@ -25,8 +25,8 @@ class SilenceDetector {
   static constexpr uint64_t kReportBytes = 32 << 10;
 
   // Returns the detector for the next connection to the same master. If this connection was given up
-  // before any write had its reply, the link may be slower than assumed, or the master may be of
-  // version 0.7, which reports nothing. The next connection then gets twice the time.
+  // before any write had its reply, the link may be slower than assumed. The next connection then
+  // gets twice the time.
   SilenceDetector Next() const {
     SilenceDetector next;
     if (!has_reply_) next.factor_ = has_given_up_ ? 2 * factor_ : factor_;

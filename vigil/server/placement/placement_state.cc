@@ -20,7 +20,7 @@ constexpr std::string_view kObsolete[] = {"undecided", "follows-redis", "detache
                                           "voted",     "replicated",    "young",
                                           "loaded",    "restored",      "established"};
 
-// Version 0.7 rejects an unknown line unless its name begins with "successor".
+// Other lines whose names begin with "successor" are obsolete, too.
 constexpr char kAwaitedMasterLine[] = "successor-to-await";
 
 }  // namespace
