@@ -806,6 +806,11 @@ for settings.SESSION_CACHE_ALIAS in "default", "safe":
             self.assertEqual(sum(self.threads.map(lambda _: cache.add("n", 0), range(50))), 1)
             self.assertCountEqual(self.threads.map(lambda _: cache.incr("n"), range(100)), range(1, 101))
 
+    def test_a_durable_write_is_one_command(self):
+        sessions = self.backend(backends.DurableCache)
+        sessions.set("alice", 1)
+        self.assertNotIn("cmdstat_info", sessions.node.redis().info("commandstats"))
+
     def test_neither_clear_nor_eviction_removes_a_job_or_a_session(self):
         self.options.update(data_dir=self.directory / "small", max_memory="16mb")
         cache, sessions = self.backend(), self.backend(backends.DurableCache, "sessions")

@@ -438,10 +438,12 @@ class DurableCache(_Backend):
         return None if total is None else int(total)
 
     def _write(self, *words):
-        # The default alone would not do: in some groups, and on an older host, it waits for no quorum.
-        on_disks = ("disk", "quorum-durable", "in-sync-durable")
-        default = re.search(rb"^default_ack:(\S+)", self.node._port.call("INFO", "replication"), re.M)
-        is_durable = self._options.get("default_ack") in on_disks or (default and default[1].decode() in on_disks)
+        # The group's default waits for a quorum, except in the available mode. There a named quorum is refused.
+        ack = self._options.get("default_ack", "default")
+        is_available = self._options.get("failover_mode") == "available" or "takeover_after" in self._options
+        if ack == "default" and not is_available:
+            return self.node._port.call(*words)
+        is_durable = ack in ("disk", "quorum-durable", "in-sync-durable")
         return self.node._port.with_ack("quorum-durable" if is_durable else "quorum").call(*words)
 
 
