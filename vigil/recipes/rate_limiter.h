@@ -6,8 +6,11 @@
 //
 // A key's window begins with its first call, and ends by the master's wall clock. A call is charged
 // against the count of the current window, plus the part of the previous window's count that lies
-// less than one window back. That part is estimated as if those calls had been spread evenly. So no
-// second burst passes when a window ends, and never more than the limit passes within a window.
+// less than one window back. That part is estimated as if those calls had been spread evenly.
+//
+// So at most the limit passes between the beginning and the end of a window, and no second burst
+// passes when a window ends. Another period of the same length may admit more, but at most twice the
+// limit. That happens if the calls crowd at the end of one window, and go on throughout the next.
 //
 // Limiters share their counters if they have the same name and the same window. The limit can
 // therefore change at any time, and limiters with different windows are enforced independently.

@@ -7,10 +7,9 @@
 // A call is charged against the current count, plus the shaded share of the previous count.
 //
 // Key 0 is the *counter*: the current count, which expires with its window. Key 1 is the *history*:
-// a copy of that count and the window before it. It expires one window later. The history is a key
-// of its own, because version 0.7 refuses a longer counter. A master of 0.7 ignores key 1, and a
-// caller of 0.7 does not name it, so both count in fixed windows. The windows begin at the same
-// calls as those fixed windows, even if the call is denied. So no window admits more than in 0.7.
+// a copy of that count and the window before it. It expires one window later. A command that names
+// no history counts in fixed windows. The sliding windows begin at the same calls as those fixed
+// windows, even if the call is denied. So sliding never admits more calls than fixed windows do.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>

@@ -80,11 +80,12 @@ class SlidingWindow : public ::testing::Test {
  protected:
   SlidingWindow() { engine_->OpenGate({}); }
 
-  // If `as_of_0_7` is true, the command names only the counter.
-  RateLimiter::Decision Take(int64_t cost = 1, const char* key = "k", bool as_of_0_7 = false) {
+  // If `without_history` is true, the command names only the counter.
+  RateLimiter::Decision Take(int64_t cost = 1, const char* key = "k",
+                             bool without_history = false) {
     const auto call = limiter_.Take(key, cost);
     internal::Command command = *call.command.value();
-    if (as_of_0_7) command.more_keys = {};
+    if (without_history) command.more_keys = {};
     internal::Outcome outcome;
     EXPECT_EQ(engine_->Execute(command, outcome).status(), absl::OkStatus());
     return call.convert(outcome).value();
@@ -148,9 +149,9 @@ TEST_F(SlidingWindow, NeverAdmitsMoreThanAFixedWindow) {
   EXPECT_LT(sliding, fixed);
 }
 
-TEST_F(SlidingWindow, SharesItsCounterWithVersion07) {
+TEST_F(SlidingWindow, SharesItsCounterWithAFixedWindow) {
   ASSERT_TRUE(Take(60).allowed);
-  EXPECT_EQ(Take(30, "k", /*as_of_0_7=*/true).remaining, 10);
+  EXPECT_EQ(Take(30, "k", /*without_history=*/true).remaining, 10);
   EXPECT_EQ(Burst(), 10);
 }
 
