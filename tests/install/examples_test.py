@@ -188,6 +188,10 @@ class Pods(pods.PodTest):
             exporter.terminate()
             self.assertEqual(exporter.wait(), 0)
 
+    def test_the_manifest_removes_the_rolling_update_of_an_earlier_one(self):
+        """The API server refuses OnDelete beside the rollingUpdate that it has added by default."""
+        self.assertIn("updateStrategy: {type: OnDelete, rollingUpdate: null}", pods.MANIFEST.read_text())
+
     def test_the_memory_limit_leaves_room_for_max_memory(self):
         manifest = pods.MANIFEST.read_text()
         max_memory = int(re.search(r"MAX_MEMORY, value: (\d+)mb", manifest)[1])

@@ -36,7 +36,8 @@ spec:
   podManagementPolicy: Parallel
   # With Parallel, a rolling update would stop a pod although another is down, and lose the quorum.
   # So a new template takes effect when you run restart-pods, which obeys the disruption budget.
-  updateStrategy: {type: OnDelete}
+  # The null removes the settings that Kubernetes has added to a set that had a rolling update.
+  updateStrategy: {type: OnDelete, rollingUpdate: null}
   selector: {matchLabels: {app: shop}}
   template:
     metadata:
