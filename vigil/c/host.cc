@@ -193,6 +193,7 @@ absl::Status RunSpawned() {
 absl::Status RunInForeground(const std::string& path) {
   const absl::StatusOr<std::string> lines = ReadTextFile(path);
   if (!lines.ok()) return absl::InvalidArgumentError(lines.status().message());
+  if (absl::Status s = CheckOptionFile(*lines); !s.ok()) return s;
   const auto config = NodeConfig::Of(*lines + "\nshared yes");
   if (!config.ok()) return config.status();
   const absl::StatusOr<Descriptor> start_lock = OpenHostLog(config->dir);

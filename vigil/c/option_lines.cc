@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
@@ -214,6 +215,16 @@ absl::StatusOr<Options> ParseOptionLines(const std::string& text) {
   if (!parsed.ok()) return parsed;
   InferFailoverMode(text, options.sentinel);
   return options;
+}
+
+absl::Status CheckOptionFile(const std::string& text) {
+  return ParseLines(text, [](const std::string& name, const std::string& value) -> Allowed {
+    if (name.ends_with("secret")) return std::nullopt;
+    if (value.starts_with('#') || absl::StrContains(value, " #") || absl::StrContains(value, "\t#"))
+      return "a comment only on a line of its own";
+    if (value.find_first_of("\"'=") == 0) return "a name, a space, and a value without quotes or =";
+    return std::nullopt;
+  });
 }
 
 absl::StatusOr<NodeConfig> NodeConfig::Of(const std::string& text) {

@@ -52,6 +52,11 @@ struct NodeConfig {
 // but never its value, which may be a secret.
 absl::StatusOr<Options> ParseOptionLines(const std::string& text);
 
+// Returns kInvalidArgument if a line of a file has a comment after its value, quotes around it, or a
+// "=" before it. These would become a part of the value, and so name another directory, for example.
+// Secrets are exempt, because they may have any characters, and a wrong secret gets its own error.
+absl::Status CheckOptionFile(const std::string& text);
+
 // Returns the version of the process whose NodeConfig::lines these are.
 std::string VersionOf(const std::string& lines);
 // Likewise for two of its options. The idle_timeout is empty if the lines do not name it.

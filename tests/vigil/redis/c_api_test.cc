@@ -169,6 +169,14 @@ TEST(OptionLines, GiveClientsTheirSecrets) {
   EXPECT_FALSE(CompareOptions("read_only_secret a", "admin_secret a")->empty());
 }
 
+TEST(OptionLines, AFileMayHaveNoCommentQuotesOrEqualsSignBesideAValue) {
+  for (const char* line : {"data_dir shop  # the volume", "data_dir shop\t#", "data_dir # shop",
+                           "data_dir \"shop\"", "data_dir 'shop'", "data_dir = shop"})
+    EXPECT_THAT(CheckOptionFile(line).ToString(), HasSubstr("line 1")) << line;
+  EXPECT_EQ(CheckOptionFile("# a comment\ndata_dir o'brien#2\nsecret =\" #\npeers"),
+            absl::OkStatus());
+}
+
 TEST(OptionLines, AWrongLineIsNamedButNotShown) {
   for (const char* line :
        {"secret=hush", "secrets hush", "max_memory hush", "members hush", "data_dir"}) {
