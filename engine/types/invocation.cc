@@ -133,6 +133,7 @@ bool Invocation::Require(bool condition) {
     const KeyRef at = workspace().Locate(lasting);
     const KeyState state = replaces ? KeyState{} : workspace().Read(at);
     if (state.exists) workspace().Touch(at);
+    CountRead(lasting, state.exists);
     slot->emplace(*this, at, state,
                   Collection::Origin{state.exists ? state.type : type, replaces, first_report_});
   }
@@ -153,6 +154,18 @@ KeyState Invocation::Find(const KeyName& name) {
   if (state.exists) workspace().Touch(at);
   CountWork(state.value.size());
   return state;
+}
+
+std::optional<KeyState> Invocation::FindString(const KeyName& name) {
+  const KeyState state = Find(name);
+  CountRead(name, state.exists);
+  return StringIn(state);
+}
+
+// Counts a hit or a miss, unless the rule writes, as in Redis. The databases of recipes and caches
+// are left out: each report of the status reads the recipes, and caches count their own hits.
+void Invocation::CountRead(const KeyName& name, bool found) {
+  if (!call_.rule->has(Rule::kWrites) && name.database < kProtectedDatabase) timer().Found(found);
 }
 
 std::optional<KeyState> Invocation::StringIn(const KeyState& state) {

@@ -87,7 +87,7 @@ class Invocation : public RuleRun {
   // --- Keys of any type. These methods do not see this rule's changes to collections.
   KeyState Find(const KeyName& name);
   // Fails the rule and returns nullopt if the key is a collection.
-  std::optional<KeyState> FindString(const KeyName& name) { return StringIn(Find(name)); }
+  std::optional<KeyState> FindString(const KeyName& name);
   // Lookups for a write. Unlike Find, they do not count as an access for the eviction policy.
   KeyRef Locate(size_t i = 0) { return workspace().Locate(key(i)); }
   KeyState Peek(const KeyRef& key) { return workspace().Read(key); }
@@ -133,6 +133,7 @@ class Invocation : public RuleRun {
   }
   Others::value_type& OtherNamed(const KeyName& name, bool replaces);
   Collection* Open(ValueType type, const KeyName& name, bool replaces);
+  void CountRead(const KeyName& name, bool found);
   std::optional<KeyState> StringIn(const KeyState& state);
 
   const RuleCall& call_;

@@ -12,6 +12,17 @@ namespace {
 
 using Keys = PrivateStoreTest;
 
+TEST_F(Keys, AReadOfAnyTypeCountsAsAHitOrAMiss) {
+  ASSERT_TRUE(node_->Hash("hash").Set("field", "v").ok());
+  ASSERT_TRUE(node_->Bitmap("bits").Set(7, true).ok());
+  EXPECT_EQ(node_->status().hits + node_->status().misses, 0u);
+  ASSERT_TRUE(node_->Hash("hash").GetAll().ok());
+  ASSERT_TRUE(node_->Bitmap("bits").Get(7).ok());
+  ASSERT_TRUE(node_->Hash("absent").GetAll().ok());
+  EXPECT_EQ(node_->status().hits, 2u);
+  EXPECT_EQ(node_->status().misses, 1u);
+}
+
 TEST_F(Keys, ACopyHasItsOwnPages) {
   const std::string large(5000, 'x');
   ASSERT_TRUE(node_->Hash("a").SetMany({{"field", large}}).ok());
