@@ -43,6 +43,17 @@ class RedisForwarding : public testing::Test {
   std::vector<std::unique_ptr<RedisServer>> ports_;
 };
 
+TEST_F(RedisForwarding, InfoNamesTheMastersRedisPortOrNone) {
+  SocketClient replica = Connect(1);
+  EXPECT_THAT(replica("INFO replication"), testing::HasSubstr("\nmaster_port:0\r"));
+  ASSERT_EQ(node(0).admin().SetOptions({.labels = Labels{{"redis", "shop-a:6380"}}}),
+            absl::OkStatus());
+  EXPECT_TRUE(test::Eventually([&] {
+    return replica("INFO replication").find("master_host:shop-a\r\nmaster_port:6380\r") !=
+           std::string::npos;
+  }));
+}
+
 TEST_F(RedisForwarding, IncrOfOneKeyFromAllNodesNeverFails) {
   std::atomic<int> unfinished = 3, total = 0;
   const auto count = [&](size_t i) {

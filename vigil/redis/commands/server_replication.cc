@@ -157,7 +157,12 @@ Endpoint State::AddressOf(const NodeStatus& status, const std::string& name,
   if (status.chained && host.replicaof && name == status.role.master)
     return RedisAddressOf({name, address});
   const auto it = std::ranges::find(status.members, name, &MemberStatus::name);
-  return RedisAddressOf(it != status.members.end() ? *it : MemberStatus{name, address});
+  const MemberStatus member = it != status.members.end() ? *it : MemberStatus{name, address};
+  Endpoint at = RedisAddressOf(member);
+  // Only a vigil-server serves Redis' clients on its node's port. In an application, the Redis port
+  // of another node is unknown unless that node has the label.
+  if (!host.replicaof && !member.labels.contains(kRedisLabel)) at.port = 0;
+  return at;
 }
 
 void Role(State& state, Call& call) {
@@ -236,7 +241,9 @@ void Failover(State& state, Call& call) {
   }
   std::string name;
   for (const ReplicaStatus& each : status.replicas) {
-    if (state.AddressOf(status, each.name, each.address) == request->target) name = each.name;
+    if (state.AddressOf(status, each.name, each.address) == request->target ||
+        Endpoint::Parse(each.address) == request->target)
+      name = each.name;
   }
   if (request->target && name.empty())
     return call.reply.Error("ERR FAILOVER target HOST and PORT is not a replica.");
