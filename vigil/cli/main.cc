@@ -1,5 +1,6 @@
 // The command line and the exit statuses of vigil-cli. The commands are declared in commands.h.
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cstdlib>
 #include <functional>
 #include <iostream>
@@ -8,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
@@ -85,9 +87,29 @@ absl::StatusOr<std::unique_ptr<Client>> Connect(const Arguments& arguments) {
   // With --serve, do not wait for an answer, because a metrics exporter may start before its node.
   auto client = Client::Connect(
       options, arguments.serve ? Duration(absl::ZeroDuration()) : options.default_timeout);
+  if (absl::IsUnauthenticated(client.status()) &&
+      absl::StripAsciiWhitespace(options.secret) != options.secret) {
+    return absl::UnauthenticatedError(
+        absl::StrCat(client.status().message(),
+                     "; the secret begins or ends with a space, which counts as a part of it"));
+  }
   if (!absl::IsUnavailable(client.status())) return client;
   return absl::UnavailableError(
       absl::StrCat(client.status().message(), "; check --address, or give that of another node"));
+}
+
+// The lists show the names of queues and caches with escapes. If the user has copied such a name,
+// replaces it by the real name.
+absl::Status ResolveListedNames(const Client& client, Arguments& arguments) {
+  const auto queue = BytesShownAs(arguments.queue), cache = BytesShownAs(arguments.cache);
+  if (!queue && !cache) return absl::OkStatus();
+  const absl::StatusOr<NodeStatus> status = client.status();
+  if (!status.ok()) return status.status();
+  if (queue && std::ranges::count(status->queues, *queue, &QueueStatus::name) > 0)
+    arguments.queue = *queue;
+  if (cache && std::ranges::count(status->stored_caches, *cache, &StoredCache::name) > 0)
+    arguments.cache = *cache;
+  return absl::OkStatus();
 }
 
 // CLI11 parses "[a,b]" as a list, so `del "[a,b]"` would delete the wrong keys. To prevent that,
@@ -179,7 +201,9 @@ class CommandLine {
     if (command == Top || a_.follow)
       a_.client.on_event = std::bind_front(CollectEvent, std::cref(a_));
     const auto client = Connect(a_);
-    return client.ok() ? command(**client, a_) : client.status();
+    if (!client.ok()) return client.status();
+    if (absl::Status s = ResolveListedNames(**client, a_); !s.ok()) return s;
+    return command(**client, a_);
   }
   CLI::App& Add(CLI::App& to, const char* name, const char* help, std::function<Answer()> run) {
     // The callback of a subcommand runs before that of its parent, and takes precedence.

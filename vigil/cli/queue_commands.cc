@@ -1,6 +1,7 @@
 // The commands that list and redrive the dead letters of a queue.
 #include <algorithm>
 #include <iostream>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,7 +24,7 @@ Answer ListDeadLetters(Client& client, const Arguments& arguments) {
     if (!page.ok()) return page.status();
     if (page->empty()) break;
     for (const Job& job : *page)
-      rows.push_back({Printable(job.id), absl::StrCat(job.attempt), Printable(job.error)});
+      rows.push_back({Printable(job.id), absl::StrCat(job.attempt), EscapeControls(job.error)});
     listed += page->size();
   }
   std::cout << Table(rows);
@@ -37,7 +38,11 @@ Answer RedriveDeadLetters(Client& client, const Arguments& arguments) {
   if (!arguments.all && arguments.key.empty())
     return absl::InvalidArgumentError("give the ID of a job, or --all");
   const Queue queue(client, arguments.queue);
-  const auto requeued = arguments.all ? queue.RedriveAll() : queue.Redrive(arguments.key);
+  // The list shows IDs with escapes. Look for the ID that is shown so, and then for the typed bytes.
+  const std::optional<std::string> listed = BytesShownAs(arguments.key);
+  auto requeued =
+      arguments.all ? queue.RedriveAll() : queue.Redrive(listed.value_or(arguments.key));
+  if (listed && requeued.ok() && *requeued == 0) requeued = queue.Redrive(arguments.key);
   if (!requeued.ok()) return requeued.status();
   std::cout << *requeued << "\n";
   return *requeued > 0;

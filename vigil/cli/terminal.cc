@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
@@ -81,6 +82,13 @@ std::string Nearest(const std::string& typed, const std::vector<std::string>& na
     nearest = name;
   }
   return nearest;
+}
+
+std::optional<std::string> BytesShownAs(const std::string& shown) {
+  std::string bytes;
+  if (!absl::CUnescape(shown, &bytes) || bytes == shown || Printable(bytes) != shown)
+    return std::nullopt;
+  return bytes;
 }
 
 absl::Status Confirm(const std::string& warning, bool yes) {

@@ -32,6 +32,10 @@ bool OutputIsTerminal();
 // similar.
 std::string Nearest(const std::string& typed, const std::vector<std::string>& names);
 
+// Returns the bytes that Printable() shows as `shown`. Returns nullopt if `shown` has no escapes, or
+// is not a result of Printable().
+std::optional<std::string> BytesShownAs(const std::string& shown);
+
 // Returns OK if `yes` is true, or if the user at a terminal agrees after reading `warning`.
 absl::Status Confirm(const std::string& warning, bool yes);
 
