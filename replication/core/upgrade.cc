@@ -56,6 +56,8 @@ std::string ToString(const UpgradeHold& hold) {
     case UpgradeHold::Cause::kRollbackWindow:
       break;
   }
+  // A master of a later version may report a cause that this version does not know.
+  if (hold.cause != UpgradeHold::Cause::kRollbackWindow) return name + "holds the upgrade back";
   // Treat more than 100 years as an infinite rollback window. Such a window is stored as the
   // monotonic clock's maximum, which is about 290 years away.
   if (hold.remaining > absl::Hours(24 * 365 * 100))

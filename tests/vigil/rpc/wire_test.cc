@@ -12,6 +12,9 @@
 #include <utility>
 #include <vector>
 
+#include "google/protobuf/descriptor.h"
+#include "google/protobuf/descriptor.pb.h"
+#include "google/protobuf/dynamic_message.h"
 #include "vigil/internal/rpc/fields.h"
 #include "vigil/metrics.h"
 
@@ -102,6 +105,42 @@ TEST(AdminWire, EveryFieldOfEveryMessageArrives) {
   }
 }
 
+// Parses `bytes` as a `type` with Protobuf's own parser, and returns what Protobuf then serializes.
+std::string ThroughProtobuf(const google::protobuf::Descriptor* type, const std::string& bytes) {
+  google::protobuf::DynamicMessageFactory factory;
+  const std::unique_ptr<google::protobuf::Message> message(factory.GetPrototype(type)->New());
+  EXPECT_TRUE(message->ParseFromString(bytes)) << type->name();
+  // A field with a wrong number or wire type is unknown to the parser, and is lost here.
+  message->DiscardUnknownFields();
+  return message->SerializeAsString();
+}
+
+TEST(AdminWire, ProtobufReadsAndWritesEveryFieldOfEveryMessageAlike) {
+  static constexpr unsigned char kDescriptors[] = {
+#include "proto/admin_descriptors.inc"
+  };
+  google::protobuf::FileDescriptorSet files;
+  ASSERT_TRUE(files.ParseFromArray(kDescriptors, sizeof(kDescriptors)));
+  google::protobuf::DescriptorPool pool;
+  for (const auto& file : files.file()) pool.BuildFile(file);
+
+  for (Request& request : AllRequests()) {
+    const Method name = MethodOf(request);
+    SCOPED_TRACE(name.name);
+    const auto& method = *pool.FindMethodByName(std::string(name.service) + "." + name.name);
+    const std::string asked = Describe(request, /*fill=*/true);
+    const std::string question = ThroughProtobuf(method.input_type(), EncodeRequest(request));
+    Request received = DecodeRequest(request, question).value();
+    EXPECT_EQ(Describe(received, false), asked);
+
+    Reply reply = DecodeReply(request, "").value();
+    const std::string answered = Describe(reply, /*fill=*/true);
+    const std::string answer = ThroughProtobuf(method.output_type(), EncodeReply(request, reply));
+    Reply returned = DecodeReply(request, answer).value();
+    EXPECT_EQ(Describe(returned, false), answered);
+  }
+}
+
 // A base counts as one.
 template <typename Struct, size_t kAtLeast = 0>
 constexpr size_t CountMembers() {
@@ -144,7 +183,28 @@ TEST(AdminWire, KeysAreBytesTextsAreEscapedAndNeverStaysNever) {
   EXPECT_TRUE(got.health.ok());
 }
 
-TEST(AdminWire, AnUnknownEnumeratorIsRefused) {
+TEST(AdminWire, ARequestArrivesUnchangedOrIsRefused) {
+  const Request backup = BackupRequest{.dir = "/caf\xe9"};
+  EXPECT_EQ(std::get<BackupRequest>(DecodeRequest(backup, EncodeRequest(backup)).value()).dir,
+            "/caf\xe9");
+  const Request labels = SetOptionsRequest{.options = {{"labels", "zone=caf\xe9"}}};
+  EXPECT_TRUE(absl::IsInvalidArgument(DecodeRequest(labels, EncodeRequest(labels)).status()));
+}
+
+TEST(AdminWire, AReplyKeepsAnUnknownEnumerator) {
+  constexpr auto kLaterKind = static_cast<MemberKind>(99);
+  NodeStatus sent;
+  sent.members = {{.name = "z", .kind = kLaterKind}};
+  sent.upgrade_holds = {{"z", static_cast<UpgradeHold::Cause>(99)}};
+  const Request like = StatusRequest{};
+  const auto got = std::get<NodeStatus>(DecodeReply(like, EncodeReply(like, sent)).value());
+  EXPECT_EQ(got.members.at(0).kind, kLaterKind);
+  EXPECT_THAT(InfoText(got), HasSubstr("name=z,address=,kind=unknown"));
+  EXPECT_THAT(InfoJson(got), HasSubstr(R"("members":[{"name":"z")"));
+  EXPECT_EQ(ToString(got.upgrade_holds.at(0)), "'z' holds the upgrade back");
+}
+
+TEST(AdminWire, ARequestWithAnUnknownEnumeratorIsRefused) {
   const Request request = GetRequest{.freshness = Freshness{.level = Freshness::kAtLeast}};
   std::string bytes = EncodeRequest(request);
   bytes.at(bytes.find("\x08\x02") + 1) = 9;

@@ -47,7 +47,7 @@ std::string_view ToString(MemberKind kind) {
     case MemberKind::kNewcomer:
       return "newcomer";
   }
-  return "";
+  return "unknown";  // A node of a later version has reported it.
 }
 
 std::string_view ToString(FailoverMode mode) {

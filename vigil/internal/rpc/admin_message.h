@@ -71,7 +71,7 @@ struct NodeReport {
   // quorum Ack.
   bool refuses_quorum_acks = false;
   bool cache_node = false;  // See NodeStatus::cache_node.
-  // True if the node has a data_dir. Vigil 0.7 says that only in its NodeStatus.
+  // True if the node has a data_dir. A client of Vigil 0.8 needs this field, even if it is false.
   std::optional<bool> persistent = {};
 };
 

@@ -95,13 +95,17 @@ const Field* FindField(const pb::Descriptor& type, std::string_view name, const 
   return nullptr;
 }
 
+// A node must do exactly what it was asked, or refuse. A client must go on with what it understands.
+// So only a reply may have an escaped text, or an enumerator that the reader does not know.
+enum class Direction { kRequest, kReply };
+
 // Appends the fields of a struct to a message of `type`.
 class Encoder {
  public:
   // Returns the message whose fields fill(encoder) has passed to the encoder.
-  static std::string Encode(const pb::Descriptor* type, const auto& fill) {
+  static std::string Encode(const pb::Descriptor* type, Direction direction, const auto& fill) {
     std::string bytes;
-    Encoder encoder(type, bytes);
+    Encoder encoder(type, direction, bytes);
     fill(encoder);
     return bytes;
   }
@@ -119,14 +123,15 @@ class Encoder {
   }
 
  private:
-  Encoder(const pb::Descriptor* type, std::string& to) : type_(type), to_(to) {}
+  Encoder(const pb::Descriptor* type, Direction direction, std::string& to)
+      : type_(type), direction_(direction), to_(to) {}
   bool Find(std::string_view name) { return (field_ = FindField(*type_, name, field_)) != nullptr; }
   // Returns true if a zero or an empty string differs from an absent field.
   bool SendsDefault() const { return field_->is_repeated() || field_->has_presence(); }
 
   void PutMessage(const auto& fill) {
     const size_t begin = to_.size();
-    Encoder inner(field_->message_type(), to_);
+    Encoder inner(field_->message_type(), direction_, to_);
     fill(inner);
     NestInField(TagOf(*field_), begin, to_);
   }
@@ -136,7 +141,8 @@ class Encoder {
   void Put(double from) { PutNumber(std::bit_cast<uint64_t>(from)); }
   void Put(const std::string& from) {
     if (from.empty() && !SendsDefault()) return;
-    if (field_->type() != Field::TYPE_STRING) return AppendBytes(TagOf(*field_), from, to_);
+    if (field_->type() != Field::TYPE_STRING || direction_ == Direction::kRequest)
+      return AppendBytes(TagOf(*field_), from, to_);
     AppendBytes(TagOf(*field_), AsUtf8(from), to_);
   }
   void Put(absl::Duration from) {
@@ -175,16 +181,18 @@ class Encoder {
   }
 
   const pb::Descriptor* const type_;
+  const Direction direction_;
   std::string& to_;
   const Field* field_ = nullptr;
 };
 
 // Fills the fields of a struct from a message of `type`. Clears `valid` if the message is malformed,
-// a text is not UTF-8, or an enumeration has an unknown value.
+// a text is not UTF-8, or a request has an unknown enumerator. A reply keeps the number of such an
+// enumerator, as in Protobuf.
 class Decoder {
  public:
-  Decoder(const pb::Descriptor* type, std::string_view bytes, bool& valid)
-      : type_(type), valid_(valid) {
+  Decoder(const pb::Descriptor* type, Direction direction, std::string_view bytes, bool& valid)
+      : type_(type), direction_(direction), valid_(valid) {
     valid_ &= ParseFields(bytes, from_);
   }
 
@@ -219,7 +227,9 @@ class Decoder {
   }
   int EnumNumber() {
     const int number = static_cast<int>(value_.bits);
-    if (field_->enum_type()->FindValueByNumber(number)) return number;
+    if (direction_ == Direction::kReply ||
+        field_->enum_type()->FindValueByNumber(number) != nullptr)
+      return number;
     valid_ = false;
     return 0;
   }
@@ -240,7 +250,7 @@ class Decoder {
     const bool is_available = value_.bytes == ToString(FailoverMode::kAvailable);
     to = is_available ? FailoverMode::kAvailable : FailoverMode::kStrict;
   }
-  // A node of Vigil 0.7 names no default Ack. Its writes wait for kMemory, unless it was told more.
+  // An unknown level is read as the level that promises least.
   void Get(Ack& to) {
     if (option_text::Parse(std::string(value_.bytes), to)) to = Ack::kMemory;
   }
@@ -281,7 +291,7 @@ class Decoder {
     } else if constexpr (std::is_integral_v<T>) {
       to = static_cast<T>(value_.bits);
     } else {
-      Decoder inner(field_->message_type(), {}, valid_);
+      Decoder inner(field_->message_type(), direction_, {}, valid_);
       const auto parse = [&] { valid_ &= ParseFields(value_.bytes, inner.from_); };
       // Protobuf merges the values of a message field that is not repeated.
       field_->is_repeated() ? parse() : ForEachValue(parse);
@@ -290,6 +300,7 @@ class Decoder {
   }
 
   const pb::Descriptor* const type_;
+  const Direction direction_;
   bool& valid_;
   WireFields from_;
   const Field* field_ = nullptr;
@@ -297,8 +308,12 @@ class Decoder {
 };
 
 template <typename Variant>
+constexpr Direction kDirectionOf =
+    std::is_same_v<Variant, Request> ? Direction::kRequest : Direction::kReply;
+
+template <typename Variant>
 std::string Encode(const pb::Descriptor* type, const Variant& from) {
-  return Encoder::Encode(type, [&](Encoder& to) {
+  return Encoder::Encode(type, kDirectionOf<Variant>, [&](Encoder& to) {
     std::visit([&](const auto& each) { VisitFields(each, to); }, from);
   });
 }
@@ -306,11 +321,12 @@ std::string Encode(const pb::Descriptor* type, const Variant& from) {
 template <typename Variant>
 absl::StatusOr<Variant> Decode(const pb::Descriptor* type, std::string_view bytes, Variant to) {
   bool valid = true;
-  Decoder from(type, bytes, valid);
+  Decoder from(type, kDirectionOf<Variant>, bytes, valid);
   if (valid) std::visit([&](auto& each) { VisitFields(each, from); }, to);
   if (valid) return to;
   return absl::InvalidArgumentError(
-      absl::StrCat("not a valid ", type->full_name(), " (is it from another version of Vigil?)"));
+      absl::StrCat("not a valid ", type->full_name(),
+                   " (is a text not UTF-8, or is it from another version of Vigil?)"));
 }
 
 // --- JSON. Protobuf's JSON printer writes only the strings, because it quotes every 64-bit number.
@@ -368,7 +384,7 @@ std::string JsonOf(const pb::Message& message) {
     Seconds time;
     bool valid = true;
     const std::string bytes = message.SerializeAsString();
-    VisitFields(time, Decoder(&type, bytes, valid));
+    VisitFields(time, Decoder(&type, Direction::kReply, bytes, valid));
     return Sprintf("%.15g", static_cast<double>(time.seconds) + time.nanos / 1e9);
   }
   std::vector<std::string> members;
@@ -426,7 +442,8 @@ absl::StatusOr<Reply> DecodeReply(const Request& like, std::string_view bytes) {
 std::string Reflect(std::string_view request) {
   std::optional<std::string> name, symbol, list;
   bool valid = true;
-  Decoder get(TypeNamed("grpc.reflection.v1.ServerReflectionRequest"), request, valid);
+  Decoder get(TypeNamed("grpc.reflection.v1.ServerReflectionRequest"), Direction::kRequest, request,
+              valid);
   if (valid) {
     get("file_by_filename", name);
     get("file_containing_symbol", symbol);
@@ -437,7 +454,7 @@ std::string Reflect(std::string_view request) {
                                          : symbol ? schema.pool.FindFileContainingSymbol(*symbol)
                                                   : nullptr;
   const auto* const type = TypeNamed("grpc.reflection.v1.ServerReflectionResponse");
-  return Encoder::Encode(type, [&](Encoder& out) {
+  return Encoder::Encode(type, Direction::kReply, [&](Encoder& out) {
     if (file != nullptr) {
       out.Inner("file_descriptor_response", [&](Encoder& to) { AddWithImports(*file, to); });
     } else if (list) {
@@ -458,6 +475,6 @@ std::string vigil::InfoJson(const NodeStatus& status) {
   const std::unique_ptr<google::protobuf::Message> message(
       admin::TheSchema().factory.GetPrototype(type)->New());
   const auto fill = [&](admin::Encoder& to) { admin::VisitFields(status, to); };
-  return message->ParseFromString(admin::Encoder::Encode(type, fill)) ? admin::JsonOf(*message)
-                                                                      : "null";
+  const std::string bytes = admin::Encoder::Encode(type, admin::Direction::kReply, fill);
+  return message->ParseFromString(bytes) ? admin::JsonOf(*message) : "null";
 }

@@ -12,7 +12,8 @@
 namespace vigil::admin {
 
 // In these functions, the type of `like` selects the method, and its contents are ignored. The
-// decoders return kInvalidArgument if `bytes` is not a valid message.
+// decoders return kInvalidArgument if `bytes` is not a valid message. An enum of a reply may have
+// a value that only a later version knows. A request with such a value is not valid.
 std::string EncodeRequest(const Request& request);
 absl::StatusOr<Request> DecodeRequest(const Request& like, std::string_view bytes);
 // REQUIRES: `reply` has the reply type of `like`.
