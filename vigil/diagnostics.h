@@ -440,6 +440,8 @@ struct NodeDiagnostics : StoreStatus, ReplicaCounters, DroppedCounters, Formatio
   // True while reads return kUnavailable. Either this node was opened without data and has not
   // caught up yet, or it has unloaded its data for a full sync (Options::max_memory).
   bool loading = false;
+  // True while plain reads fail, because of `loading` or Options::max_staleness.
+  bool refuses_reads = false;
   bool chained = false;  // True if the log comes from Options::replicate_from.
   // The index up to which a quorum has the log, as far as this node knows.
   uint64_t commit_index = 0;

@@ -23,9 +23,9 @@ Row RowOf(const dashboard::GroupCache& sum) {
                      : absl::StrFormat("%.1fms", absl::ToDoubleMilliseconds(sum.load_time) /
                                                      static_cast<double>(sum.loads));
   return {Printable(sum.name),
-          sum.stored ? absl::StrCat(sum.stored->entries) : "-",
-          sum.stored ? Bytes(sum.stored->bytes) : "-",
-          sum.stored ? absl::StrCat(sum.stored->evictions) : "-",
+          absl::StrCat(sum.stored.entries),
+          Bytes(sum.stored.bytes),
+          absl::StrCat(sum.stored.evictions),
           absl::StrCat(sum.hits),
           absl::StrCat(sum.stale_hits),
           absl::StrCat(sum.misses),

@@ -38,6 +38,17 @@ TEST(Survey, ASecondMasterIsNotOkWhileItTakesWrites) {
   EXPECT_THAT(survey.Rivals(), IsEmpty());
 }
 
+TEST(Survey, SaysWhichNodesRefuseReads) {
+  Survey survey(MasterNamed("a", "b"));
+  NodeStatus& a = *survey.nodes.at("a");
+  a.accepts_writes = false;
+  (survey.nodes["b"] = NodeStatus{})->refuses_reads = true;
+  EXPECT_THAT(survey.Remarks(), ElementsAre(HasSubstr("b: refuses plain reads")));
+  EXPECT_EQ(survey.Refused(), "writes");
+  a.refuses_reads = true;
+  EXPECT_EQ(survey.Refused(), "writes or reads");
+}
+
 TEST(Survey, SaysWhoHoldsBackAnUpgrade) {
   Survey survey(MasterNamed("a", "b"));
   NodeStatus& a = *survey.nodes.at("a");

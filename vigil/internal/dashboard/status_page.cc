@@ -60,11 +60,10 @@ Json CacheJson(const GroupCache& cache) {
       cache.loads == 0
           ? "-"
           : absl::FormatDuration(absl::Trunc(cache.load_time / cache.loads, absl::Microseconds(1)));
-  const Json unknown(std::string("-"));
   return Json::Object({{"name", cache.name},
-                       {"entries", cache.stored ? Json(cache.stored->entries) : unknown},
-                       {"memory", cache.stored ? Json(Bytes(cache.stored->bytes)) : unknown},
-                       {"evictions", cache.stored ? Json(cache.stored->evictions) : unknown},
+                       {"entries", cache.stored.entries},
+                       {"memory", Bytes(cache.stored.bytes)},
+                       {"evictions", cache.stored.evictions},
                        {"hit ratio", HitRatioOf(cache)},
                        {"hits", cache.hits},
                        {"stale hits", cache.stale_hits},

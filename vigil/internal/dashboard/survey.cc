@@ -102,7 +102,13 @@ std::string Survey::unavailable_reason() const {
 
 std::string Survey::Refused() const {
   const NodeStatus* const master = Find(topology.master);
-  return master != nullptr && master->accepts_writes ? "quorum writes" : "writes";
+  size_t answers = 0, refusals = 0;
+  for (const auto& [name, status] : nodes) {
+    answers += status.ok();
+    refusals += status.ok() && status->refuses_reads;
+  }
+  return absl::StrCat(master != nullptr && master->accepts_writes ? "quorum writes" : "writes",
+                      answers > 0 && refusals == answers ? " or reads" : "");
 }
 
 bool Survey::conclusive() const {
@@ -286,12 +292,9 @@ std::vector<GroupCache> Survey::Caches() const {
   for (const auto& [name, status] : nodes) {
     if (!status.ok()) continue;
     for (const CacheStatus& cache : status->caches) AddTo(by_name[cache.name], cache);
-    if (holder == nullptr || holder->stored_caches.empty()) holder = &*status;
+    if (holder == nullptr) holder = &*status;
   }
   if (holder == nullptr) return {};
-  if (!holder->stored_caches.empty() || holder->cache_entries == 0) {
-    for (auto& [name, sum] : by_name) sum.stored.emplace();
-  }
   for (const StoredCache& stored : holder->stored_caches) {
     by_name[stored.name].name = stored.name;
     by_name[stored.name].stored = stored;
@@ -326,6 +329,10 @@ std::vector<std::string> Survey::Remarks() const {
     if (!status->health.ok()) remark(status->health.message());
     if (!status->refusal.empty()) remark(status->refusal);
     if (!status->alarm.empty()) remark(status->alarm);
+    if (status->refuses_reads) {
+      remark(status->loading ? "refuses reads until it has the group's data"
+                             : "refuses plain reads, because no quorum has confirmed its data");
+    }
     // Omit a node's own reason if the whole group is unavailable, because every node would repeat
     // it.
     if (!status->unavailable_reason.empty() && unavailable_reason().empty() &&

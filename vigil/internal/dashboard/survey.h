@@ -18,8 +18,7 @@ namespace vigil::dashboard {
 
 // One cache in the whole group. The inherited counts are summed over the responding nodes.
 struct GroupCache : CacheStatus {
-  // On the master, or else on another node. Unknown if only nodes of version 0.7 have answered.
-  std::optional<StoredCache> stored = {};
+  StoredCache stored = {};  // On the master, or else on another node.
 };
 
 struct Survey {
@@ -37,7 +36,8 @@ struct Survey {
   // Summarizes unavailable_reason() in two short sentences: which nodes are missing, and what to
   // do.
   std::string Advice() const;
-  // Returns what an unavailable group refuses: "writes", or only "quorum writes".
+  // Returns what an unavailable group refuses: "writes", or only "quorum writes". The words "or
+  // reads" follow if every node that has answered refuses plain reads.
   std::string Refused() const;
   // Returns true if the survey can tell whether the group is available. That requires an answer
   // from the master, or from another node while the group is known to be unavailable.
