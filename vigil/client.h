@@ -115,7 +115,7 @@ struct ClientOptions {
   // Leave it empty if the group has no secret.
   std::string secret = {};
   // Set this if the group uses TLS. Omit the certificate and the key if the group does not require
-  // client_certificates. The files are read once.
+  // client_certificates. Changed files are reloaded, as on a node.
   std::optional<TlsOptions> tls = {};
   // The time-out of the calls that do not specify one, and of plain reads. An
   // administrative change also waits this long for a master. Range: positive.
@@ -128,7 +128,8 @@ struct ClientOptions {
   // Called with the events of every node's sentinel, starting when that node first answered. The
   // events of one node arrive in order. Several nodes report the same failover.
   std::function<void(const std::string& node, const Event&)> on_event = {};
-  // As Options::logger. A client logs only exceptions of callbacks, and watches that fail.
+  // As Options::logger. A client logs only exceptions of callbacks, watches that fail, and reloads
+  // of its certificates.
   std::function<void(LogSeverity, std::string_view)> logger = {};
 
   // Returns kInvalidArgument, naming the first option that is out of range, or OK.
@@ -142,7 +143,8 @@ class Client : public Store {
   //   kInvalidArgument     an option is out of range, or a file cannot be read
   //   kUnavailable         every address has failed once, or none answered in time
   //   kUnauthenticated     the secret or a certificate was refused
-  //   kFailedPrecondition  the nodes belong to another group
+  //   kFailedPrecondition  the nodes belong to another group; or `secret` or `tls` is set, and
+  //                        OpenSSL does not work
   //   kUnimplemented       what answers there is no Vigil node
   //   kResourceExhausted   the process lacks descriptors, threads or memory
   static absl::StatusOr<std::unique_ptr<Client>> Connect(const ClientOptions& options,

@@ -82,7 +82,8 @@ class Node : public Store {
   //   kFailedPrecondition  the directory is in use, or belongs to another group
   //                        or node, or to a group whose members have other
   //                        names or addresses; or this process is a fork of
-  //                        one that used nodes (docs/in_your_server.md)
+  //                        one that used nodes (docs/in_your_server.md); or
+  //                        OpenSSL does not work, which a group needs
   //   kResourceExhausted   the process lacks descriptors, threads or memory;
   //                        the message names the limit
   //   kPermissionDenied    the directory cannot be created or written

@@ -45,9 +45,9 @@ struct TlsOptions {
   std::string key_pem = {};
   std::string ca_pem = {};
 
-  // How often the node checks whether the files have changed. If the new ones fit together, new
-  // connections use them; if not, the error is logged and the old ones stay in use. Range: 100 ms
-  // to 1 h.
+  // How often a node, a client or a witness checks whether the files have changed. If the new ones
+  // fit together, new connections use them; if not, the error is logged and the old ones stay in
+  // use. Range: 100 ms to 1 h.
   Duration reload_period = absl::Seconds(10);
 
   // Mutual TLS: a node that opens a connection must show a valid certificate, too. If this is off,

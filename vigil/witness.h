@@ -5,8 +5,9 @@
 //       {.group = "shop", .addresses = {"shop-a.internal:7001", "shop-b.internal:7001"}});
 //
 // Witnesses have these effects:
-// - A group of two members can fail over. The survivor has every quorum write, and accepts writes
-//   with weaker Acks. Quorum writes, linearizable reads, locks and messages need both members.
+// - A group of two members can fail over. The survivor has every acknowledged default write, and
+//   accepts writes that name Ack::kMemory or Ack::kDisk. Default writes, plain reads beyond
+//   max_staleness, linearizable reads, locks and messages need both members.
 // - A master that the members can reach but the witnesses cannot hands its role over.
 // - With SentinelOptions::unclean_election_after or in the available mode, an unresponsive master
 //   is replaced only if the witnesses cannot reach it either.
@@ -64,8 +65,9 @@ struct WitnessOptions {
 class Witness {
  public:
   // Starts a witness. Does not wait for the group, which may be down.
-  //   kInvalidArgument    an option is out of range, or a file cannot be read
-  //   kResourceExhausted  the process lacks descriptors, threads or memory
+  //   kInvalidArgument     an option is out of range, or a file cannot be read
+  //   kFailedPrecondition  `secret` or `tls` is set, and OpenSSL does not work
+  //   kResourceExhausted   the process lacks descriptors, threads or memory
   static absl::StatusOr<std::unique_ptr<Witness>> Start(const WitnessOptions& options);
   virtual ~Witness() = default;
 

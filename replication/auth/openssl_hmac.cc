@@ -18,8 +18,8 @@ const unsigned char* Bytes(std::string_view s) {
 std::string Hmac(std::string_view key, std::string_view message) {
   unsigned char out[EVP_MAX_MD_SIZE];
   unsigned int size = 0;
-  // HMAC() fails only when memory runs out. Continuing without a hash would let anybody
-  // authenticate.
+  // After CheckOpenSsl(), HMAC() fails only when memory runs out. Continuing without a hash would
+  // let anybody authenticate.
   if (HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()), Bytes(message), message.size(),
            out, &size) == nullptr) {
     throw std::bad_alloc();

@@ -73,6 +73,10 @@ std::map<std::string, NodeFacts> ProbeNodes(const Node& node,
                                             absl::Duration timeout,
                                             const std::string& claimer = {});
 
+// Returns the error that Node::Open returns if OpenSSL does not work. A server must ask first,
+// because it derives secrets and probes other servers before it opens its node.
+absl::Status CheckCryptography();
+
 // Like ProbeNodes, but for a server that has no node yet. Uses the group and the credentials in
 // `options`, and opens no port. Returns kUnavailable if no proven answer comes within two seconds.
 absl::StatusOr<NodeFacts> ProbeBeforeOpen(const Options& options, const std::string& address);

@@ -15,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "engine/concurrency/thread.h"
+#include "vigil/internal/server_node.h"
 #include "vigil/redis/commands/groups.h"
 #include "vigil/redis/dispatch/rights.h"
 #include "vigil/redis/dispatch/service.h"
@@ -145,6 +146,7 @@ int Main(const std::string& program, const std::vector<std::string>& arguments) 
   if (command->sentinel && host.config.Number("metrics-port") != 0)
     return Refuse(absl::InvalidArgumentError("a sentinel has no metrics-port; only servers have"));
   if (absl::Status s = SetTlsPolicy(host.config); !s.ok()) return Refuse(s);
+  if (absl::Status s = CheckCryptography(); !s.ok()) return Refuse(s);
   LimitMallocArenas(host.config.NodeOptions().max_memory);
   auto started = Process::Start(host.config, command->sentinel);
   if (!started.ok()) return Refuse(started.status());

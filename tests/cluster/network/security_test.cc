@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
+#include <openssl/evp.h>
 
 #include <fstream>
 #include <future>
@@ -19,6 +20,8 @@
 #include "replication/net/grpc_loop.h"
 #include "tests/cluster/live_group.h"
 #include "tests/support/fakes/test_authority.h"
+#include "vigil/client.h"
+#include "vigil/witness.h"
 
 namespace vigil::test {
 namespace {
@@ -436,6 +439,25 @@ TEST(NodeSecurity, ReplacedFilesAreUsedAndTheOldOnesRefused) {
   EXPECT_FALSE(AskIn(address, old).ok());
 }
 
+TEST(NodeSecurity, AClientAndAWitnessUseReplacedFiles) {
+  const TestAuthority old;
+  const TestAuthority fresh("the next authority");
+  LiveGroup group(1, [&](Options& o) { o.security.tls = Pem(fresh, "a"); });
+  const ServerStatus server = group.master().status().server;
+  const Files files;
+  files.Write(old, "client");
+  const auto client =
+      Client::Connect({.addresses = {server.address}, .tls = files.options()}, absl::ZeroDuration())
+          .value();
+  const auto witness =
+      Witness::Start({.group = server.group, .addresses = {server.address}, .tls = files.options()})
+          .value();
+  files.Write(fresh, "client");
+  EXPECT_TRUE(Eventually([&] { return client->status().ok(); })) << client->status().status();
+  EXPECT_TRUE(Eventually([&] { return group.master().status().witnesses == 1; }))
+      << witness->health();
+}
+
 TEST(NodeSecurity, TheExpiryInTheStatusFollowsEachReplacement) {
   const TestAuthority authority;
   const Files files;
@@ -450,6 +472,22 @@ TEST(NodeSecurity, TheExpiryInTheStatusFollowsEachReplacement) {
   EXPECT_NEAR(minutes_left(), 30, 5);
   ASSERT_TRUE(group.master().admin().UpdateSecurity({.tls = Pem(authority, "a")}).ok());
   EXPECT_NEAR(minutes_left(), 60, 5);
+}
+
+TEST(NodeSecurity, AMissingProviderOfOpenSslIsAnErrorAtTheStart) {
+  const TempDir folder;
+  const Options options = OptionsOfGroup(1, folder.path())[0];
+  const std::vector<std::string> addresses = {options.members[0].address};
+  ASSERT_EQ(EVP_set_default_properties(nullptr, "provider=absent"), 1);
+  for (const absl::Status& error :
+       {Node::Open(options).status(),
+        Client::Connect({.addresses = addresses, .secret = kSecret}).status(),
+        Witness::Start({.group = "g", .addresses = addresses, .secret = kSecret}).status()}) {
+    EXPECT_THAT(error.ToString(),
+                AllOf(HasSubstr("FAILED_PRECONDITION: OpenSSL"), HasSubstr("(error:")));
+  }
+  EXPECT_EQ(Node::Open({}).status(), absl::OkStatus());
+  ASSERT_EQ(EVP_set_default_properties(nullptr, ""), 1);
 }
 
 TEST(NodeSecurity, OpenRefusesInvalidTlsSettings) {

@@ -15,7 +15,7 @@ absl::StatusOr<std::unique_ptr<CacheNode>> CacheNode::Open(const CacheNodeOption
   if (absl::Status s = options.Validate(); !s.ok()) return s;
   // Each inner node reads the certificates again, and the working directory may change meanwhile.
   CacheNodeOptions absolute = options;
-  absolute.tls = WithAbsolutePaths(SecurityOptions{.tls = options.tls}).tls;
+  absolute.tls = WithAbsolutePaths(options.tls);
   std::unique_ptr<CacheNode> node(new CacheNode);
   CacheNodeParts* const parts = node->parts_ = new CacheNodeParts(absolute);
   // Another thread opens the node, so that the threads that gRPC starts inherit its signal mask.

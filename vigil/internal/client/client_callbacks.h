@@ -88,9 +88,8 @@ class ClientCallbacks {
   void Run(const char* name, absl::FunctionRef<void()> call) {
     if (!muted_) executor_->exceptions().Run(name, call);
   }
-  void Warn(const std::string& text) const {
-    LogMessage(reporter_.logger(), LogSeverity::kWarning, text);
-  }
+  Logger logger() const { return reporter_.logger(); }
+  void Warn(const std::string& text) const { LogMessage(logger(), LogSeverity::kWarning, text); }
 
   CloseFeed& closing() { return closing_; }
 

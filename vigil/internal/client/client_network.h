@@ -15,12 +15,16 @@
 
 namespace vigil {
 
+class ClientSecurity;
+
 struct ClientNetwork {
   std::shared_ptr<void> carrier;  // Owns the objects that must outlive the two transports.
   std::unique_ptr<admin::AdminTransport> to_nodes;
   std::unique_ptr<ForwardTransport> to_master;
   std::shared_ptr<Scheduler> scheduler;
   std::shared_ptr<Executor> callbacks = nullptr;  // If null, the client creates its own executor.
+  ClientSecurity* security =
+      nullptr;  // Owned by `carrier`. Null if the network has no credentials.
 };
 
 // Implements Client::Connect, with any network. REQUIRES: the options are valid.

@@ -13,6 +13,7 @@
 #define VIGIL_INTERNAL_CLIENT_CLIENT_PARTS_H_
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -36,13 +37,16 @@
 namespace vigil {
 
 ClientNetwork MakeGrpcClientNetwork(const std::shared_ptr<ClientRuntime>& runtime,
-                                    replication::Security security);
+                                    replication::Security security,
+                                    const std::optional<TlsOptions>& tls = std::nullopt);
 
 class ClientParts {
  public:
   ClientParts(const ClientOptions& options, ClientNetwork network);
   ~ClientParts();
 
+  // Starts the background work. Call it once. Returns the errors of Scheduler::Job::Start.
+  absl::Status Start();
   // Cancels all calls, and ends all use of gRPC. The parts may still be called.
   // Idempotent.
   void Close();

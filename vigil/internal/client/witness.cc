@@ -8,6 +8,7 @@
 #include "sentinel/rpc/grpc_sentinel.h"
 #include "sentinel/witness_loop.h"
 #include "vigil/internal/client/client_runtime.h"
+#include "vigil/internal/client/client_security.h"
 #include "vigil/internal/config/option_files.h"
 #include "vigil/internal/config/validation.h"
 #include "vigil/internal/hooks.h"
@@ -38,10 +39,10 @@ absl::StatusOr<replication::Security> SecurityOfWitness(const WitnessOptions& op
 
 struct WitnessParts {
   WitnessParts(std::shared_ptr<ClientRuntime> on, const WitnessOptions& options,
-               replication::Security security, absl::Duration outage)
+               replication::Security read, absl::Duration outage)
       : runtime(std::move(on)),
         given(options),
-        credentials(std::move(security)),
+        security(options.tls, std::move(read), runtime->scheduler),
         loop(
             CoreOptionsOf(options), *transport, runtime->scheduler, clock,
             [this](const WitnessReport& report) {
@@ -49,8 +50,9 @@ struct WitnessParts {
             },
             outage) {}
 
-  // Ends all use of gRPC.
+  // Ends all use of gRPC and OpenSSL.
   void Close() {
+    security.Stop();
     loop.Stop();
     transport.reset();
   }
@@ -58,9 +60,9 @@ struct WitnessParts {
   const std::shared_ptr<ClientRuntime> runtime;
   const SystemClock clock;
   const WitnessOptions given;
-  replication::Credentials credentials;
+  ClientSecurity security;
   std::unique_ptr<sentinel::Transport> transport =
-      sentinel::MakeGrpcTransport(runtime->network.loop(), credentials);
+      sentinel::MakeGrpcTransport(runtime->network.loop(), security.credentials());
   sentinel::WitnessLoop loop;
 };
 
@@ -86,7 +88,7 @@ class WitnessImpl final : public HookedWitness {
       return absl::InvalidArgumentError("the group and the name of a witness cannot change");
     auto security = SecurityOfWitness(options);
     if (!security.ok()) return security.status();
-    parts_->credentials.Replace(*std::move(security));
+    parts_->security.Replace(options.tls, *std::move(security));
     Put(sentinel::OptionsChanged{CoreOptionsOf(options)});
     return absl::OkStatus();
   }
@@ -125,6 +127,7 @@ absl::StatusOr<std::unique_ptr<Witness>> StartWitnessOn(std::shared_ptr<ClientRu
   const auto on = ClientRuntime::OrNew(std::move(runtime), options.addresses);
   if (!on.ok()) return on.status();
   auto parts = std::make_unique<WitnessParts>(*on, options, *std::move(security), outage);
+  if (absl::Status s = parts->security.Start(/*logger=*/{}); !s.ok()) return s;
   if (absl::Status s = parts->loop.Start(); !s.ok()) return s;
   return std::make_unique<WitnessImpl>(std::move(parts));
 }

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/text_file.h"
 #include "replication/auth/openssl_certificate.h"
+#include "replication/auth/openssl_random.h"
 
 namespace vigil {
 namespace {
@@ -55,12 +56,17 @@ std::string AbsolutePath(const std::string& path) {
   return error ? path : absolute.string();
 }
 
-SecurityOptions WithAbsolutePaths(SecurityOptions security) {
-  if (!security.tls) return security;
-  TlsOptions& tls = *security.tls;
-  for (std::string* file : {&tls.certificate_file, &tls.key_file, &tls.ca_file,
-                            &tls.client_certificate_file, &tls.client_key_file, &tls.ca_directory})
+std::optional<TlsOptions> WithAbsolutePaths(std::optional<TlsOptions> tls) {
+  if (!tls) return tls;
+  for (std::string* file :
+       {&tls->certificate_file, &tls->key_file, &tls->ca_file, &tls->client_certificate_file,
+        &tls->client_key_file, &tls->ca_directory})
     *file = AbsolutePath(*file);
+  return tls;
+}
+
+SecurityOptions WithAbsolutePaths(SecurityOptions security) {
+  security.tls = WithAbsolutePaths(std::move(security.tls));
   return security;
 }
 
@@ -82,6 +88,15 @@ absl::StatusOr<replication::TlsMaterial> CertificatesOf(const TlsOptions& tls) {
                    fits.message()));
 }
 
+absl::StatusOr<replication::TlsMaterial> ClientCertificatesOf(const TlsOptions& tls) {
+  const auto read = ReadTlsFiles(tls, "tls.");
+  if (!read.ok()) return read.status();
+  replication::TlsMaterial material = read->ForDialling();
+  const absl::Status fits = replication::CheckClientMaterial(material);
+  if (fits.ok()) return material;
+  return absl::InvalidArgumentError(absl::StrCat("tls: ", fits.message()));
+}
+
 absl::StatusOr<replication::Security> SecurityOf(const SecurityOptions& options) {
   using replication::Access;
   static_assert(static_cast<Access>(ClientAccess::kAdmin) == Access::kAdmin);
@@ -101,20 +116,19 @@ absl::StatusOr<replication::Security> SecurityOf(const SecurityOptions& options)
 
 absl::StatusOr<replication::Security> SecurityOf(const ClientOptions& options) {
   replication::Security security;
+  if (options.secret.empty() && !options.tls) return security;
+  if (absl::Status s = replication::CheckOpenSsl(); !s.ok()) return s;
   if (!options.secret.empty()) security.secrets = {options.secret};
   if (!options.tls) return security;
   const TlsOptions& tls = *options.tls;
-  const auto read = ReadTlsFiles(tls, "tls.");
-  if (!read.ok()) return read.status();
-  const replication::TlsMaterial material = read->ForDialling();
-  security.material = material;
+  const auto material = ClientCertificatesOf(tls);
+  if (!material.ok()) return material.status();
+  security.material = *material;
   security.tls = true;
-  security.client_certificates = !material.certificate.empty() || !material.key.empty();
+  security.client_certificates = !material->certificate.empty() || !material->key.empty();
   security.check_host = tls.check_host;
   security.tls_is_optional = tls.optional;
-  const absl::Status fits = replication::CheckClientMaterial(material);
-  if (fits.ok()) return security;
-  return absl::InvalidArgumentError(absl::StrCat("tls: ", fits.message()));
+  return security;
 }
 
 }  // namespace vigil

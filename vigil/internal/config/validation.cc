@@ -169,6 +169,10 @@ void CheckLabels(const Labels& labels, OptionCheck& check) {
   }
 }
 
+void CheckReloadPeriod(const char* name, const TlsOptions& tls, OptionCheck& check) {
+  check.Range(OptionRow(name, tls.reload_period).In(absl::Milliseconds(100), absl::Hours(1)));
+}
+
 void CheckTls(const TlsOptions& tls, OptionCheck& check) {
   const struct {
     const char* name;
@@ -189,8 +193,7 @@ void CheckTls(const TlsOptions& tls, OptionCheck& check) {
   check.That(tls.client_certificate_file.empty() == tls.client_key_file.empty(),
              "security.tls.client_certificate_file and client_key_file",
              tls.client_certificate_file + tls.client_key_file, "both, or neither");
-  check.Range(OptionRow("security.tls.reload_period", tls.reload_period)
-                  .In(absl::Milliseconds(100), absl::Hours(1)));
+  CheckReloadPeriod("security.tls.reload_period", tls, check);
 }
 
 void CheckSecurity(const SecurityOptions& security, OptionCheck& check) {
@@ -249,6 +252,7 @@ absl::Status ClientOptions::Validate() const {
   if (!group.empty()) check.Name("group", group);
   check.That(default_timeout > absl::ZeroDuration(), "default_timeout",
              absl::FormatDuration(default_timeout), "more than 0");
+  if (tls) CheckReloadPeriod("tls.reload_period", *tls, check);
   return check.status();
 }
 

@@ -19,17 +19,26 @@ std::optional<absl::Time> CertificateExpiryIn(const Security& security) {
 
 }  // namespace
 
-LiveSecurity::LiveSecurity(const SecurityOptions& options, Security security, const Clock& clock,
-                           Logger logger)
-    : clock_(clock),
+LiveSecurity::LiveSecurity(std::optional<TlsOptions> tls, Security security, ReadCertificates read,
+                           const Clock& clock, Logger logger)
+    : read_(read),
+      clock_(clock),
       logger_(std::move(logger)),
       credentials_(std::move(security)),
-      options_(options),
+      tls_(std::move(tls)),
       expiry_(CertificateExpiryIn(credentials_.now()->security)) {}
 
 std::optional<absl::Time> LiveSecurity::certificate_expiry() const {
   MutexLock lock(mu_);
   return expiry_;
+}
+
+void LiveSecurity::Replace(std::optional<TlsOptions> tls, Security security) {
+  const std::optional<absl::Time> expiry = CertificateExpiryIn(security);
+  MutexLock lock(mu_);
+  tls_ = std::move(tls);
+  expiry_ = expiry;
+  credentials_.Replace(std::move(security));
 }
 
 absl::Status LiveSecurity::Update(const SecurityOptions& given, const Limit& limit) {
@@ -43,32 +52,36 @@ absl::Status LiveSecurity::Update(const SecurityOptions& given, const Limit& lim
     return absl::OkStatus();
   });
   if (!done.ok()) return done;
-  const std::optional<absl::Time> expiry = CertificateExpiryIn(*read);
-  MutexLock lock(mu_);
-  const Security& now = credentials_.now()->security;
+  const auto present = credentials_.now();
+  const Security& now = present->security;
   if (now.tls != read->tls || now.tls_is_optional != read->tls_is_optional ||
       (now.tls && now.client_certificates != read->client_certificates)) {
     return absl::FailedPreconditionError(
         "TLS, tls.optional and client certificates cannot be switched on or off while the node "
         "runs");
   }
-  options_ = options;
-  expiry_ = expiry;
-  credentials_.Replace(std::move(*read));
+  Replace(options.tls, std::move(*read));
   return absl::OkStatus();
 }
 
-void LiveSecurity::Tick() {
-  if (DueReload()) reloader_.Wake();
+MonoTime LiveSecurity::Tick() {
+  if (const std::optional<TlsOptions> tls = DueReload()) {
+    reloader_.Wake();
+    return clock_.Mono() + tls->reload_period;
+  }
+  MutexLock lock(mu_);
+  return ReloadTime();
+}
+
+MonoTime LiveSecurity::ReloadTime() const {
+  const bool names_files = tls_ && !(tls_->certificate_file.empty() && tls_->ca_file.empty() &&
+                                     tls_->client_key_file.empty() && tls_->ca_directory.empty());
+  return names_files ? reloaded_at_ + tls_->reload_period : MonoTime::InfiniteFuture();
 }
 
 std::optional<TlsOptions> LiveSecurity::DueReload() {
   MutexLock lock(mu_);
-  const bool due =
-      options_.tls &&
-      (!options_.tls->certificate_file.empty() || !options_.tls->client_key_file.empty()) &&
-      clock_.Mono() >= reloaded_at_ + options_.tls->reload_period;
-  return due ? options_.tls : std::nullopt;
+  return clock_.Mono() >= ReloadTime() ? tls_ : std::nullopt;
 }
 
 MonoTime LiveSecurity::ReloadIfDue() {
@@ -81,7 +94,7 @@ MonoTime LiveSecurity::ReloadIfDue() {
 }
 
 void LiveSecurity::Reload(const TlsOptions& tls) {
-  const auto material = CertificatesOf(tls);
+  const auto material = read_(tls);
   if (!material.ok()) {
     const std::string reload_error(material.status().message());
     if (reload_error != std::exchange(last_reload_error_, reload_error)) {
@@ -93,9 +106,9 @@ void LiveSecurity::Reload(const TlsOptions& tls) {
   last_reload_error_.clear();
   const absl::Time expiry = replication::ExpiryOf(*material, tls.client_certificates);
   MutexLock lock(mu_);
-  // Discard the certificates just read if they are unchanged, or if Update() has changed the TLS
+  // Discard the certificates just read if they are unchanged, or if Replace() has changed the TLS
   // options meanwhile.
-  if (options_.tls != tls || credentials_.now()->security.material == *material) {
+  if (tls_ != tls || credentials_.now()->security.material == *material) {
     return;
   }
   expiry_ = expiry;

@@ -1,5 +1,5 @@
-// LiveSecurity: the credentials of a running node. It periodically reloads the certificate files
-// that the options name.
+// LiveSecurity: the credentials of a running node, client or witness. It periodically reloads the
+// certificate files that the options name.
 //
 // Thread-safe. The destructor waits for a reload that is in progress.
 #ifndef VIGIL_INTERNAL_CONTROL_LIVE_SECURITY_H_
@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "engine/base/logger.h"
 #include "engine/concurrency/clock.h"
@@ -23,14 +24,20 @@ namespace vigil {
 
 class LiveSecurity {
  public:
-  // REQUIRES: `security` is SecurityOf(options).
-  LiveSecurity(const SecurityOptions& options, replication::Security security, const Clock& clock,
-               Logger logger);
+  // CertificatesOf or ClientCertificatesOf (config/option_files.h).
+  using ReadCertificates = absl::StatusOr<replication::TlsMaterial> (*)(const TlsOptions&);
 
-  // Starts a reload in the background if one is due. Call this regularly. Does not block.
-  void Tick();
+  // REQUIRES: `security` was read from the files that `tls` names, and their paths are absolute.
+  LiveSecurity(std::optional<TlsOptions> tls, replication::Security security, ReadCertificates read,
+               const Clock& clock, Logger logger);
 
-  // Replaces the credentials for new connections. After an error nothing has changed. Returns the
+  // Starts a reload in the background if one is due. Returns the time at which to call this again,
+  // unless the options change. Does not block.
+  MonoTime Tick();
+
+  // Replaces the credentials for new connections. REQUIRES: as for the constructor.
+  void Replace(std::optional<TlsOptions> tls, replication::Security security);
+  // Like Replace(), but reads the files of a node's `options`. After an error nothing has changed. Returns the
   // errors of SecurityOf, and the errors of ExclusiveTask::Do because reading the files may hang.
   // Returns kFailedPrecondition if the update would switch TLS or client certificates on or off.
   absl::Status Update(const SecurityOptions& options, const Limit& limit);
@@ -45,16 +52,18 @@ class LiveSecurity {
   std::optional<absl::Time> certificate_expiry() const;
 
  private:
+  MonoTime ReloadTime() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Returns the options that name the files to reload, or nullopt if no reload is due.
   std::optional<TlsOptions> DueReload();
   MonoTime ReloadIfDue();
   void Reload(const TlsOptions& tls);
 
+  const ReadCertificates read_;
   const Clock& clock_;
   const Logger logger_;
   replication::Credentials credentials_;
   mutable Mutex mu_;
-  SecurityOptions options_ ABSL_GUARDED_BY(mu_);
+  std::optional<TlsOptions> tls_ ABSL_GUARDED_BY(mu_);
   std::optional<absl::Time> expiry_ ABSL_GUARDED_BY(mu_);
   MonoTime reloaded_at_ ABSL_GUARDED_BY(mu_) = clock_.Mono();
   std::string last_reload_error_;  // The reload error that was logged last. Used only by reloader_.

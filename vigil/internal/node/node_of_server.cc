@@ -3,6 +3,7 @@
 
 #include "engine/rocksdb/storage.h"
 #include "engine/storage/log_search.h"
+#include "replication/auth/openssl_random.h"
 #include "replication/identity.h"
 #include "vigil/internal/config/option_files.h"
 #include "vigil/internal/config/server_route.h"
@@ -34,6 +35,8 @@ std::map<std::string, NodeFacts> ProbeNodes(const Node& node,
   }
   return answers;
 }
+
+absl::Status CheckCryptography() { return replication::CheckOpenSsl(); }
 
 absl::StatusOr<NodeFacts> ProbeBeforeOpen(const Options& options, const std::string& address) {
   const auto security = SecurityOf(options.security);
