@@ -2,6 +2,7 @@
 #ifndef VIGIL_OPERATION_H_
 #define VIGIL_OPERATION_H_
 
+#include <compare>
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -87,22 +88,37 @@ struct Receipt : LogPosition {
 
 // Identifies one value of a key, for a compare-and-set (SetOptions::if_version).
 //
-// A version converts to and from the log index of the write that set the value, and versions
-// compare by that index. A failover can lose a write, and give its index to another write. So the
-// version from a read also names the epoch of the log that was read, and matches only while the
-// group has that very write. A plain index, such as a receipt's, matches whichever write has it.
+// A failover can lose a write, and give its log index to another write. So the version from a read
+// names the index of the write and the epoch of the log that was read. It matches only while the
+// group has that very write. Keep a version as it is, or as its text:
+//
+//   response.SetHeader("ETag", value->version.ToString());
+//   std::optional<vigil::Version> seen = vigil::Version::Parse(request.GetHeader("If-Match"));
+//   if (!seen) return BadRequest();
+//
+// A plain index, such as a receipt's, converts to a version that matches whichever write has it.
 struct Version {
   constexpr Version(uint64_t of_write = 0, uint64_t read_in = 0)
       : index(of_write), epoch_id(read_in) {}
-  constexpr operator uint64_t() const { return index; }
-  // Lets absl::StrCat print the index. The constraint selects absl::AlphaNum without its header.
-  template <typename AlphaNum>
-  requires requires(const AlphaNum& text) { text.Piece(); }
-  operator AlphaNum() const { return AlphaNum(index); }
+
+  // Returns both members as text, such as "1207-5581093217745", which is valid on every node.
+  std::string ToString() const;
+  // Parses the result of ToString(). Returns nullopt if `text` is malformed, or is a plain number.
+  static std::optional<Version> Parse(std::string_view text);
+
+  // Versions are ordered by their indexes. Two versions with the same index are unequal if they
+  // were read in different epochs, because only the master can tell whether they name one write.
+  friend constexpr std::partial_ordering operator<=>(const Version& a, const Version& b) {
+    const bool may_be_two_writes = a.epoch_id != b.epoch_id && a.epoch_id != 0 && b.epoch_id != 0;
+    if (a.index == b.index && may_be_two_writes) return std::partial_ordering::unordered;
+    return a.index <=> b.index;
+  }
+  friend constexpr bool operator==(const Version& a, const Version& b) {
+    return std::is_eq(a <=> b);
+  }
 
   uint64_t index;
-  // An opaque number, or 0 for a plain index. Keep both members to store or send a version.
-  uint64_t epoch_id;
+  uint64_t epoch_id;  // An opaque number, or 0 for a plain index.
 };
 
 // Every call selects its database in the same way, with the option `database`:

@@ -33,7 +33,8 @@ class WriteCommands : public Collections<WriteCommands> {
   // `options.ack` (ack.h), and that every read on this node sees it. (A pop, a read or claim of a
   // consumer group, and the writes of locks, queues, rate limiters and caches wait at most a second
   // for this node, because an error would discard what they have taken.
-  // Freshness::AtLeast(receipt) waits for such a write.)
+  // Freshness::AtLeast(receipt) waits for such a write. Lock::Acquire and Queue::Pop do wait for this
+  // node, because they can give back what they have taken.)
   //
   // A replica forwards its writes to the master. If there is none, a write waits for one until its
   // time-out. Retries after broken connections and failovers do not apply it twice. No write takes

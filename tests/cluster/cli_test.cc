@@ -110,6 +110,21 @@ TEST_F(Cli, ListsAndRedrivesDeadLetters) {
   EXPECT_EQ(Run({"queues", "redrive", "mail", "--all"}), "0: 19\n-- stderr\n");
 }
 
+TEST_F(Cli, TakesNamesAndIdsAsItsListsShowThem) {
+  LiveGroup group(1);
+  Use(group.options(0).members[0].address);
+  const Queue queue(group.master(), "ann's", {.max_attempts = 1});
+  for (const char* id : {"o'brien", R"(a\nb)"}) {
+    ASSERT_TRUE(queue.Push("job", {.id = id}).ok());
+    ASSERT_EQ(queue.Retry(queue.Pop().value(), {.error = "KeyError('to')"}), absl::OkStatus());
+  }
+  EXPECT_THAT(Run({"queues"}), Ends(0, R"(ann\'s)"));
+  EXPECT_THAT(Run({"queues", "dead", R"(ann\'s)"}),
+              AllOf(Ends(0, R"(o\'brien)"), testing::HasSubstr("KeyError('to')")));
+  EXPECT_THAT(Run({"queues", "redrive", R"(ann\'s)", R"(o\'brien)"}), Ends(0));
+  EXPECT_THAT(Run({"queues", "redrive", "ann's", R"(a\nb)"}), Ends(0));  // The ID's own bytes.
+}
+
 TEST_F(Cli, ShowsAGroupAndItsKeysThroughAnyNode) {
   // A master that hears no replica for half of this refuses quorum writes.
   LiveGroup group(3, [](Options& o) { o.sentinel.down_after = absl::Seconds(5); });
@@ -118,9 +133,9 @@ TEST_F(Cli, ShowsAGroupAndItsKeysThroughAnyNode) {
   EXPECT_THAT(Run({"set", "cart:1", "tea"}), Ends(0, "OK"));
   EXPECT_THAT(Run({"set", "cart:1", "milk", "--if-absent"}), Ends(1));
   EXPECT_THAT(Run({"get", "cart:1"}), Ends(0, "tea"));
-  EXPECT_THAT(
-      Run({"get", "cart:1", "--details"}),
-      Ends(0, absl::StrCat("version ", group.master().Get("cart:1")->version, ", ttl none\ntea")));
+  EXPECT_THAT(Run({"get", "cart:1", "--details"}),
+              Ends(0, absl::StrCat("version ", group.master().Get("cart:1")->version.ToString(),
+                                   ", ttl none\ntea")));
   EXPECT_THAT(Run({"scan", "cart:*"}), Ends(0, "cart:1"));
   EXPECT_THAT(Run({"set", "[cart:1]", "[]"}), Ends(0));
   EXPECT_THAT(Run({"get", "[cart:1]"}), Ends(0, "[]"));
@@ -316,6 +331,8 @@ TEST_F(Cli, AMistakeGetsAnExitStatusAndItsReason) {
   std::ofstream(secret) << "what readers know\n";
   EXPECT_THAT(Run({"scan", "--secret-file", secret}), Ends(0));
   EXPECT_THAT(Run({"set", "k", "v", "--secret-file", secret}), Ends(4, "read-only"));
+  std::ofstream(secret) << "what readers know \n";
+  EXPECT_THAT(Run({"scan", "--secret-file", secret}), Ends(4, "ends with a space"));
 }
 
 }  // namespace

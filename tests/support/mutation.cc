@@ -109,7 +109,8 @@ MutationResult ResultOf(const Mutation& mutation, std::string_view tuple) {
     const auto [applied, previous, receipt] = outcome.As<SetResult>();
     if (!previous) return {.applied = applied};
     return {.applied = applied,
-            .previous = Entry{previous->data, previous->version, WallTimeOf(previous->expires_at)}};
+            .previous =
+                Entry{previous->data, previous->version.index, WallTimeOf(previous->expires_at)}};
   }
   const auto result = outcome.As<OperationResult>();
   return {.applied = result.applied,

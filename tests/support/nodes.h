@@ -37,8 +37,8 @@ inline std::map<std::string, std::string> DataOf(const Node& node, int databases
   for (int database = 0; database < databases; ++database) {
     const absl::Status read = node.ForEach(
         [&](std::string_view key, const Value& value) {
-          data[absl::StrCat(database, " ", std::string(key))] =
-              absl::StrCat(value.data, " ", value.version, " ", absl::FormatTime(value.expires_at));
+          data[absl::StrCat(database, " ", std::string(key))] = absl::StrCat(
+              value.data, " ", value.version.index, " ", absl::FormatTime(value.expires_at));
         },
         {database});
     if (!read.ok()) data["error"] = read.ToString();

@@ -92,7 +92,7 @@ class NodeWriters final : public WriteCommands {
 
  public:
   const DataPresence presence;
-  const StalenessLimit staleness{{clock_}, absl::InfiniteDuration()};
+  StalenessLimit staleness{{clock_}, absl::InfiniteDuration()};
   CommandExecutor commands;
   const std::shared_ptr<FreshReader> reader;
   Transactions transactions;

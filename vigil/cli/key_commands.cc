@@ -84,7 +84,7 @@ absl::Status PrintCollection(Client& client, const KeyName& key) {
   if (!info.ok()) return info.status();
   switch (info->type) {
     case ValueType::kString:
-      break;
+      return absl::AbortedError("the key was replaced meanwhile; try again");
     case ValueType::kHash:
       return PrintByScan(client.Hash(key));
     case ValueType::kSet:
@@ -103,12 +103,12 @@ absl::Status PrintCollection(Client& client, const KeyName& key) {
         return entries;
       });
   }
-  return absl::AbortedError("the key was replaced meanwhile; try again");
+  return absl::UnimplementedError("this vigil-cli does not know the key's type; use a newer one");
 }
 
-void PrintDetails(uint64_t version, absl::Time expires_at) {
+void PrintDetails(const Version& version, absl::Time expires_at) {
   const absl::Duration ttl = std::max(expires_at - absl::Now(), absl::ZeroDuration());
-  std::cout << "version " << version << ", ttl "
+  std::cout << "version " << version.ToString() << ", ttl "
             << (ttl == absl::InfiniteDuration()
                     ? "none"
                     : absl::FormatDuration(absl::Trunc(ttl, absl::Milliseconds(1))))

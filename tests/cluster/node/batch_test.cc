@@ -70,7 +70,7 @@ TEST_F(NodeBatch, ABatchIsAtomic) {
 
 TEST_F(NodeBatch, ARejectedBatchChangesNothing) {
   ASSERT_TRUE(node().Set("k", "text").ok());
-  const uint64_t version = node().Get("k")->version;
+  const Version version = node().Get("k")->version;
   ASSERT_TRUE(node().Set("max", absl::StrCat(kLargest)).ok());
   const uint64_t last = Last();
   const auto begin = [] { return Batch().Set("a", "1").Delete("k").Append("max", ""); };

@@ -240,7 +240,8 @@ absl::StatusOr<MutationResult> NodeModel::Do(WriteCommands& to, const Mutation& 
       return take(to.Set(mutation.key, mutation.value, options), [&](const SetResult& r) {
         done.applied = r.applied;
         if (!r.previous) return;
-        done.previous = ToEntry(r.previous->data, r.previous->version, r.previous->expires_at);
+        done.previous =
+            ToEntry(r.previous->data, r.previous->version.index, r.previous->expires_at);
       });
     }
     case Kind::kDelete:
@@ -515,7 +516,7 @@ class NodeModel::Subject final : public engine::ModelTransaction::Subject {
   std::optional<engine::Entry> Get(std::string_view key, int database) override {
     const auto view = t_.Get(key, {database});
     if (!view) return std::nullopt;
-    return ToEntry(view->data, view->version, view->expires_at);
+    return ToEntry(view->data, view->version.index, view->expires_at);
   }
   std::optional<size_t> Size(std::string_view key, int database) override {
     const auto info = t_.Inspect(key, {database});
@@ -738,7 +739,7 @@ std::string NodeModel::Compare(const std::optional<Value>& actual,
   if (expected == nullptr) return "it is found";
   if (actual->data != expected->value) return "another value";
   if (actual->version != VersionOf(expected->version)) {
-    return absl::StrCat("its version is ", actual->version, "; expected ",
+    return absl::StrCat("its version is ", actual->version.index, "; expected ",
                         VersionOf(expected->version));
   }
   return actual->expires_at == ToTime(expected->expires_ms) ? "" : "another expiry";

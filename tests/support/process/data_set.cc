@@ -16,7 +16,7 @@ namespace {
 
 std::string LineOf(std::string_view key, const Value& value) {
   const bool expires = value.expires_at != absl::InfiniteFuture();
-  return absl::StrCat(Escape(key), "\t", value.version, "\t",
+  return absl::StrCat(Escape(key), "\t", value.version.index, "\t",
                       expires ? absl::ToUnixMillis(value.expires_at) : 0, "\t", Escape(value.data),
                       "\n");
 }

@@ -233,7 +233,7 @@ TEST_F(Queues, WorkExtendsTheLeaseAndReportsItsLoss) {
   ASSERT_TRUE(queue_.Push("a").ok());
   std::stop_source cancel;
   const auto handler = [&](const Job&, const std::stop_token& stop) {
-    const uint64_t version = node_->Inspect(queue_.key().name, {kProtectedDatabase})->version;
+    const Version version = node_->Inspect(queue_.key().name, {kProtectedDatabase})->version;
     while (!stop.stop_requested() &&
            node_->Inspect(queue_.key().name, {kProtectedDatabase})->version == version)
       std::this_thread::yield();

@@ -6,8 +6,10 @@
 #include <future>
 #include <string>
 #include <tuple>
+#include <type_traits>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "tests/support/group.h"
 #include "vigil/client.h"
 
@@ -55,6 +57,18 @@ int MatchesOf(Store& store, const std::string& key, Version version) {
          static_cast<int>(store.Delete(key, {.if_version = version}).value().applied);
 }
 
+TEST(Version, LosesItsEpochNeitherAsANumberNorAsText) {
+  static_assert(!std::is_convertible_v<Version, uint64_t>);
+  static_assert(!std::is_convertible_v<Version, absl::AlphaNum>);
+  EXPECT_EQ(Version(12, UINT64_MAX).ToString(), "12-18446744073709551615");
+  EXPECT_EQ(Version::Parse("12-18446744073709551615").value().epoch_id, UINT64_MAX);
+  for (const char* text :
+       {"", "12", "12-", "-7", "12-7-1", "12 7", "\"12-7\"", "12-18446744073709551616"})
+    EXPECT_FALSE(Version::Parse(text)) << text;
+  EXPECT_EQ(Version(12, 7), 12u);
+  EXPECT_LT(Version(12, 7), Version(13, 5));
+}
+
 TEST(Version, EveryReadOfANodeOrAClientNamesTheEpoch) {
   testing::Group group(1);
   ASSERT_TRUE(group[0].Set("k", "v").ok());
@@ -78,12 +92,14 @@ TEST(Version, OfALostWriteMatchesNoOtherValueAndOfAKeptWriteStillMatches) {
   const Version lost = old.Get("k").value().version;
 
   Node& next = group[group.WaitForMaster()];
-  while (next.Increment("k", -1, {.ack = Ack::kMemory}).value().receipt.index < lost) continue;
+  while (next.Increment("k", -1, {.ack = Ack::kMemory}).value().receipt.index < lost.index)
+    continue;
   ASSERT_EQ(next.Get("k").value().version.index, lost.index);
   group.Heal();
   group.WaitForMaster();
   for (Store* store : std::vector<Store*>{&next, &old, &group.Connect()})
-    EXPECT_EQ(MatchesOf(*store, "k", lost), 0);
+    EXPECT_EQ(MatchesOf(*store, "k", Version::Parse(lost.ToString()).value()), 0);
+  EXPECT_NE(next.Get("k").value().version, lost);
 
   EXPECT_TRUE(old.Write(Batch().Check("k", lost.index)).ok());
   EXPECT_TRUE(old.Set("kept", "2", {.if_version = kept}).value().applied);

@@ -446,7 +446,7 @@ class MessageRouterTest : public ChangeStreamTest {
         [this](absl::Duration) -> Now {
           return [now = Position{kOne, engine_->last_index()}] { return now; };
         },
-        executor_.exceptions());
+        executor_.exceptions(), Logger());
   }
   void Publish(std::string_view channel, std::string_view message) {
     EXPECT_TRUE(

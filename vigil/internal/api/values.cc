@@ -8,6 +8,20 @@
 #include "vigil/operation.h"
 
 namespace vigil {
+namespace {
+
+// Reads decimal numbers that one character separates. The caller detects malformed text by
+// formatting the numbers again.
+void ReadNumbers(std::string_view text, std::initializer_list<uint64_t*> numbers) {
+  const char* next = text.data();
+  const char* const end = next + text.size();
+  for (uint64_t* number : numbers) {
+    next = std::from_chars(next, end, *number).ptr;
+    if (next != end) ++next;
+  }
+}
+
+}  // namespace
 
 void Values::Put(size_t i, const ValueView& found) {
   // Values are copied into blocks. A new block is at least as large as all earlier blocks together,
@@ -25,6 +39,15 @@ void Values::Put(size_t i, const ValueView& found) {
   free_ -= bytes.size();
 }
 
+std::string Version::ToString() const { return absl::StrCat(index, "-", epoch_id); }
+
+std::optional<Version> Version::Parse(std::string_view text) {
+  Version version;
+  ReadNumbers(text, {&version.index, &version.epoch_id});
+  if (version.ToString() != text) return std::nullopt;
+  return version;
+}
+
 std::string LogPosition::ToString() const {
   if (leader == 0) return absl::StrCat(epoch, "-", index);
   return absl::StrCat(epoch, "-", index, "-", leader);
@@ -32,12 +55,7 @@ std::string LogPosition::ToString() const {
 
 std::optional<LogPosition> LogPosition::Parse(std::string_view text) {
   LogPosition position;
-  const char* next = text.data();
-  const char* const end = next + text.size();
-  for (uint64_t* part : {&position.epoch, &position.index, &position.leader}) {
-    next = std::from_chars(next, end, *part).ptr;
-    if (next != end) ++next;
-  }
+  ReadNumbers(text, {&position.epoch, &position.index, &position.leader});
   if (position.ToString() != text || (position.epoch != 0 && position.leader == 0))
     return std::nullopt;
   return position;
