@@ -455,12 +455,9 @@ std::string Sentinel::UnavailableReason() const {
 }
 
 Voters Sentinel::voters() const {
-  const replication::Configuration& group = topology_.configuration();
   return {.are_all_known = topology_.KnowsAllVoters(),
           .one_lacks_disk = topology_.AVoterLacksDisk(),
-          .one_has_disk = topology_.AVoterHasDisk(),
-          .are_witnessed_pair =
-              group.size() == 2 && !group.joint() && arbitration_.witness_votes().quorum() > 0};
+          .one_has_disk = topology_.AVoterHasDisk()};
 }
 
 Status Sentinel::status(MonoTime now) const {

@@ -49,9 +49,6 @@ struct Voters {
   bool are_all_known = false;  // True if each has answered since this node started.
   bool one_lacks_disk = false;
   bool one_has_disk = false;
-  // True if there are two voters, and a witness has been heard since this node started. One voter
-  // may then go on without the other.
-  bool are_witnessed_pair = false;
 };
 
 struct Status {

@@ -12,7 +12,10 @@ namespace {
 
 TEST(Witness, LetsOneOfTwoMembersContinue) {
   const std::string secret = "the secret of the members";
-  LiveGroup group(2, [&](Options& o) { o.security.secrets = {secret}; });
+  LiveGroup group(2, [&](Options& o) {
+    o.security.secrets = {secret};
+    o.default_ack = Ack::kDefault;
+  });
   const Options& options = group.options(0);
   const std::vector<std::string> addresses = {options.members[0].address,
                                               options.members[1].address};
@@ -20,18 +23,26 @@ TEST(Witness, LetsOneOfTwoMembersContinue) {
       Witness::Start({.group = options.group, .addresses = addresses, .secret = secret});
   ASSERT_TRUE(witness.ok()) << witness.status();
   ASSERT_TRUE(Eventually([&] { return (*witness)->health().ok(); }));
-  ASSERT_TRUE(group.master().Set("before", "v", {.ack = Ack::kQuorum}).ok());
+  ASSERT_TRUE(Eventually([&] { return group.master().status().witnesses == 1; }));
+  EXPECT_EQ(group.master().Set("before", "v").value().receipt.reached, Ack::kInSyncDurable);
 
   Node& survivor = *group.replicas()[0];
   group.Close(group.master_index());
   ASSERT_GE(group.AwaitNextMaster(), 0) << survivor.status().unavailable_reason;
-  EXPECT_TRUE(survivor.Get("before").ok());
-  EXPECT_TRUE(survivor.Set("alone", "v").ok());
-  EXPECT_FALSE(
-      survivor.Set("k", "v", {.ack = Ack::kQuorum, .timeout = absl::Milliseconds(100)}).ok());
+  EXPECT_TRUE(survivor.Get("before", Freshness::Local()).ok());
+  EXPECT_TRUE(survivor.Set("alone", "v", {.ack = Ack::kMemory}).ok());
+  absl::Status refused;
+  ASSERT_TRUE(Eventually([&] {
+    refused = survivor.Set("k", "v", {.timeout = absl::Milliseconds(100)}).status();
+    return !absl::IsDeadlineExceeded(refused);
+  }));
+  EXPECT_THAT(refused.ToString(),
+              testing::ContainsRegex("UNAVAILABLE.*default_ack.*max_staleness"));
+  ASSERT_EQ(survivor.admin().SetOptions({.max_staleness = absl::InfiniteDuration()}),
+            absl::OkStatus());
   const auto client = Client::Connect({.addresses = addresses, .secret = secret});
   ASSERT_TRUE(client.ok()) << client.status();
-  EXPECT_EQ((*client)->Set("forwarded", "v").status(), absl::OkStatus());
+  EXPECT_EQ((*client)->Set("forwarded", "v", {.ack = Ack::kMemory}).status(), absl::OkStatus());
   EXPECT_EQ((*client)->Get("alone").status(), absl::OkStatus());
 
   group.Open(group.master_index());

@@ -1,7 +1,7 @@
 // The *offer* of a store: the Ack that a write gets if it names none. vigil/ack.h has the table.
 //
 // Every node works out the offer, but only the master's result counts for a write. The other nodes
-// need theirs for the limit on the age of reads, and for a master that runs Vigil 0.7.
+// need theirs for the limit on the age of reads.
 //
 // Pure.
 #ifndef VIGIL_INTERNAL_WRITE_OFFER_H_
@@ -35,7 +35,6 @@ inline Ack OfferOfPrivateStore(bool has_disk, bool relies_on_disk) {
 // Returns the offer of a group in the strict mode. WriteAdmission::offer() accounts for the mode,
 // which must be read together with the other terms of a write.
 inline Ack OfferOfGroup(const sentinel::Voters& voters, bool has_disk, bool relies_on_disk) {
-  if (voters.are_witnessed_pair) return Ack::kMemory;
   if (!relies_on_disk) return Ack::kInSync;
   // A voter that has never answered is assumed to be like this node.
   if (!voters.one_lacks_disk && (voters.are_all_known || has_disk)) return Ack::kInSyncDurable;

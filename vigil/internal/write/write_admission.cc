@@ -11,6 +11,11 @@
 namespace vigil {
 namespace {
 
+constexpr char kAdviceForPair[] =
+    ". A group of two needs both members: start the other one. To go on with one member, and "
+    "accept "
+    "that a failover loses acknowledged writes, set default_ack to memory and max_staleness to inf";
+
 // An empty batch is allowed, because the master uses one to record the result of a refused write.
 bool IsAllowedInCacheNode(const Command& command) {
   if (!command.names_rule()) return command.kind == Command::Kind::kCacheFills;
@@ -147,10 +152,11 @@ absl::StatusOr<Epoch> WriteAdmission::CheckAck(Ack ack, const replication::Write
                            : internal::AwaitsDisksIfAny(ack) ? group.stored
                                                              : group.index;
   if (applied != 0 && applied <= reached) return terms.epoch;
-  return engine::WithReason(Reason::kNoQuorum, absl::UnavailableError(absl::StrCat(
-                                                   "too few members are in reach for a quorum; ",
-                                                   applied == 0 ? "nothing was applied"
-                                                                : "the write may reach it later")));
+  return engine::WithReason(
+      Reason::kNoQuorum, absl::UnavailableError(absl::StrCat(
+                             "too few members are in reach for a quorum; ",
+                             applied == 0 ? "nothing was applied" : "the write may reach it later",
+                             group.replicas == 1 ? kAdviceForPair : "")));
 }
 
 absl::Status WriteAdmission::CheckTimeout(Ack ack, absl::Duration timeout) const {
@@ -171,7 +177,7 @@ absl::Status WriteAdmission::CheckLease() const {
   if (!options_.has_lease || options_.has_lease()) return absl::OkStatus();
   return engine::WithReason(
       Reason::kNoQuorum,
-      absl::UnavailableError("this node's group has ended; nothing was applied"));
+      absl::UnavailableError("the lease of this node's group has ended; nothing was applied"));
 }
 
 bool WriteAdmission::AdmitsFills() const {
