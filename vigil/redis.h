@@ -86,9 +86,10 @@ struct RedisServerOptions {
   // (protected-mode)
   bool protected_mode = true;
 
-  // The Ack that a write reaches before the server replies. For example, with Ack::kQuorum no
-  // failover loses a write that was answered. A connection can choose its own Ack with CLIENT ACK.
-  Ack ack = Ack::kMemory;
+  // The Ack that a write reaches before the server replies. kDefault stands for the node's
+  // Options::default_ack. With Ack::kMemory the server replies at once, as Redis does, and a failover
+  // can lose writes that were answered. A connection can choose its own Ack with CLIENT ACK.
+  Ack ack = Ack::kDefault;
 
   // If true, the reply to a write with Ack::kMemory waits until the write has been handed to the
   // operating system, so that killing the process loses no answered write. As in Redis, the threads
@@ -105,7 +106,8 @@ struct RedisServerOptions {
   bool forward_writes = false;
 
   // Whether a replica answers reads while it is not linked to its master. Off: it answers
-  // MASTERDOWN, from at most 100 ms after the link is down. (replica-serve-stale-data)
+  // MASTERDOWN, from at most 100 ms after the link is down. Either way, reads obey the node's
+  // Options::max_staleness. (replica-serve-stale-data)
   bool serve_stale_data = true;
 
   // Which keyspace notifications are sent, in Redis' letters: "KEA" for all.

@@ -56,7 +56,8 @@ void Compare(const std::string& row, const std::function<double()>& our_rate, co
 // A node's port, and a connection to it. The node gets the data of Preparation().
 struct PreparedPort {
   explicit PreparedPort(Node& node)
-      : server(Must(RedisServer::Start(node, {.port = 0, .append_only = true}))),
+      : server(
+            Must(RedisServer::Start(node, {.port = 0, .ack = Ack::kMemory, .append_only = true}))),
         connection(Redis::Connect(server->port())) {
     connection->Run(Preparation());
   }

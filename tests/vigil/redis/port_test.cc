@@ -313,6 +313,23 @@ TEST(RedisGroup, ReplicasRefuseOrForwardAndAnOkMeansItsAck) {
       [&] { return alone("set k 6") == "-NOREPLICAS Not enough good replicas to write.\r\n"; }));
 }
 
+TEST(RedisGroup, ThePortOfAMasterThatIsCutOffObeysTheDefaultsOfItsNode) {
+  testing::Group group(3);
+  const RedisServerOptions options{.port = 0, .write_timeout = absl::Milliseconds(50)};
+  const auto server = RedisServer::Start(test::Master(group), options).value();
+  SocketClient popper(server->port()), writer(server->port());
+  EXPECT_EQ(writer("client ack"), "$7\r\ndefault\r\n");
+  ASSERT_TRUE(test::Master(group).List("jobs").PushBack("only").ok());
+  group.Isolate(group.master());
+  popper.Send("lpop jobs\r\nlpop none\r\n");
+  EXPECT_THAT(writer("set order paid"), StartsWith("-"));
+  EXPECT_TRUE(test::Eventually([&] { return writer("get order").starts_with('-'); }));
+
+  EXPECT_EQ(group[group.WaitForMaster()].List("jobs").PopFront().value().value, "only");
+  group.Heal();
+  EXPECT_THAT(popper.Next(), testing::AllOf(StartsWith("-"), HasSubstr("nothing was applied")));
+}
+
 TEST(RedisPortAndNode, APortThatOutlivesItsNodeAnswersWithErrors) {
   for (const bool destroyed : {false, true}) {
     auto node = Node::Open({}).value();

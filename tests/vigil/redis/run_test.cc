@@ -74,8 +74,8 @@ TEST(RedisRun, APipelineHasTheRepliesOfItsCommandsOneByOne) {
 TEST(RedisRun, EachWriteIsARecordOfItsOwn) {
   const auto fresh = Node::Open({}).value();
   Pipeline(Port(*fresh).client, {"set a 1", "get a", "set b 1", "set c 1"});
-  EXPECT_EQ(fresh->Get("b")->version, fresh->Get("a")->version + 1);
-  EXPECT_EQ(fresh->Get("c")->version, fresh->Get("a")->version + 2);
+  EXPECT_EQ(fresh->Get("b")->version, fresh->Get("a")->version.index + 1);
+  EXPECT_EQ(fresh->Get("c")->version, fresh->Get("a")->version.index + 2);
 }
 
 TEST(RedisRun, ACommandThatMustEvictFirstIsAppliedAndAnsweredOnce) {

@@ -509,7 +509,7 @@ TEST(OutputBuffer, OnlyTheRepliesOfWritesThatMissedTheirAckBecomeErrors) {
       output.tail() += "+write\r\n";
       output.Hold(begin, {{{epoch, 1, 7}, Ack::kMemory}, Ack::kQuorum});
     }
-    output.Release(reached);
+    output.Release(reached ? absl::OkStatus() : absl::DeadlineExceededError("late"));
     EXPECT_THAT(ElementsOf("\n" + std::string(output.Sendable())),
                 testing::ElementsAre("+read\r\n", StartsWith("-TIMEOUT "), "+read\r\n",
                                      StartsWith(reached ? "+write" : "-TIMEOUT ")));
@@ -520,8 +520,22 @@ TEST(OutputBuffer, TheErrorOfATransactionThatHasPoppedQuotesItsReply) {
   OutputBuffer output;
   output.tail() += "+job\r\n";
   output.Hold(0, {{{1, 1, 7}, Ack::kMemory}, Ack::kQuorum, OutputBuffer::IfMissed::kKeepWaiting});
-  output.Release(/*reached=*/false);
+  output.Release(absl::AbortedError("lost"));
   EXPECT_TRUE(output.Sendable().ends_with("Its reply was: +job\\r\\n\r\n"));
+}
+
+TEST(OutputBuffer, OnlyAFailoverThatHasUndoneADefaultPopReplacesItsElement) {
+  for (const absl::Status& end :
+       {absl::OkStatus(), absl::CancelledError(), absl::AbortedError("")}) {
+    OutputBuffer output;
+    output.tail() += "+job\r\n";
+    output.Hold(
+        0, {{{1, 1, 7}, Ack::kMemory}, Ack::kQuorum, OutputBuffer::IfMissed::kSendUnlessUndone});
+    EXPECT_FALSE(output.CanHold(Ack::kQuorum));
+    output.Release(end);
+    EXPECT_THAT(std::string(output.Sendable()),
+                StartsWith(absl::IsAborted(end) ? "-TRYAGAIN" : "+job"));
+  }
 }
 
 TEST(RedisWithoutANode, RunsItsOwnTableAndCommandsThatWait) {

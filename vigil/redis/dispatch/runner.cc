@@ -120,7 +120,8 @@ RunResult RunResult::PoppedBefore(const absl::Status& status, const Plan& plan) 
                       .changed = receipt.has_value(),
                       .pending = !alone,
                       .popped = true},
-          .one_write = alone};
+          .one_write = alone,
+          .has_missed_ack = receipt.has_value()};
 }
 
 Plan OwnedRun::MakePlan() const {

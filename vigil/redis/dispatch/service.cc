@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/command/acks.h"
 #include "engine/command/duration_check.h"
+#include "vigil/internal/access.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/internal/option_text.h"
 #include "vigil/redis/pubsub/notifications.h"
@@ -27,7 +28,6 @@ absl::Status RedisServerOptions::Validate() const {
           unix_socket_permissions, "0 to 0777");
   require(acl_file.empty() || users.empty(), "acl_file", acl_file, "empty if there are users");
   require(!tls.optional, "tls.optional", "true", "false: `port` is without TLS");
-  require(ack != Ack::kDefault, "ack", "kDefault", "another Ack");
   require(threads >= 0 && threads <= 128, "threads", threads, "0 to 128");
   for (const auto& [name, time] :
        {std::pair("auth_timeout", auth_timeout), {"write_timeout", write_timeout}}) {
@@ -57,12 +57,21 @@ absl::Status RedisServerOptions::Validate() const {
 }
 
 namespace redis {
+namespace {
+
+RedisServerOptions WithDefaultAck(RedisServerOptions options, const Node* node) {
+  options.ack = node != nullptr ? internal::Access::Resolve(*node, options.ack)
+                                : internal::Resolve(options.ack, Ack::kMemory);
+  return options;
+}
+
+}  // namespace
 
 Service::Service(Node* node, const RedisServerOptions& options, CacheNode* cache_node)
     : node_(node),
       cache_node_(cache_node),
       has_disk_(node != nullptr && !node->admin().GetOptions().data_dir.empty()),
-      options_(std::make_shared<RedisServerOptions>(options)),
+      options_(std::make_shared<RedisServerOptions>(WithDefaultAck(options, node))),
       wants_events_(WantsEvents(options.notify_keyspace_events)),
       users_(acl::WithDefaultPassword({}, options.password)),
       channels_(node) {
@@ -85,6 +94,7 @@ absl::Status Service::ChangeOptions(absl::FunctionRef<void(RedisServerOptions&)>
   const std::shared_ptr<const RedisServerOptions> before = options();
   const auto after = std::make_shared<RedisServerOptions>(*before);
   change(*after);
+  *after = WithDefaultAck(std::move(*after), node_);
   absl::Status valid = after->Validate();
   valid.Update(CheckAck(after->ack));
   if (!valid.ok()) return valid;

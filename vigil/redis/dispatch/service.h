@@ -26,7 +26,6 @@
 #include "engine/concurrency/executor.h"
 #include "engine/concurrency/mutex.h"
 #include "vigil/cache_node.h"
-#include "vigil/internal/any_age.h"
 #include "vigil/node.h"
 #include "vigil/reason.h"
 #include "vigil/redis.h"
@@ -78,7 +77,7 @@ class Service {
   Executor& workers() { return workers_; }
 
   // Returns the current options. Once the port is open, `port` and `tls_port` are the numbers that
-  // were actually bound.
+  // were actually bound. `ack` is never Ack::kDefault.
   std::shared_ptr<const RedisServerOptions> options() const;
   // Calls `change` on a copy of the options, under a lock. If the changed options are valid, each
   // session uses them from its next command on. The listening addresses cannot be changed.
@@ -118,12 +117,6 @@ class Service {
   // Returns true if the node is a replica without a link to its master. The result may be up to 100
   // ms old.
   bool IsStale(absl::Time now);
-
-  // If true, reads obey the node's max_staleness, as they do for C and Python. Otherwise only
-  // serve_stale_data limits their age, as in Redis. Must be set before the first client connects.
-  bool obeys_max_staleness = false;
-  // Every thread that runs commands holds this object meanwhile.
-  AnyAge ExemptReads() const { return AnyAge(obeys_max_staleness ? nullptr : node_); }
 
   // Must be set before the first client connects, if the node may follow a Redis server. The
   // follower must outlive the service.

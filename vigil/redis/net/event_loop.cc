@@ -231,7 +231,6 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
 
 absl::Status EventLoop::Start() {
   auto thread = Thread::Start("vigil-redis", [this] {
-    const AnyAge exempt = service_.ExemptReads();
     while (!io_.stopped()) {
       try {
         io_.run();

@@ -14,12 +14,10 @@ struct AckBatch::SharedWait {
   // and the same epoch.
   //
   // Only the latest of the writes is awaited. If the wait fails, all of them get the error,
-  // although an earlier write may be durable. So a transaction that has both popped an element and
-  // written (kKeepWaiting) never shares a wait. A needless error would lose the popped element.
+  // although an earlier write may be durable. So a pop that awaits its fate never shares a wait. A needless error would lose the popped element.
   bool Covers(const OutputBuffer::Write& write) const {
-    using enum OutputBuffer::IfMissed;
     return write.ack == last.ack && write.receipt.epoch == last.receipt.epoch &&
-           write.if_missed != kKeepWaiting && last.if_missed != kKeepWaiting;
+           !write.awaits_fate() && !last.awaits_fate();
   }
   void End(const absl::Status& status) const {
     for (const Done& done : waiters) done(status);

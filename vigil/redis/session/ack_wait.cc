@@ -3,9 +3,9 @@
 namespace vigil::redis {
 namespace {
 
-// If a transaction has both popped and written, a timeout error would lose the popped element. So
-// its reply is held until the outcome of the write is known (IfMissed::kKeepWaiting). If the client
-// has stopped sending, and so may be gone, that wait is abandoned after this time.
+// A timeout error would lose a popped element. So the reply of a pop may be held until its outcome is
+// known (Write::awaits_fate). If the client has stopped sending, and so may be gone, that wait is
+// abandoned after this time.
 constexpr absl::Duration kAckWaitAfterEofMax = absl::Minutes(10);
 constexpr absl::Duration kAckRetryPause = absl::Milliseconds(100);
 
@@ -23,12 +23,12 @@ void AckWait::OnAnswer(const absl::Status& status, absl::Time now, bool input_en
   if (output_.last().receipt != asked_) return Ask(now);
   const bool undecided = absl::IsDeadlineExceeded(status) || absl::IsUnavailable(status) ||
                          absl::IsResourceExhausted(status);
-  if (undecided && output_.last().if_missed == OutputBuffer::IfMissed::kKeepWaiting &&
+  if (undecided && output_.last().awaits_fate() &&
       (!input_ended || now < since_ + kAckWaitAfterEofMax)) {
     ask_again_at_ = now + kAckRetryPause;
     return;
   }
-  output_.Release(status.ok());
+  output_.Release(status);
   active_ = false;
 }
 

@@ -3,12 +3,15 @@
 #include <string>
 #include <utility>
 
+#include "engine/command/acks.h"
 #include "vigil/redis/session/admission.h"
 
 namespace vigil::redis {
 
 void Completion::Commit(const Context& context, const RunResult& result, const RunMode& mode) {
-  const CommitResult& applied = result.applied;
+  CommitResult applied = result.applied;
+  // A default pop that has missed its Ack elsewhere goes on waiting here.
+  applied.pending |= result.has_missed_ack && internal::AwaitsAllOffered(mode.ack);
   if (applied.changed || applied.pending) NoteWrite(applied, result.one_write, mode);
   const Context::Effects& effects = context.effects;
   block_ = effects.block;
@@ -23,11 +26,13 @@ void Completion::Commit(const Context& context, const RunResult& result, const R
 void Completion::NoteWrite(const CommitResult& applied, bool one_write, const RunMode& mode) {
   using IfMissed = OutputBuffer::IfMissed;
   if (applied.changed) client_.state().last_write = applied.receipt;
-  if (applied.pending || (applied.changed && mode.manual_flush))
-    unacknowledged_ = {applied.receipt, mode.ack,
-                       !applied.popped ? IfMissed::kFail
-                       : one_write     ? IfMissed::kSend
-                                       : IfMissed::kKeepWaiting};
+  if (!applied.pending && !(applied.changed && mode.manual_flush)) return;
+  const IfMissed if_only_popped =
+      internal::AwaitsAllOffered(mode.ack) ? IfMissed::kSendUnlessUndone : IfMissed::kSend;
+  unacknowledged_ = {applied.receipt, mode.ack,
+                     !applied.popped ? IfMissed::kFail
+                     : one_write     ? if_only_popped
+                                     : IfMissed::kKeepWaiting};
 }
 
 void Completion::Record(const RedisCommand& command, Arguments arguments, int database,

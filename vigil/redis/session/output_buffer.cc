@@ -13,6 +13,8 @@ constexpr size_t kOutputBytesKept = 128 << 10;
 
 constexpr std::string_view kUnacknowledgedReply =
     "-TIMEOUT the write was applied, but has not reached its Ack; it may be lost";
+constexpr std::string_view kUndoneReply =
+    "-TRYAGAIN a failover has undone the pop; nothing was applied";
 
 }  // namespace
 
@@ -21,10 +23,11 @@ void OutputBuffer::Hold(size_t begin, const Write& write) {
   last_ = write;
 }
 
-void OutputBuffer::Release(bool reached) {
+void OutputBuffer::Release(const absl::Status& status) {
   const auto failed = [&](const HeldReply& reply) {
-    return reply.begin < reply.end && reply.if_missed != IfMissed::kSend &&
-           (!reached || reply.epoch != last_.receipt.epoch);
+    if (reply.begin == reply.end || reply.if_missed == IfMissed::kSend) return false;
+    if (reply.if_missed == IfMissed::kSendUnlessUndone) return absl::IsAborted(status);
+    return !status.ok() || reply.epoch != last_.receipt.epoch;
   };
   if (std::any_of(holds_.begin(), holds_.end(), failed)) {
     std::string replaced;
@@ -32,7 +35,8 @@ void OutputBuffer::Release(bool reached) {
     for (const HeldReply& reply : holds_) {
       if (!failed(reply)) continue;
       replaced.append(tail_, copied, reply.begin - copied);
-      replaced.append(kUnacknowledgedReply);
+      replaced.append(reply.if_missed == IfMissed::kSendUnlessUndone ? kUndoneReply
+                                                                     : kUnacknowledgedReply);
       if (reply.if_missed == IfMissed::kKeepWaiting) {
         replaced += ". Its reply was: " +
                     absl::CHexEscape(tail_.substr(reply.begin, reply.end - reply.begin));

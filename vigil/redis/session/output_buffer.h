@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "vigil/operation.h"
 #include "vigil/redis.h"
@@ -24,15 +25,23 @@ class OutputBuffer {
   // Says what happens to a reply whose write fails to reach its Ack.
   enum class IfMissed {
     kFail,  // An error replaces the reply.
-    // The reply is sent anyway. This is for a command that has only popped: the element is already
-    // removed, and at worst a failover restores it.
+    // The reply is sent anyway. This is for a command that has only popped, with a named Ack: the
+    // element is already removed, and at worst a failover restores it.
     kSend,
+    // The reply waits until the outcome of the write is known, and becomes an error only if a failover
+    // has undone the write. This is for a command that has only popped, with the default Ack.
+    kSendUnlessUndone,
     // The reply waits until the outcome of the write is known. This is for a transaction that has
     // popped and also written. An error would lose the element, and the normal reply would falsely
     // confirm the writes. If the write finally fails, the error quotes the reply.
     kKeepWaiting,
   };
   struct Write {
+    // Returns true if the reply waits beyond the time-out. Such a write shares its wait with no later one.
+    bool awaits_fate() const {
+      return if_missed == IfMissed::kSendUnlessUndone || if_missed == IfMissed::kKeepWaiting;
+    }
+
     Receipt receipt;
     Ack ack = Ack::kMemory;
     IfMissed if_missed = IfMissed::kFail;
@@ -47,17 +56,15 @@ class OutputBuffer {
   // REQUIRES: CanHold(write.ack).
   void Hold(size_t begin, const Write& write);
   // Returns true if a further write with `ack` can share the wait of the replies already held.
-  bool CanHold(Ack ack) const {
-    return !held() || (last_.ack == ack && last_.if_missed != IfMissed::kKeepWaiting);
-  }
+  bool CanHold(Ack ack) const { return !held() || (last_.ack == ack && !last_.awaits_fate()); }
   bool held() const { return !holds_.empty(); }
   // Returns the last held write, which is the write to wait for.
   // REQUIRES: held().
   const Write& last() const { return last_; }
-  // Releases the held replies when the wait has ended. If `reached` is false, the replies to the
+  // Releases the held replies when the wait has ended with `status`. If that is an error, the replies to the
   // writes become errors (see IfMissed). Replies to writes from an earlier epoch also become
   // errors, because the wait proves nothing about those writes.
-  void Release(bool reached);
+  void Release(const absl::Status& status);
 
   // Returns the time at which the output will have exceeded `limit` for too long, unless the client
   // reads before then.

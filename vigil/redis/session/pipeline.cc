@@ -99,6 +99,8 @@ bool Pipeline::TryContinueRun(const Context& context, const RunMode& mode, Reply
       client.output().size() > reply.bytes_max() ||
       client.service().clients().IsPaused(command.has(kWrite), client.now()))
     return false;
+  // No write may follow a pop whose reply awaits its fate (OutputBuffer::CanHold).
+  if (internal::AwaitsAllOffered(mode.ack) && HasPopped(*context.data)) return false;
   const std::optional<CommitResult> applied = CommitAndContinue(*context.data);
   if (!applied) return false;
   if (command.has(kWrite)) {

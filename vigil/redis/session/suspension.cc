@@ -23,9 +23,7 @@ Suspension::Answer Suspension::Defer(absl::Time deadline, WriteReply on_timeout)
 
 void Suspension::Offload(Reply& reply, std::function<WriteReply()> work) {
   const absl::Status started = client_.service().workers().TryPost(
-      [run = std::move(work), answer = Delegate(), mailbox = client_.shared_mailbox(),
-       &service = client_.service()] {
-        const AnyAge exempt = service.ExemptReads();
+      [run = std::move(work), answer = Delegate(), mailbox = client_.shared_mailbox()] {
         try {
           answer(run());
         } catch (const std::exception&) {  // Typically bad_alloc. Disconnect the client.
