@@ -61,7 +61,8 @@ class Store : public WriteCommands {
   //                 and has neither caught up with a master nor formed a new
   //                 group yet. Or it has unloaded its data for a full sync
   //                 (Options::max_memory). Or no quorum has confirmed its data
-  //                 within Options::max_staleness (Reason::kStale)
+  //                 within Options::max_staleness, or it is cut off and holds a
+  //                 write that has missed its quorum (Reason::kStale)
 
   // Returns a copy of the value, with its version and expiry. Like all string reads, Get fails if
   // the key is a collection (kInvalidArgument, Reason::kWrongType). Only GetMany and ForEach skip
@@ -174,12 +175,16 @@ class Store : public WriteCommands {
   // Calls `callback` with each message that is published on `channel` from now on, on any node of
   // the group, in log order. Reads then see the writes that came before the message.
   //
-  // The subscription starts and delivers like a Watch for ChangeKind::kPublished, but does not
-  // report gaps. Use Watch to receive all channels with a prefix, to learn of lost messages, or to
-  // continue after a restart. Subscriptions to other channels add nothing to the cost of a message,
-  // whereas each Watch reads the log separately.
+  // Messages can be missed, for example if a node is away for so long that it takes a full sync. The
+  // store then calls `on_gap` in their place, or logs a warning if `on_gap` is empty. Reload whatever
+  // the messages keep up to date. The subscription goes on.
+  //
+  // The subscription starts and delivers like a Watch for ChangeKind::kPublished. Use Watch to
+  // receive all channels with a prefix, or to continue after a restart. Subscriptions to other
+  // channels add nothing to the cost of a message, whereas each Watch reads the log separately.
   virtual absl::StatusOr<Subscription> Subscribe(
-      OneString channel, std::function<void(std::string_view message)> callback) = 0;
+      OneString channel, std::function<void(std::string_view message)> callback,
+      std::function<void()> on_gap = {}) = 0;
 
   // Calls `listener` at the start of Node::Close() or of the destructor, on that thread; not at
   // exit(). If the store is closed already, it is called at once.

@@ -16,6 +16,7 @@
 #include "vigil/internal/config/option_files.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/internal/tasks/exit_hook.h"
+#include "vigil/internal/watch/message_router.h"
 #include "vigil/internal/write/transaction_impl.h"
 
 namespace vigil {
@@ -132,14 +133,20 @@ class ClientImpl final : public Client {
     return parts_->watches().Add(options, reply->batches[0].position, std::move(callback));
   }
   absl::StatusOr<Subscription> Subscribe(OneString channel,
-                                         std::function<void(std::string_view)> callback) override {
+                                         std::function<void(std::string_view)> callback,
+                                         std::function<void()> on_gap) override {
     const std::string name(channel);
+    if (!on_gap)
+      on_gap = [parts = parts_, name] { parts->callbacks().Warn(MissedMessagesWarning(name)); };
     // `ended` stops the delivery of a batch's remaining messages if the callback cancels its
     // subscription in the middle of that batch.
     const auto ended = std::make_shared<std::atomic<bool>>(false);
     absl::StatusOr<Subscription> watch =
         Watch({.prefix = name, .kinds = ChangeKind::kPublished},
-              [parts = parts_, name, ended, call = std::move(callback)](const ChangeBatch& batch) {
+              [parts = parts_, name, ended, call = std::move(callback),
+               report_gap = std::move(on_gap)](const ChangeBatch& batch) {
+                if (batch.gap || !batch.status.ok())
+                  parts->callbacks().Run("Subscribe", report_gap);
                 for (const Change& message : batch.changes) {
                   if (message.key == name && !*ended)
                     parts->callbacks().Run("Subscribe", [&] { call(message.value); });
@@ -292,7 +299,7 @@ absl::StatusOr<std::unique_ptr<Client>> ConnectOn(std::shared_ptr<ClientRuntime>
   if (!security.ok()) return security.status();
   const auto on = ClientRuntime::OrNew(std::move(runtime), options.addresses);
   if (!on.ok()) return on.status();
-  return ConnectOver(MakeGrpcClientNetwork(*on, *std::move(security)), options, wait);
+  return ConnectOver(MakeGrpcClientNetwork(*on, *std::move(security), options.tls), options, wait);
 }
 
 absl::StatusOr<std::unique_ptr<Client>> ConnectOver(ClientNetwork network,
@@ -300,7 +307,7 @@ absl::StatusOr<std::unique_ptr<Client>> ConnectOver(ClientNetwork network,
                                                     absl::Duration wait) {
   if (absl::Status s = internal::CheckDuration("wait", wait); !s.ok()) return s;
   auto parts = std::make_unique<ClientParts>(options, std::move(network));
-  absl::Status started = parts->poller().Start();
+  absl::Status started = parts->Start();
   if (started.ok() && wait > absl::ZeroDuration())
     started = parts->poller().AwaitAnswer(SystemClock().Mono() + wait);
   if (!started.ok()) return started;

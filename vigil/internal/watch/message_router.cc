@@ -7,27 +7,48 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
 #include "engine/base/seeded_hash.h"
 #include "engine/concurrency/mutex.h"
 #include "vigil/internal/tasks/callback_gate.h"
+#include "vigil/internal/write/log_position.h"
 
 namespace vigil {
 
+std::string MissedMessagesWarning(std::string_view channel) {
+  return absl::StrCat("a subscriber may have missed messages of the channel '",
+                      absl::Utf8SafeCHexEscape(std::string(channel)),
+                      "'. Pass on_gap to Subscribe, to reload what they keep up to date");
+}
+
+// Its methods run only on the executor's thread.
 struct MessageRouter::Subscriber {
-  Subscriber(std::string_view name, Now asked, Callback callback)
-      : channel(name), now(std::move(asked)), call(std::move(callback)) {}
+  Subscriber(std::string_view name, Now asked, Callback callback, std::function<void()> gap)
+      : channel(name), now(std::move(asked)), call(std::move(callback)), on_gap(std::move(gap)) {}
 
   void Offer(const Position& at, std::string_view message) {
     if (!start) start = now();
-    if (start && at > *start) gate.Pass([&] { call(message); });
+    if (!start || at <= *start) return Skip(at);
+    ReportGap();
+    gate.Pass([&] { call(message); });
+  }
+  // Notes that messages up to `at` are not delivered. That is a gap, unless they are certainly older
+  // than the subscription.
+  void Skip(const Position& at) { has_gap |= !known_start || at > *known_start; }
+  void ReportGap() {
+    if (std::exchange(has_gap, false)) gate.Pass(on_gap);
   }
 
   const std::string channel;
   const Now now;
   CallbackGate gate;
   const Callback call;
-  // Only messages after this position are delivered. Used only on the executor's thread.
-  std::optional<Position> start;
+  const std::function<void()> on_gap;
+  // The start, if the master has named it in time. Otherwise `start` is later than the subscription.
+  const std::optional<Position> known_start = now();
+  std::optional<Position> start = known_start;  // Only later messages are delivered.
+  bool has_gap = false;
 };
 
 struct MessageRouter::State {
@@ -37,10 +58,24 @@ struct MessageRouter::State {
 
   void Route(uint64_t of_stream, const ChangeBatch& batch) {
     const History history = facts().history;
+    Subscribers with_gaps = batch.gap ? All(of_stream) : Subscribers();
+    for (const auto& subscriber : with_gaps) subscriber->Skip(ToPosition(batch.position));
     for (const Change& message : batch.changes) {
-      for (const auto& subscriber : Find(of_stream, message.key))
+      for (const auto& subscriber : Find(of_stream, message.key)) {
         subscriber->Offer(history.PositionAt(message.index), message.value);
+        if (subscriber->has_gap) with_gaps.push_back(subscriber);
+      }
     }
+    for (const auto& subscriber : with_gaps) subscriber->ReportGap();
+  }
+
+  Subscribers All(uint64_t of_stream) {
+    Subscribers all;
+    MutexLock lock(mu);
+    if (of_stream != streams) return all;
+    for (const auto& [channel, subscribers] : channels)
+      all.insert(all.end(), subscribers.begin(), subscribers.end());
+    return all;
   }
 
   Subscribers Find(uint64_t of_stream, const std::string& channel) {
@@ -72,16 +107,24 @@ struct MessageRouter::State {
 };
 
 MessageRouter::MessageRouter(ChangeStream& changes, ChangeStream::Facts facts, AskNow ask_now,
-                             ExceptionBarrier exceptions)
+                             ExceptionBarrier exceptions, Logger logger)
     : changes_(changes),
       ask_now_(std::move(ask_now)),
       exceptions_(std::move(exceptions)),
+      logger_(std::move(logger)),
       state_(std::make_shared<State>(std::move(facts))) {}
 
-absl::StatusOr<Subscription> MessageRouter::Subscribe(std::string_view channel, Callback callback) {
+absl::StatusOr<Subscription> MessageRouter::Subscribe(std::string_view channel, Callback callback,
+                                                      std::function<void()> on_gap) {
+  if (!on_gap) {
+    on_gap = [logger = logger_, name = std::string(channel)] {
+      LogMessage(logger, LogSeverity::kWarning, MissedMessagesWarning(name));
+    };
+  }
   const auto added =
       std::make_shared<Subscriber>(channel, ask_now_(WatchOptions().timeout),
-                                   exceptions_.Around("Subscribe", std::move(callback)));
+                                   exceptions_.Around("Subscribe", std::move(callback)),
+                                   exceptions_.Around("Subscribe", std::move(on_gap)));
   MutexLock lock(state_->mu);
   if (state_->channels.empty()) {
     absl::StatusOr<Subscription> stream =

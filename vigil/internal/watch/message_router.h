@@ -14,24 +14,30 @@
 
 #include <functional>
 #include <memory>
+#include <string>
 #include <string_view>
 
 #include "absl/status/statusor.h"
 #include "engine/base/exception_barrier.h"
+#include "engine/base/logger.h"
 #include "vigil/internal/watch/change_stream.h"
 #include "vigil/internal/watch/group_now.h"
 #include "vigil/node.h"
 
 namespace vigil {
 
+// Returns the warning for a subscriber that has no callback for gaps.
+std::string MissedMessagesWarning(std::string_view channel);
+
 class MessageRouter {
  public:
   using Callback = std::function<void(std::string_view message)>;
 
   MessageRouter(ChangeStream& changes, ChangeStream::Facts facts, AskNow ask_now,
-                ExceptionBarrier exceptions);
+                ExceptionBarrier exceptions, Logger logger);
 
-  absl::StatusOr<Subscription> Subscribe(std::string_view channel, Callback callback);
+  absl::StatusOr<Subscription> Subscribe(std::string_view channel, Callback callback,
+                                         std::function<void()> on_gap = {});
 
  private:
   struct Subscriber;
@@ -40,6 +46,7 @@ class MessageRouter {
   ChangeStream& changes_;
   const AskNow ask_now_;
   const ExceptionBarrier exceptions_;
+  const Logger logger_;
   const std::shared_ptr<State> state_;
 };
 
