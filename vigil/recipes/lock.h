@@ -9,6 +9,8 @@
 // can acquire the lock. This guarantee does not depend on wall clocks. However, a process can stall
 // right after calling held(), so the protected resource should also check the fencing token.
 //
+// Plain reads on the holder's node see all that earlier holders have written under the lock.
+//
 // A lock is not reentrant. Waiters are served in arrival order. A dead waiter delays the other
 // waiters by at most its ttl. vigil/recipes/README.md lists the limits, and target.h describes what
 // all recipes have in common.
@@ -117,6 +119,8 @@ class Lock {
   // sure. `cancel` ends the call at once. After any error the caller does not hold the lock.
   //   kAborted    when the wait ended, another caller held the lock or was ahead in the wait queue
   //   kCancelled  `cancel` was requested, or the store was closed
+  //   kUnavailable  also: this node lags behind the master by more than the time-out, so the
+  //               lock was given back
   //   others      the errors common to all writes. If the outcome is unknown, the next
   //               caller may have to wait as for a dead holder
   absl::StatusOr<LockGuard> Acquire(Duration wait, const std::stop_token& cancel = {}) const;

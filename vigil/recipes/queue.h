@@ -146,9 +146,12 @@ class Queue {
 
   // Takes the first ready job and begins an attempt. `wait` may be infinite, and the wait continues
   // across a failover. The call writes nothing while it waits. If the outcome of the pop is
-  // unknown, the call tries to release the job.
-  //   kNotFound   no job became ready within `wait`
-  //   kCancelled  `cancel` was requested, which ends the call at once; or the store was closed
+  // unknown, the call tries to release the job. Plain reads on this node see all that was written
+  // before the job, or together with it.
+  //   kNotFound     no job became ready within `wait`
+  //   kCancelled    `cancel` was requested, which ends the call at once; or the store was closed
+  //   kUnavailable  also: this node lags behind the master by more than the time-out, or than half
+  //                 of the lease. The job was given back, which costs it no attempt
   absl::StatusOr<Job> Pop(Duration wait = {}, const std::stop_token& cancel = {}) const;
 
   // Done, Retry, Release and Extend return kNotFound and change nothing if the attempt is over,

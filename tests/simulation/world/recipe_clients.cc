@@ -4,6 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "vigil/internal/write/log_position.h"
+
 namespace vigil::simulation {
 
 void RecipeClients::Start() {
@@ -31,6 +33,7 @@ void RecipeClients::Contend(Process& process) {
       [&process] { return process.clock().Mono(); });
   Run(process, contender, contender->Start(process.clock().Mono()), [=, this, &process] {
     if (!contender->result.ok()) return;
+    CheckHasGrant(process, "lock");
     if (holder_ && holder_->grant.token >= contender->result->token)
       Note("lock: a token has fallen");
     if (holder_ && holder_->process.alive() && holder_->process.starts() == holder_->starts &&
@@ -40,6 +43,11 @@ void RecipeClients::Contend(Process& process) {
     holder_ = std::make_shared<Holder>(Holder{process, process.starts(), *contender->result});
     Hold(holder_, world_.random.Uniform(5));
   });
+}
+
+void RecipeClients::CheckHasGrant(Process& process, const std::string& what) {
+  if (!process.member().branch().Holds(ToPosition(answered_)))
+    Note(what + ": " + process.name() + " has handed out a grant whose record it lacks");
 }
 
 // In the end it releases the lock, or falls silent.
@@ -78,6 +86,7 @@ void RecipeClients::Work(Process& process) {
   Run(process, popper, popper->Start(process.clock().Mono()), [=, this, &process] {
     if (!popper->result.ok()) return;
     const Job& job = *popper->result;
+    CheckHasGrant(process, "jobs");
     CheckAttempt(job, began);
     // Most of these find the job running.
     if (std::stoi(job.data) == histories_[job.id].sent && world_.random.Uniform(3) == 0)
@@ -146,6 +155,7 @@ void RecipeClients::Run(Process& process, const std::shared_ptr<StepMachine>& ma
   if (step.kind == CallStep::kEnd) return ended();
   if (step.kind == CallStep::kExecute) {
     return Execute(process, *step.command, [=, this, &process](const Answer& answer) {
+      if (answer.ok()) answered_ = answer->receipt;
       Run(process, machine, machine->OnOutcome(answer, process.clock().Mono()), ended);
     });
   }

@@ -2,6 +2,7 @@
 // limiters, on any nodes. They run the recipes' own step machines. Unless the group has lost writes of a quorum:
 //
 //   - no two hold the lock at once, each by its own clock, and tokens rise;
+//   - the node of a holder or a worker has the record that granted the lock or the job;
 //   - no job is lost, and none comes back after Done;
 //   - after a push of an id that is running, an attempt gets that data, or newer data;
 //   - within one window, a limiter allows its limit once, and once more for each Reset.
@@ -65,6 +66,7 @@ class RecipeClients {
   void Run(Process& process, const std::shared_ptr<StepMachine>& machine, const CallStep& step,
            const std::function<void()>& ended);
   void Execute(Process& process, const Command& command, std::function<void(const Answer&)> done);
+  void CheckHasGrant(Process& process, const std::string& what);
   void Note(const std::string& wrong) {
     if (wrong_.empty()) wrong_ = wrong;
   }
@@ -82,6 +84,7 @@ class RecipeClients {
                         .ack = internal::kRecipeAck,
                         .timeout = absl::Milliseconds(500)});
   uint64_t numbers_ = 0;
+  LogPosition answered_;            // The receipt of the latest step of any machine.
   std::shared_ptr<Holder> holder_;  // the last one
   uint64_t grants_ = 0;
   std::map<std::string, JobHistory> histories_;  // by id

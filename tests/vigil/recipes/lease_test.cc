@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "vigil/internal/recipes/contender.h"
+#include "vigil/internal/recipes/queue_commands.h"
 
 namespace vigil::recipes {
 namespace {
@@ -33,8 +34,11 @@ class Contending {
   }
 
   // The master answers.
-  CallStep Sees(double at, uint64_t beat, absl::Duration age = {}, bool taken = false) {
+  CallStep Sees(double at, uint64_t beat, absl::Duration age = {}, bool taken = false,
+                bool unseen = false) {
     Outcome outcome;
+    outcome.receipt.index = 42;
+    outcome.unseen = unseen;
     internal::TupleWriter<>(outcome.tuple).Add(taken, beat, kTtl, age);
     return contender.OnOutcome(outcome, now_ = At(at));
   }
@@ -80,6 +84,49 @@ TEST(Contender, ReleasesALockGrantedTooLateAndRetriesUnderANewId) {
   EXPECT_EQ(step.kind, CallStep::kPause);
   EXPECT_EQ(internal::TupleReader(step.undo->arguments).Unsigned(), caller);
   EXPECT_NE(waiter.Asks(9).first, caller);
+}
+
+TEST(Contender, HandsOutTheLockOnlyWhenItsNodeHasTheRecord) {
+  Contending patient({}), late({});
+  for (Contending* each : {&patient, &late}) {
+    const CallStep step = each->Sees(1, 7, {}, /*taken=*/true, /*unseen=*/true);
+    ASSERT_EQ(step.kind, CallStep::kExecute);
+    EXPECT_EQ(step.command->kind, Command::Kind::kWait);
+    EXPECT_EQ(step.command->receipt.index, 42u);
+    EXPECT_FALSE(each->contender.result.ok());
+  }
+  EXPECT_EQ(patient.Sees(2, 0).kind, CallStep::kEnd);
+  EXPECT_EQ(patient.contender.result.value().token, 42u);
+
+  const CallStep end = late.Sees(5, 0, {}, /*taken=*/false, /*unseen=*/true);
+  EXPECT_EQ(end.kind, CallStep::kEnd);
+  EXPECT_EQ(end.undo->rule, internal::RuleId("lock.release"));
+  EXPECT_TRUE(absl::IsUnavailable(late.contender.result.status()));
+}
+
+TEST(Popper, HandsOutAJobOnlyWhenItsNodeHasTheRecordAndElseGivesItBackWithinItsLease) {
+  const auto queue = std::make_shared<QueueCommands>(
+      "q", QueueOptions{.lease = absl::Seconds(4), .ack = Ack::kQuorum});
+  Outcome seen, unseen;
+  internal::TupleWriter<>(unseen.tuple).Add(Job{.data = "mail"});
+  unseen.unseen = true;
+  const auto popped = [&] {
+    auto popper = std::make_unique<Popper>(queue, absl::ZeroDuration(), [] { return 7; });
+    popper->Start(At(0));
+    EXPECT_EQ(popper->OnOutcome(unseen, At(1)).command->timeout, absl::Seconds(1));
+    return popper;
+  };
+  const auto patient = popped();
+  EXPECT_EQ(patient->OnOutcome(seen, At(1.5)).undo, nullptr);
+  EXPECT_EQ(patient->result.value().data, "mail");
+
+  const auto late = popped(), cancelled = popped();
+  for (const CallStep& end :
+       {late->OnOutcome(unseen, At(2)), cancelled->Abort(absl::CancelledError())}) {
+    EXPECT_EQ(end.kind, CallStep::kEnd);
+    EXPECT_EQ(end.undo->rule, internal::RuleId("queue.give_back"));
+  }
+  EXPECT_TRUE(absl::IsUnavailable(late->result.status()));
 }
 
 }  // namespace

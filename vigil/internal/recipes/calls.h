@@ -3,6 +3,7 @@
 #ifndef VIGIL_INTERNAL_RECIPES_CALLS_H_
 #define VIGIL_INTERNAL_RECIPES_CALLS_H_
 
+#include <algorithm>
 #include <functional>
 #include <stop_token>
 #include <string>
@@ -43,6 +44,26 @@ Options WithDefaultsOf(const WriteCommands& target, Options options,
   options.timeout = internal::Access::Resolve(target, options.timeout);
   return options;
 }
+
+// Holds back a lock or a job until the caller's node has the record that has granted it. Otherwise the
+// caller's reads could miss what the previous holder has written, or the data of the job.
+//
+// Pure.
+class CatchUpWait {
+ public:
+  // The request was sent at `sent`, with `timeout`. The wait leaves at least half of `lease`, so that
+  // a job is given back before the master counts its attempt as failed.
+  CatchUpWait(const Receipt& grant, MonoTime sent, absl::Duration timeout, absl::Duration lease)
+      : grant_(grant), until_(sent + std::min(timeout, lease / 2)) {}
+
+  // `outcome` is that of the request, or of the step that this function has last returned. Returns the
+  // next step, which is kEnd if the node has the record. After an error, give the grant back.
+  absl::StatusOr<CallStep> After(const absl::StatusOr<Outcome>& outcome, MonoTime now) const;
+
+ private:
+  Receipt grant_;
+  MonoTime until_;
+};
 
 inline HookedAsync& HooksOf(Store& store) { return Hooks(store.async()); }
 

@@ -11,31 +11,45 @@ CallStep Contender::Start(MonoTime now) {
 }
 
 CallStep Contender::Ask(MonoTime now) {
-  grant_ = random_();
-  sent_ = lease_clock_();
-  waits_ = now < deadline_;
+  request_ = {random_(), now, lease_clock_(), now < deadline_};
   return {CallStep::kExecute,
-          commands_.Make({.rule = "lock.acquire"}, caller_, commands_.options.ttl, grant_, waits_,
-                         now >= free_at_ ? beat_ : 0, commands_.options.holder)};
+          commands_.Make({.rule = "lock.acquire"}, caller_, commands_.options.ttl, request_.grant,
+                         request_.waits, now >= free_at_ ? beat_ : 0, commands_.options.holder)};
 }
 
 CallStep Contender::OnOutcome(absl::StatusOr<Outcome> outcome, MonoTime now) {
+  if (granted_) return HandOut(outcome, now);
   if (!outcome.ok()) return TryAgain(outcome.status(), now);
   internal::TupleReader answer(outcome->tuple.view());
   if (!answer.Bool()) return OnHeartbeat(answer, now);
-  const Lease lease(commands_.options.ttl, sent_);
-  if (lease.ValidAt(lease_clock_())) {
-    result = LockGrant{caller_, grant_, outcome->receipt.index, lease};
-    return {};
+  const absl::Duration ttl = commands_.options.ttl;
+  granted_.emplace(
+      LockGrant{caller_, request_.grant, outcome->receipt.index, Lease(ttl, request_.lease_start)},
+      CatchUpWait(outcome->receipt, request_.asked, commands_.timeout(), ttl));
+  return HandOut(outcome, now);
+}
+
+CallStep Contender::HandOut(const absl::StatusOr<Outcome>& outcome, MonoTime now) {
+  const auto& [grant, catch_up] = *granted_;
+  const absl::StatusOr<CallStep> next = catch_up.After(outcome, now);
+  if (!next.ok()) return GiveBack(next.status(), now);
+  if (next->kind != CallStep::kEnd) return *next;
+  if (!grant.lease.ValidAt(lease_clock_())) {
+    return GiveBack(absl::DeadlineExceededError(
+                        "the lock was lost before the master's answer came; raise its ttl"),
+                    now);
   }
-  const absl::Status late = absl::DeadlineExceededError(
-      "the lock was lost before the master's answer came; raise its ttl");
-  const SharedCommand release = Abort(late).undo;
-  CallStep next = TryAgain(late, now);
+  result = grant;
+  return {};
+}
+
+CallStep Contender::GiveBack(const absl::Status& why, MonoTime now) {
+  granted_.reset();
+  const SharedCommand release = Abort(why).undo;
+  CallStep next = TryAgain(why, now);
   next.undo = release;
-  // The lease expired before the master's answer arrived, so `release` frees the lock in the
-  // background. `release` frees whatever the old caller ID holds, and may arrive late. Retry under
-  // a new ID, so that `release` cannot free the lock that the retry acquires.
+  // `release` frees the lock in the background. It frees whatever the old caller ID holds, and may
+  // arrive late. Retry under a new ID, so that `release` cannot free the lock that the retry acquires.
   caller_ = random_() | 1;
   return next;
 }
@@ -53,7 +67,7 @@ CallStep Contender::OnHeartbeat(internal::TupleReader& answer, MonoTime now) {
     if (beat_ == 0 && beat != 0 && age >= ttl) deadline_ = std::max(deadline_, free_at_);
     beat_ = beat;
   }
-  if (now >= deadline_ && !waits_) {
+  if (now >= deadline_ && !request_.waits) {
     result = absl::AbortedError("somebody else holds the lock, or has waited for longer");
     return {};
   }

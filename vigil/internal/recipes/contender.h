@@ -1,6 +1,6 @@
 // Contender: the state machine of one call of Lock::Acquire.
 //
-//   request ─┬─ acquired ─▶ return the grant
+//   request ─┬─ acquired ─▶ wait until this node has the record ─▶ return the grant
 //      ▲     └─ queued; the holder is at heartbeat 7 ─▶ wait for our turn, or a fifth of the ttl
 //      └──────────────────────────────────────────────────┘
 //
@@ -16,6 +16,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -78,6 +79,9 @@ class Contender final : public StepMachine {
  private:
   CallStep Ask(MonoTime now);
   CallStep OnHeartbeat(internal::TupleReader& answer, MonoTime now);
+  // Returns `granted_` to the caller once this node has caught up, or else gives the lock back.
+  CallStep HandOut(const absl::StatusOr<Outcome>& outcome, MonoTime now);
+  CallStep GiveBack(const absl::Status& why, MonoTime now);
   CallStep TryAgain(const absl::Status& error, MonoTime now);
 
   const LockCommands commands_;
@@ -87,10 +91,14 @@ class Contender final : public StepMachine {
   MonoTime since_;
   MonoTime deadline_;
   uint64_t caller_ = random_() | 1;
-  // The next three fields describe the latest request.
-  uint64_t grant_ = 0;
-  MonoTime sent_;
-  bool waits_ = false;
+  struct {
+    uint64_t grant = 0;
+    MonoTime asked;
+    MonoTime lease_start;  // The same moment as `asked`, by lease_clock_.
+    bool waits = false;
+  } request_;  // The latest request.
+  // Set while the master has granted the lock, and this node has yet to catch up.
+  std::optional<std::pair<LockGrant, CatchUpWait>> granted_;
   // The holder's last heartbeat, and the time at which that heartbeat will have been unchanged for
   // the holder's ttl.
   uint64_t beat_ = 0;

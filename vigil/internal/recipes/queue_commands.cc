@@ -93,6 +93,7 @@ CallStep Popper::OnWaited(bool ready, MonoTime now) {
 }
 
 CallStep Popper::OnOutcome(absl::StatusOr<Outcome> outcome, MonoTime now) {
+  if (popped_) return HandOut(outcome, now);
   if (std::exchange(counting_, false)) {
     if (!outcome.ok()) return Abort(outcome.status());
     return outcome->As<QueueStatus>().ready > 0 ? OnWaited(true, now) : CallStep{};
@@ -101,20 +102,46 @@ CallStep Popper::OnOutcome(absl::StatusOr<Outcome> outcome, MonoTime now) {
   queue_->busy = outcome.ok() && !outcome->tuple.empty();
   if (outcome.ok() && outcome->tuple.empty()) return has_time ? Step(CallStep::kAwait) : CallStep{};
   if (outcome.ok()) {
-    result = outcome->As<Job>();
-    result->token = token_;
-    return {};
+    popped_.emplace(outcome->As<Job>(),
+                    CatchUpWait(outcome->receipt, sent, queue_->timeout, queue_->options.lease));
+    return HandOut(outcome, now);
   }
   const absl::Status& error = outcome.status();
-  CallStep next =
-      IsTransient(error) && has_time
-          ? CallStep{.kind = CallStep::kPause, .until = std::min(now + kBackOff, since_ + wait_)}
-          : Abort(error);
-  if (absl::IsDeadlineExceeded(error) || absl::IsCancelled(error)) {
-    next.undo = *queue_->Make({.rule = "queue.give_back", .timeout = kUndoTimeout},
-                              std::string_view(), std::exchange(token_, random_()));
-  }
+  CallStep next = TryAgain(error, now);
+  if (absl::IsDeadlineExceeded(error) || absl::IsCancelled(error)) next.undo = GiveBack();
   return next;
+}
+
+CallStep Popper::HandOut(const absl::StatusOr<Outcome>& outcome, MonoTime now) {
+  auto& [job, catch_up] = *popped_;
+  const absl::StatusOr<CallStep> step = catch_up.After(outcome, now);
+  if (!step.ok()) {
+    const SharedCommand undo = GiveBack();
+    CallStep next = TryAgain(step.status(), now);
+    next.undo = undo;
+    return next;
+  }
+  if (step->kind != CallStep::kEnd) return *step;
+  job.token = token_;
+  result = std::move(job);
+  popped_.reset();
+  return {};
+}
+
+CallStep Popper::TryAgain(const absl::Status& error, MonoTime now) {
+  if (!IsTransient(error) || now >= since_ + wait_) return Abort(error);
+  return {.kind = CallStep::kPause, .until = std::min(now + kBackOff, since_ + wait_)};
+}
+
+CallStep Popper::Abort(absl::Status why) {
+  result = std::move(why);
+  return {.undo = popped_ ? GiveBack() : nullptr};
+}
+
+SharedCommand Popper::GiveBack() {
+  popped_.reset();
+  return *queue_->Make({.rule = "queue.give_back", .timeout = kUndoTimeout}, std::string_view(),
+                       std::exchange(token_, random_()));
 }
 
 }  // namespace vigil::recipes

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -74,16 +75,18 @@ class Popper final : public StepMachine {
   CallStep Start(MonoTime now) override;
   CallStep OnOutcome(absl::StatusOr<Outcome> outcome, MonoTime now) override;
   CallStep OnWaited(bool ready, MonoTime now) override;
-  CallStep Abort(absl::Status why) override {
-    result = std::move(why);
-    return {};
-  }
+  CallStep Abort(absl::Status why) override;
 
   absl::StatusOr<Job> result = absl::NotFoundError("no job is ready");
   MonoTime sent;  // The time at which the last pop was sent.
 
  private:
   CallStep Step(CallStep::Kind kind) const;
+  // Returns `popped_` to the caller once this node has caught up, or else gives the job back.
+  CallStep HandOut(const absl::StatusOr<Outcome>& outcome, MonoTime now);
+  CallStep TryAgain(const absl::Status& error, MonoTime now);
+  // Returns the command that requeues whatever the last pop has taken, and draws a new token.
+  SharedCommand GiveBack();
 
   const std::shared_ptr<const QueueCommands> queue_;
   const absl::Duration wait_;
@@ -91,6 +94,8 @@ class Popper final : public StepMachine {
   MonoTime since_;
   bool counting_ = false;
   uint64_t token_ = random_();
+  // Set while the master has granted a job, and this node has yet to catch up.
+  std::optional<std::pair<Job, CatchUpWait>> popped_;
 };
 
 }  // namespace vigil::recipes
