@@ -21,8 +21,7 @@ namespace vigil {
 //                                                   the majority that have a data_dir
 //   a private store with a data_dir                 kDisk
 //   a private store without one                     kMemory
-//   FailoverMode::kAvailable, or two voters         kMemory
-//   with a witness
+//   FailoverMode::kAvailable                        kMemory
 //
 // The master decides, and never asks for less because a member is down. With Fsync::kNever or
 // OnStorageFailure::kContinueInMemory in its options, the write waits for no disk. So give that choice

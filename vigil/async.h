@@ -95,8 +95,8 @@ class [[nodiscard]] AsyncOperation {
   bool accepted() const { return status_.ok(); }
 
   // Stops waiting for the call. `done` soon receives kCancelled, or the result if the master has
-  // already sent it. A write is not undone, and a pop still delivers the elements that it has
-  // removed. Does nothing if the call has already completed.
+  // already sent it. A write is not undone, and a pop that was applied ends as PopOptions
+  // describes. Does nothing if the call has already completed.
   void Cancel() const;
 
  private:

@@ -252,8 +252,7 @@ struct Options {
   // The Ack for writes on this node that do not specify one. kDefault means all that the store
   // offers (ack.h). kMemory is the fastest, but a crash or a failover then loses writes that have
   // returned OK. A write fails if the master cannot provide a named Ack, just as if the write had
-  // specified it. The option does not apply to values that a Cache has loaded, or to a Redis port,
-  // which uses RedisServerOptions::ack.
+  // specified it. The option does not apply to values that a Cache has loaded.
   Ack default_ack = Ack::kDefault;
 
   // A plain read fails with kUnavailable if no quorum has confirmed this node's data for this long,
@@ -261,8 +260,11 @@ struct Options {
   // this time. A longer time keeps reads working through longer outages, and an infinite time never
   // refuses a read. Freshness::Local() reads whatever the node has.
   //
-  // There is no limit in a private store, with FailoverMode::kAvailable, or in a group of two voters
-  // with a witness. Caches have their own limit, and a Redis port obeys serve_stale_data.
+  // A node that is cut off refuses plain reads sooner if one of its writes has waited for a quorum in
+  // vain, because a failover is about to undo that write.
+  //
+  // There is no limit in a private store, or with FailoverMode::kAvailable. Caches have their own
+  // limit.
   // Range: at least 3 s. Default: 10 s, or three times sentinel.down_after if that is longer.
   std::optional<Duration> max_staleness = {};
 

@@ -139,7 +139,13 @@ struct NodeStatus : NodeDiagnostics {
   using NodeDiagnostics::health;
 
   bool linked = false;  // True on a replica whose stream from the master is up.
-  uint64_t lag = 0;     // On a replica, how many records it is known to be behind the master.
+  // On a replica, how many records it is known to be behind the master. A large record counts as
+  // soon as it begins to arrive.
+  uint64_t lag = 0;
+  // True on a replica that default writes wait for, as its master has last reported, and on a master
+  // that reaches a quorum. False on a replica whose master's messages are late. The report takes
+  // time to arrive, so only a Freshness rules out an old read.
+  bool in_sync = false;
   // True if a quorum has confirmed this node's data within the default CacheOptions::max_staleness.
   // Otherwise caches with that default do not serve their stored entries.
   bool confirmed = false;

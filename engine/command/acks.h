@@ -104,6 +104,10 @@ inline constexpr Ack kRecipeAck = AckAccess::Make(Ack::kQuorum, 0, AckAccess::kO
 constexpr bool DependsOnOffer(Ack ack) {
   return (AckAccess::Waits(ack) & (AckAccess::kAllOffered | AckAccess::kOfferedDisks)) != 0;
 }
+// Returns true if `ack` is the default of an ordinary write, alone or together with a named Ack.
+constexpr bool AwaitsAllOffered(Ack ack) {
+  return (AckAccess::Waits(ack) & AckAccess::kAllOffered) != 0;
+}
 // Returns what `ack` waits for in every group.
 constexpr Ack WithoutOffer(Ack ack) {
   return AckAccess::Make(
@@ -125,9 +129,8 @@ constexpr Ack Resolve(Ack ack, Ack default_ack, Ack of_call = kOfferedAck) {
 
 // Returns the definite Ack that `ack` means in a group whose default writes wait for `offer`.
 constexpr Ack Settle(Ack ack, Ack offer) {
-  const int waits = AckAccess::Waits(ack);
-  if ((waits & AckAccess::kAllOffered) != 0) return AckForBoth(WithoutOffer(ack), offer);
-  if ((waits & AckAccess::kOfferedDisks) == 0) return WithoutOffer(ack);
+  if (AwaitsAllOffered(ack)) return AckForBoth(WithoutOffer(ack), offer);
+  if (!DependsOnOffer(ack)) return WithoutOffer(ack);
   if (AwaitsDisksIfAny(offer)) return WithDisksIfAny(WithoutOffer(ack));
   return AckForBoth(WithoutOffer(ack), AwaitsDisk(offer) ? Ack::kDisk : Ack::kMemory);
 }

@@ -115,8 +115,8 @@ struct Command {
   // record at that position.
   LogPosition receipt = {};
   // The versions that the command's conditions name. Their indexes are also in `arguments`, or in
-  // the commands of a batch. They are sent apart from the tuple, and a master of Vigil 0.7 ignores
-  // them. See vigil/internal/write/versions.h.
+  // the commands of a batch. They are sent apart from the tuple. See
+  // vigil/internal/write/versions.h.
   absl::Span<const Version> versions = {};
 
   // `timeout` and `wait` are not sent over the wire.
@@ -178,6 +178,8 @@ struct Outcome {
   Receipt receipt;
   // True if the command removed data, such as a list element, that must reach the caller.
   bool popped = false;
+  // True if the command was forwarded, and its record has not reached the caller's node yet.
+  bool unseen = false;
   uint64_t epoch_id = 0;  // For a read, the Version::epoch_id of the values in `tuple`.
 
   // Decodes this outcome into the result type of an API call.

@@ -47,16 +47,23 @@ struct AckOptions {
 
 // The options of a call that removes and returns elements, such as List().PopFront.
 //
-// A pop returns the elements that it has removed even if it misses its Ack, is cancelled, or its
-// node stops being master. The receipt then has a weaker Ack in `reached`, and a failover may bring
-// the element back. If a forwarded pop has no answer at `timeout` or when its node closes, the
-// outcome is unknown and the element may be lost. A moved element stays in its destination, and a
-// stream entry stays pending (docs/guarantees.md).
+// An error never takes the place of elements that a pop has removed. So a pop that has been applied
+// ends in one of these ways:
+//
+//   - With the default Ack, the call waits until the group has kept or undone the pop, even beyond
+//     `timeout` and Cancel(). It returns the elements, or kUnavailable with nothing applied.
+//   - With a named Ack, the call returns the elements at `timeout` at the latest, even if the pop
+//     has missed that Ack. The receipt then has a weaker Ack in `reached`, and a failover may bring
+//     the elements back. A default pop ends in that way only if its store is closed, or its node
+//     fails (NodeStatus::health), because nobody can then tell it more.
+//
+// If a forwarded pop has no answer at `timeout` or when its node closes, the outcome is unknown and
+// the element may be lost. A moved element stays in its destination, and a stream entry stays
+// pending (docs/guarantees.md).
 struct PopOptions {
   // How long to wait for an element. May be infinite, and must be zero in a transaction. Waiters on
   // one node are served in order, but a new call may overtake them. The wait continues across a
-  // failover. Neither the end of the wait nor Cancel() interrupts a pop that has begun. Only
-  // `timeout` limits the pop itself.
+  // failover. Neither the end of the wait nor Cancel() interrupts a pop that has begun.
   Duration wait = absl::ZeroDuration();
   Ack ack = Ack::kDefault;
   std::optional<Duration> timeout = {};

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "replication/core/autopilot.h"
 #include "vigil/internal/cache/cache_call.h"
 
 namespace vigil::simulation {
@@ -98,7 +99,7 @@ void FillLoad::StartPods(size_t count) {
     master_ = *master;
     const replication::Configuration& voters = master_->node().member().core().configuration();
     return !voters.joint() &&
-           voters.size() == std::min(static_cast<int>(count), replication::kMembersMax) &&
+           voters.size() == replication::OddVotersAmong(static_cast<int>(count)) &&
            std::ranges::all_of(fleet_.living(), [&](const Pod* pod) {
              return pod == master_ || (pod->ready() && IsInSync(*pod));
            });

@@ -25,15 +25,18 @@ absl::StatusOr<internal::Outcome> ForwardedOutcome(const Command& command,
   internal::Outcome outcome;
   outcome.tuple.assign(reply->outcome);
   outcome.popped = reply->popped;
+  outcome.unseen = reply->unseen;
   return Concluded(command, receipt, std::move(outcome));
 }
 
 // Few slots: each is soon used again, while copies of its last write may still be under way. Pops
-// hold theirs for long.
+// hold theirs for long. A short catch_up_max makes locks and jobs wait for this node in several steps.
 ForwardPath::ForwardPath(const Surroundings& surroundings)
     : with_(surroundings),
       session_{with_.world.random.Next(), with_.world.random.Next()},
-      core_({.slots = with_.world.profile.collections ? 8u : 2u}, with_.world.random.Next()) {
+      core_({.slots = with_.world.profile.collections ? 8u : 2u,
+             .catch_up_max = absl::Milliseconds(with_.world.profile.collections ? 50 : 1000)},
+            with_.world.random.Next()) {
   with_.member.on_attachment = [this](const std::string& bytes) {
     Step([this, answer = DecodeAttachment(session_, bytes).value()](MonoTime now) {
       core_.OnAnswer(answer, now);
@@ -70,10 +73,17 @@ std::optional<uint64_t> ForwardPath::GateFor(uint64_t thread, const Writer& writ
 void ForwardPath::Write(const Command& command, Done done, const WriteOrder& order) {
   const MonoTime now = with_.clock.Mono();
   const auto number = core_.Begin(now + command.timeout, /*wait_if_full=*/true, BytesOf(command),
-                                  now, IsPop(command), order, MayGoUnseen(command));
+                                  now, WriteTraits::Of(command), order);
   if (!number.ok()) return done(number.status());
   pending_[*number] = {CopyCommand(command), std::move(done)};
   CarryOut();
+}
+
+void ForwardPath::AwaitFate(const Command& pop, const Outcome& popped, const absl::Status& missed,
+                            Done done) {
+  Step([this, command = CopyCommand(pop), popped, missed, done = std::move(done)](MonoTime now) {
+    pending_[core_.BeginAwaitingFate(popped, missed, now)] = {command, done};
+  });
 }
 
 void ForwardPath::CarryOut() {
@@ -166,6 +176,7 @@ void ForwardPath::Execute(ForwardCore::Finish& finish) {
   if (finish.result.ok() && finish.result->record != 0 && IsQuorum(finish.result->receipt.reached))
     with_.world.checks.OnToldAsCommitted({pending.epoch, finish.result->record}, pending.epoch);
   if (finish.result.ok()) CheckOwnWrite(*pending.command, *finish.result);
+  if (HasMissedQuorum(pending.command->ack, finish.result.status())) on_missed_quorum();
   pending.done(std::move(finish.result));
 }
 

@@ -45,8 +45,12 @@ class ForwardPath {
 
   void OnRoleChanged();
   void Write(const Command& command, Done done, const WriteOrder& order = {});
+  // As Forwarder::BeginAwaitingFate.
+  void AwaitFate(const Command& pop, const Outcome& popped, const absl::Status& missed, Done done);
   // As CommandExecutor::GateForThisThread.
   std::optional<uint64_t> GateFor(uint64_t thread, const Writer& writer) const;
+
+  std::function<void()> on_missed_quorum;
 
  private:
   struct Pending {

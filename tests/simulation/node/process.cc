@@ -120,12 +120,15 @@ void Process::Start() {
   parts_->reads = std::make_unique<ReadPath>(*parts_->engine, *parts_->member, *parts_->disk);
   parts_->staleness = std::make_unique<StalenessLimit>(
       StalenessLimit::Ports{clock_, [this] { return member().confirmed_at(); },
-                            [this] { return IsQuorum(writes().writer().admission().offer()); }},
+                            [this] { return IsQuorum(writes().writer().admission().offer()); },
+                            [this] { return member().isolated(); }},
       kMaxStaleness);
   parts_->serves = std::make_unique<ServePath>(ServePath::Surroundings{
       world_, *this, *parts_->engine, *parts_->member, *parts_->writes, clock_});
   parts_->forwards = std::make_unique<ForwardPath>(ForwardPath::Surroundings{
       world_, *this, forward_calls_, *parts_->member, clock_, machine_at});
+  parts_->writes->on_missed_quorum =
+      parts_->forwards->on_missed_quorum = [this] { parts_->staleness->OnMissedQuorum(); };
   parts_->transactions = std::make_unique<TransactionPath>(TransactionPath::Surroundings{
       world_, *this, *parts_->engine, *parts_->writes, *parts_->reads, *parts_->forwards, clock_});
   parts_->waits = std::make_unique<WaitPath>(*this, *parts_->engine, clock_);

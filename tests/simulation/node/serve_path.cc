@@ -23,6 +23,7 @@ constexpr uint64_t kStreamIsBusy = 4;
 Operation Described(const Command& command) {
   using Kind = Operation::Kind;
   Operation op{.ack = command.ack};
+  if (command.kind == Command::Kind::kWait) return op;
   // The writes of caches may be applied twice, and get no value. FreshValues checks them.
   if (command.kind == Command::Kind::kCacheFills || command.key.database == engine::kCacheDatabase)
     return op;

@@ -85,7 +85,8 @@ void WritePath::Await(const Written& written, AckQueue::Done done) {
   disk_.OnAppended();
   if (written.ack.reached()) return done(AnswerOf(written.ack));
   queue_.Add(written.ack, written.deadline.at(), std::move(done));
-  host_.Post(written.deadline.at() - clock_.Mono(), [this] { Advance(); });
+  if (written.deadline.at() != MonoTime::InfiniteFuture())
+    host_.Post(written.deadline.at() - clock_.Mono(), [this] { Advance(); });
   Advance();
 }
 
@@ -106,8 +107,10 @@ void WritePath::Flush() {
 
 void WritePath::Advance() {
   if (queue_.empty()) return;
-  for (AckQueue::Answer& answer : queue_.Advance(writer_.progress(), clock_.Mono()))
+  for (AckQueue::Answer& answer : queue_.Advance(writer_.progress(), clock_.Mono())) {
+    if (answer.has_missed_quorum) on_missed_quorum();
     answer.done(std::move(answer.result));
+  }
 }
 
 }  // namespace vigil::simulation

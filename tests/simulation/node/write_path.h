@@ -59,6 +59,8 @@ class WritePath final : private ReplicationPort {
   Writer& writer() { return writer_; }
   const ReplicationPort& port() const { return *this; }
 
+  std::function<void()> on_missed_quorum;
+
  private:
   // --- ReplicationPort
   replication::WriteTerms write_terms() const override {

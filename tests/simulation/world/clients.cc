@@ -363,6 +363,17 @@ void Clients::Transfer(Process& process) {
   Do(process, op, mutations);
 }
 
+void Clients::ReadBack(Process& process, const Operation& failed) {
+  const replication::CommitPoint group = process.member().commit_point();
+  const bool is_in_doubt = IsQuorum(failed.ack) && group.epoch == failed.at.epoch &&
+                           group.index < failed.at.index && process.member().isolated();
+  if (is_in_doubt && IsQuorum(world_.profile.promised_default()) && process.staleness().Allows()) {
+    world_.checks.Fail(absl::StrCat("read: ", process.name(),
+                                    " is isolated, and shows the failed write at ",
+                                    ToString(failed.at)));
+  }
+}
+
 void Clients::Do(Process& process, Operation op, const std::vector<Mutation>& mutations) {
   op.machine = process.machine();
   op.invoked = world_.scheduler.now();
@@ -377,11 +388,12 @@ void Clients::Do(Process& process, Operation op, const std::vector<Mutation>& mu
         noted.at = {applied.epoch, applied.result.index};
         world_.checks.OnApplied(noted, process.member().branch());
       },
-      [this, &noted](const absl::StatusOr<Receipt>& receipt) {
+      [this, &process, &noted](const absl::StatusOr<Receipt>& receipt) {
         if (receipt.ok()) {
           world_.checks.OnAcked(noted, world_.scheduler.now());
         } else {
           world_.checks.OnRefused(noted, receipt.status());
+          ReadBack(process, noted);
         }
       });
   if (!done.ok() && &noted == &world_.checks.operations.back())

@@ -59,6 +59,8 @@ class Clients {
   Ack AnyAck();
   void CompareAndEnd(Process& process);
   void Transfer(Process& process);
+  // The caller of a write that has failed reads the key, to learn the outcome.
+  void ReadBack(Process& process, const Operation& failed);
   void Do(Process& process, Operation op, const std::vector<engine::Mutation>& mutations);
   // A key that clients write to.
   std::string AnyKey();

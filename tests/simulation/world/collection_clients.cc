@@ -106,7 +106,8 @@ engine::MadeCall CollectionClients::Numbered(engine::MadeCall call) {
 
 // The short time-outs let pops miss their Ack.
 WriteOptions CollectionClients::AnyOptions() {
-  return {.ack = world_.random.Uniform(3) == 0 ? Ack::kMemory : Ack::kQuorum,
+  constexpr Ack kAcks[] = {Ack::kMemory, Ack::kQuorum, internal::kOfferedAck};
+  return {.ack = kAcks[world_.random.Uniform(std::size(kAcks))],
           .timeout = world_.random.Between(absl::Milliseconds(20), absl::Seconds(1))};
 }
 
@@ -120,7 +121,15 @@ std::shared_ptr<const Command> CollectionClients::CommandOf(const engine::MadeCa
 }
 
 void CollectionClients::Execute(Process& process, const Command& command, const std::string& name,
-                                const Done& done) {
+                                const Done& then) {
+  // The checks know that a pop with a quorum's receipt is never undone. A default pop must have one.
+  const bool needs_quorum = AwaitsFate(command) && IsQuorum(world_.profile.promised_default());
+  const Done done = [this, &process, needs_quorum, then](const Answer& answer) {
+    if (needs_quorum && answer.ok() && !IsQuorum(answer->receipt.reached) &&
+        process.engine().health().ok())
+      world_.checks.Fail("jobs: a default pop has returned OK before its fate was known");
+    then(answer);
+  };
   if (ExecuteHere(process, command, name, done)) return;
   process.forwards().Write(command, [this, name, done, command](const auto& reply) {
     if (absl::IsDataLoss(reply.status())) world_.checks.Fail("2: " + reply.status().ToString());
@@ -139,7 +148,7 @@ bool CollectionClients::ExecuteHere(Process& process, const Command& command,
     return true;
   }
   const Position at{written->ack.epoch, written->ack.receipt.index};
-  const bool applied = written->ack.applied;
+  const bool applied = written->ack.applied && command.kind != Command::Kind::kWait;
   if (applied) {
     world_.checks.OnServed({.kind = Operation::Kind::kCollection,
                             .machine = process.machine(),
@@ -147,12 +156,20 @@ bool CollectionClients::ExecuteHere(Process& process, const Command& command,
                             .at = at},
                            process.member().branch());
   }
-  process.writes().Await(*written, [this, at, applied, done, command,
-                                    outcome](const absl::StatusOr<Receipt>& receipt) {
-    if (applied && receipt.ok() && IsQuorum(receipt->reached))
-      world_.checks.OnToldAsCommitted(at, at.epoch);
-    done(Concluded(command, receipt, outcome));
-  });
+  process.writes().Await(
+      *written, [this, &process, at, applied, done, outcome, command = CopyCommand(command),
+                 awaits_fate = written->awaits_fate](const absl::StatusOr<Receipt>& receipt) {
+        // As CommandExecutor::AnswerAtFate.
+        if (awaits_fate && absl::IsDeadlineExceeded(receipt.status())) {
+          ++world_.faults["pop_asks_next_master"];
+          return process.forwards().AwaitFate(
+              *command, outcome, receipt.status(),
+              [done, command](const auto& reply) { done(ForwardedOutcome(*command, reply)); });
+        }
+        if (applied && receipt.ok() && IsQuorum(receipt->reached))
+          world_.checks.OnToldAsCommitted(at, at.epoch);
+        done(Concluded(*command, receipt, outcome));
+      });
   return true;
 }
 

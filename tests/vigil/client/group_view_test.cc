@@ -55,25 +55,6 @@ TEST_F(GroupViewTest, OneAddressLeadsToTheMaster) {
   EXPECT_EQ(Chosen({.or_any = true}), "a:1");
 }
 
-TEST_F(GroupViewTest, TheGuessedOfferHasTheDisksUnlessAVoterHasSaidThatItLacksOne) {
-  const auto says = [&](const std::string& name, bool persistent) {
-    admin::NodeReport report = ReportOf(name, "a", 1);
-    report.members[0].version = "0.7.0";
-    report.members[2].kind = MemberKind::kReadReplica;
-    report.persistent = persistent;
-    EXPECT_TRUE(view_.OnReport(name + ":1", report));
-    return view_.GuessOffer();
-  };
-  EXPECT_EQ(says("b", true), Ack::kInSyncDurable);
-  EXPECT_FALSE(view_.route()) << "the master may lack a disk";
-  EXPECT_EQ(says("a", true), Ack::kInSyncDurable);
-  EXPECT_TRUE(view_.route()) << "a silent node delays no write once a majority has disks";
-  EXPECT_EQ(says("c", false), Ack::kInSyncDurable);
-  EXPECT_EQ(says("a", false), Ack::kInSync);
-  Fails("a");
-  EXPECT_EQ(view_.GuessOffer(), Ack::kInSync);
-}
-
 TEST_F(GroupViewTest, ANamedNodeIsWaitedForOnlyUntilItHasFailed) {
   Says("b", "a", 1);
   EXPECT_EQ(Chosen({"c"}), "wait");

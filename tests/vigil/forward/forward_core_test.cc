@@ -61,11 +61,11 @@ class ForwardCoreTest : public ::testing::Test {
     return number.value_or(0);
   }
   uint64_t BeginOnThread(uint64_t thread) {
-    return core_.Begin(now_ + kTimeout, true, 1, now_, false, {thread, /*may_be_overtaken=*/false})
+    return core_.Begin(now_ + kTimeout, true, 1, now_, {}, {thread, /*may_be_overtaken=*/false})
         .value();
   }
   uint64_t BeginPop() {
-    const uint64_t pop = core_.Begin(now_ + kTimeout, true, 1, now_, /*pops=*/true).value();
+    const uint64_t pop = core_.Begin(now_ + kTimeout, true, 1, now_, {.pops = true}).value();
     core_.Flush(now_);
     return pop;
   }
@@ -185,6 +185,77 @@ TEST_F(ForwardCoreTest, AfterAFailoverAPopDeliversWhatTheNewMasterHasTaken) {
   EXPECT_EQ((*ended_)->outcome, "another");
 }
 
+class DefaultPop : public ForwardCoreTest {
+ protected:
+  // The master has popped "job" at index 5, and has not reached a quorum.
+  uint64_t BeginUnconfirmed() {
+    const uint64_t pop =
+        core_.Begin(now_ + kTimeout, true, 1, now_, {.pops = true, .awaits_fate = true}).value();
+    ForwardReply reply = UnknownAt(5);
+    reply.popped = true;
+    reply.outcome = "job";
+    Answer(TheSend(), reply);
+    return pop;
+  }
+  Sent SendAfter(absl::Duration pause) {
+    core_.OnTime(now_ = now_ + pause);
+    return TheSend();
+  }
+  std::string Delivered() {
+    Sends();
+    if (catch_up_) core_.OnCaughtUp(catch_up_->write, /*has_record=*/false);
+    return Ended().ok() ? (*ended_)->outcome : Ended().ToString();
+  }
+};
+
+TEST_F(DefaultPop, OutlastsItsDeadlineAndCancelUntilAMasterConfirmsIt) {
+  core_.Cancel(BeginUnconfirmed());
+  Answer(SendAfter(2 * kTimeout), Refused(absl::UnavailableError("no quorum")));
+  core_.OnRoute(kB, now_);
+  Answer(TheSend(), UnknownAt(0));  // An empty list is no final answer either.
+  const Sent last = SendAfter(kTimeout);
+  EXPECT_FALSE(ended_);
+  EXPECT_FALSE(last.asks_about);
+  ForwardReply confirmed = DoneAt(9);
+  confirmed.popped = true;
+  confirmed.outcome = "another";
+  Answer(last, confirmed);
+  EXPECT_EQ(Delivered(), "another");
+}
+
+TEST_F(DefaultPop, OnlyAsksAboutItsRecordOnceAResendCouldPopTwice) {
+  BeginUnconfirmed();
+  const Sent question = SendAfter(2 * kRetryFor);
+  EXPECT_EQ(question.asks_about, LogPosition(1, 9, 5));
+  ForwardReply undecided = Refused(absl::UnavailableError("ask again"), Kind::kDone);
+  Answer(question, undecided);
+  Answer(SendAfter(kTimeout), DoneAt(5));
+  EXPECT_EQ(Delivered(), "job");
+  EXPECT_EQ(catch_up_->first_sent, MonoTime{}) << "an old record confirms no data";
+}
+
+TEST_F(DefaultPop, WhoseRecordIsLostWasNotAppliedUnlessASecondMasterHadACopy) {
+  for (const bool is_resent : {false, true}) {
+    Restart(kA);
+    BeginUnconfirmed();
+    if (!is_resent) now_ = now_ + 2 * kRetryFor;
+    core_.OnRoute(kB, now_);
+    if (is_resent) Answer(TheSend(), kBroken);
+    Answer(SendAfter(2 * kRetryFor), Refused(absl::AbortedError("lost"), Kind::kDone));
+    EXPECT_EQ(Ended().code(),
+              is_resent ? absl::StatusCode::kDeadlineExceeded : absl::StatusCode::kUnavailable);
+  }
+}
+
+TEST_F(DefaultPop, DeliversItsElementIfItsNodeClosesOrFails) {
+  for (const auto end : {&ForwardCore::CancelAll, &ForwardCore::OnNodeFailed}) {
+    Restart(kA);
+    BeginUnconfirmed();
+    (core_.*end)();
+    EXPECT_EQ(Delivered(), "job");
+  }
+}
+
 TEST_F(ForwardCoreTest, NoErrorOfAWriteInDoubtClaimsThatNothingWasApplied) {
   const absl::StatusOr<ForwardReply> answers[] = {
       NotSentError({}, "refused"), Refused({}, Kind::kNotMaster),
@@ -240,7 +311,7 @@ TEST_F(ForwardCoreTest, AnOrdinaryWriteFailsWithItsReceiptUnlessThisNodeGetsIt) 
   for (const auto& end : ends) {
     Restart(kA);
     const uint64_t write =
-        core_.Begin(now_ + kTimeout, true, 1, now_, false, {}, /*may_go_unseen=*/false).value();
+        core_.Begin(now_ + kTimeout, true, 1, now_, {.may_go_unseen = false}).value();
     Answer(TheSend(), DoneAt(7));
     core_.OnTime(now_ + 2 * options_.catch_up_max);
     Sends();

@@ -135,19 +135,15 @@ TEST(ForwardWire, AWriteCarriesItsPredecessor) {
   }
 }
 
-TEST(ForwardWire, OnlyAMasterThatKnowsNoOpenAckGoesByTheSendersGuess) {
-  for (const auto& [open, guessed] : {std::pair(internal::kOfferedAck, Ack::kInSyncDurable),
-                                      std::pair(internal::kRecipeAck, Ack::kQuorumDurable)}) {
+TEST(ForwardWire, ADefaultAckArrivesUnsettled) {
+  for (const Ack open : {internal::kOfferedAck, internal::kRecipeAck}) {
     ForwardRequest request = ASet(1);
     Command command = *request.command;
     command.ack = open;
     request.command = CopyCommand(command);
-    request.guessed_offer = Ack::kInSyncDurable;
     v1::ForwardRequest sent;
     ToProto(request, &sent);
-    EXPECT_EQ(FromProto(v1::ForwardRequest(sent))->command->ack, open);
-    sent.clear_open_ack();
-    EXPECT_EQ(FromProto(std::move(sent))->command->ack, guessed);
+    EXPECT_EQ(FromProto(std::move(sent))->command->ack, open);
   }
 }
 

@@ -19,6 +19,7 @@
 #include "vigil/internal/forward/forwarded_attempt.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/internal/node/transactions.h"
+#include "vigil/internal/recipes/contender.h"
 #include "vigil/types/list.h"
 #include "vigil/types/set.h"
 #include "vigil/types/stream.h"
@@ -194,6 +195,14 @@ TEST_F(Calls, ACallThatCannotRunAppliesNothing) {
   EXPECT_FALSE(group_[0].engine->Get("k"));
 }
 
+TEST_F(Calls, ALockSaysWhetherItsRecordHasReachedTheCallersNode) {
+  const recipes::LockCommands lock{"l", {.ack = Ack::kQuorum, .timeout = kLong}};
+  EXPECT_FALSE(nodes_[1]->commands.Execute(*lock.Renew(1)).value().unseen);
+  group_.network().Refuse("a:1", "b:1", true);
+  group_.network().Cut("a:1", "b:1");
+  EXPECT_TRUE(nodes_[1]->commands.Execute(*lock.Renew(1)).value().unseen);
+}
+
 using Pops = Calls;
 
 TEST_F(Pops, ThatMissTheirAckDeliverButTransactionsFail) {
@@ -302,6 +311,24 @@ TEST_F(Pops, DeliverWhenTheRoleIsLost) {
   ASSERT_TRUE(BeginPop(0, Ack::kQuorum).accepted());
   group_.Fence(group_[0], kNext);
   ExpectUnconfirmed(job_.Get());
+}
+
+TEST_F(Pops, WithTheDefaultAckAreConfirmedByTheNextMaster) {
+  writer().admission().SetOffer(Ack::Replicas(2));
+  Push("job");
+  group_.network().Refuse("a:1", "c:1", true);
+  group_.network().Cut("a:1", "c:1");
+  BeginPop(0, Ack::kDefault, absl::Nanoseconds(1)).Cancel();
+  ASSERT_TRUE(group_.AreLevel(group_[0], group_[1]));
+  group_.Fence(group_[0], kNext);
+  nodes_[1]->commands.writer().admission().SetOffer(Ack::kQuorum);
+  ASSERT_EQ(group_.FailOver(kNext), 1u);
+  group_.Follow(group_[0], group_[1], kNext);
+  const absl::StatusOr<Job> job = job_.Get();
+  ASSERT_TRUE(job.ok()) << job.status();
+  EXPECT_EQ(job->value, "job");
+  EXPECT_EQ(job->receipt.reached, Ack::kQuorum);
+  EXPECT_EQ(job->receipt.epoch, 1u);
 }
 
 TEST_F(Pops, DeliverWhenTheNodeCloses) {

@@ -225,6 +225,8 @@ min_slaves_good_slaves:1
 unreplicated_operations:2
 unreplicated_bytes:80
 unreplicated_age_ms:7
+in_sync:0
+refuses_reads:0
 group_protocol:0
 newest_protocol:0
 failover_state:none
@@ -325,6 +327,8 @@ master_replid:00000000000000ff
 master_repl_offset:150
 epoch:3
 commit_index:118
+in_sync:0
+refuses_reads:0
 group_protocol:0
 newest_protocol:0
 default_ack:memory

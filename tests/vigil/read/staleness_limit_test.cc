@@ -13,9 +13,10 @@ class Staleness : public ::testing::Test {
   ManualClock clock_;
   MonoTime confirmed_at_;
   bool needs_quorum_ = true;
-  StalenessLimit limit_{
-      {clock_, [this] { return confirmed_at_; }, [this] { return needs_quorum_; }},
-      absl::Seconds(10)};
+  bool isolated_ = false;
+  StalenessLimit limit_{{clock_, [this] { return confirmed_at_; }, [this] { return needs_quorum_; },
+                         [this] { return isolated_; }},
+                        absl::Seconds(10)};
 };
 
 TEST_F(Staleness, ANodeServesReadsOnlyWithinTheLimitOfAConfirmation) {
@@ -45,6 +46,24 @@ TEST_F(Staleness, AnExemptionOfTheGroupLastsNoLongerThanAConfirmation) {
   confirmed_at_ = clock_.Mono();
   clock_.Advance(absl::Seconds(10));
   EXPECT_FALSE(limit_.Allows());
+}
+
+TEST_F(Staleness, AfterAWriteHasMissedItsQuorumANodeRefusesReadsWhileItIsCutOff) {
+  confirmed_at_ = clock_.Mono();
+  clock_.Advance(absl::Seconds(1));
+  EXPECT_TRUE(limit_.Allows());
+  limit_.OnMissedQuorum();
+  EXPECT_TRUE(limit_.Allows()) << "a slow disk or a short time-out stops no read";
+  isolated_ = true;
+  EXPECT_FALSE(limit_.Allows());
+  isolated_ = false;  // A replica never counts as isolated.
+  clock_.Advance(absl::Seconds(2));
+  EXPECT_FALSE(limit_.Allows());
+  EXPECT_THAT(limit_.Refusal().ToString(), ::testing::HasSubstr("a failover may undo"));
+
+  confirmed_at_ = clock_.Mono();
+  clock_.Advance(absl::Seconds(9));
+  EXPECT_TRUE(limit_.Allows());
 }
 
 TEST(MaxStaleness, OutlastsAFailoverByDefault) {

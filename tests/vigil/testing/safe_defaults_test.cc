@@ -98,6 +98,65 @@ TEST(SafeDefaults, AMasterThatIsCutOffSaysNoOk) {
   EXPECT_FALSE(master.Set("seat", "yours", {.when = When::kIfAbsent, .timeout = 20ms}).ok());
 }
 
+TEST(SafeDefaults, AMasterThatIsCutOffShowsNoWriteThatHasFailed) {
+  for (const bool blocks : {true, false}) {
+    testing::Group group(3);
+    Node& old = group[group.master()];
+    ASSERT_TRUE(old.Set("order", "open").ok());
+    group.Isolate(group.master());
+    const absl::Status failed =
+        blocks ? old.Set("order", "paid", {.timeout = 20ms}).status()
+               : test::ResultOf(old.async().Set("order", "paid", {.timeout = 20ms})).status();
+    ASSERT_TRUE(test::Eventually([&] { return !old.Get("order").ok() || !ReceiptOf(failed); }));
+    EXPECT_THAT(Read(old, "order"), ReceiptOf(failed) ? HasSubstr("may undo") : HasSubstr("open"));
+    group.Heal();
+    EXPECT_TRUE(test::Eventually([&] { return old.Get("order").ok(); }));
+  }
+}
+
+TEST(SafeDefaults, APopOnAMasterThatIsCutOffWaitsUntilTheFailoverHasUndoneIt) {
+  testing::Group group(3);
+  Node& old = group[group.master()];
+  ASSERT_TRUE(old.UnorderedSet("coupons").Add("X7").ok());
+  group.Isolate(group.master());
+  std::atomic<bool> has_ended = false;
+  absl::Status first;
+  std::jthread caller([&] {
+    first = old.UnorderedSet("coupons").Pop({.timeout = 1ms}).status();
+    has_ended = true;
+  });
+  const auto is_popped = [&] {
+    return absl::IsNotFound(old.Get("coupons", Freshness::Local()).status());
+  };
+  ASSERT_TRUE(test::Eventually([&] { return has_ended || is_popped(); }));
+  EXPECT_EQ(group[group.WaitForMaster()].UnorderedSet("coupons").Pop().value().value, "X7");
+  group.Heal();
+  caller.join();
+  EXPECT_THAT(first.ToString(), AllOf(HasSubstr("UNAVAILABLE"), HasSubstr("nothing was applied")));
+}
+
+TEST(SafeDefaults, ASubscriberLearnsThatAFullSyncHasSkippedMessages) {
+  testing::Group group(3, {.configure = [](Options& options) {
+                         options.max_value_bytes = 128 << 10;
+                         options.log_memory_bytes = 1 << 20;
+                       }});
+  const int away = group.replicas()[0];
+  std::atomic<int> gaps = 0, messages = 0;
+  const auto count = [&](std::string_view) { ++messages; };
+  const Subscription told = group[away].Subscribe("logout", count, [&] { ++gaps; }).value();
+  const Subscription untold = group[away].Subscribe("news", count).value();
+  group.Isolate(away);
+  Node& master = group[group.WaitForMaster()];
+  ASSERT_TRUE(master.Publish("logout", "ann").ok());
+  for (int i = 0; i < 40; ++i) ASSERT_TRUE(master.Set("page", std::string(100 << 10, 'x')).ok());
+  EXPECT_EQ(gaps, 0);
+  group.Heal();
+  EXPECT_TRUE(test::Logs(group, away, "missed messages of the channel 'news'"));
+  ASSERT_TRUE(group[group.WaitForMaster()].Publish("logout", "bob").ok());
+  EXPECT_TRUE(test::Eventually([&] { return messages == 1; }));
+  EXPECT_EQ(gaps, 1);
+}
+
 TEST(SafeDefaults, ADefaultWriteWithoutTimeToWaitIsRefusedUnapplied) {
   testing::Group group(1);
   Node& node = group[0];
@@ -141,6 +200,7 @@ TEST(SafeDefaults, WithDirectoriesEveryPlainReadNeedsAConfirmation) {
                        later.Get().status()};
   };
   for (const absl::Status& status : reads()) EXPECT_EQ(ReasonOf(status), Reason::kStale) << status;
+  EXPECT_TRUE(node.status().refuses_reads);
   EXPECT_FALSE(node.Get("k", Freshness::AtLeast(written), {}, 1ms).ok());
   EXPECT_EQ(node.Get("k", Freshness::Local()).value().data, "v");
   const auto all_work = [&] {
@@ -151,6 +211,7 @@ TEST(SafeDefaults, WithDirectoriesEveryPlainReadNeedsAConfirmation) {
   group.Heal();
   ASSERT_TRUE(node.WaitUntilReady().ok());
   all_work();
+  EXPECT_FALSE(node.status().refuses_reads);
 }
 
 TEST(SafeDefaultsInRealTime, AClientReadsOldDataOnlyIfItAsksForThem) {

@@ -9,6 +9,7 @@
 #include "engine/base/random.h"
 #include "engine/base/reason.h"
 #include "engine/command/duration_check.h"
+#include "vigil/internal/client/client_security.h"
 #include "vigil/internal/client/remote_transaction.h"
 #include "vigil/internal/config/layer_options.h"
 #include "vigil/internal/forward/grpc_forwarding.h"
@@ -32,38 +33,39 @@ absl::Status CheckTimeout(absl::Duration timeout) {
   return absl::OkStatus();
 }
 
-ForwarderOptions MakeForwarderOptions(const GroupPoller& poller) {
+ForwarderOptions MakeForwarderOptions() {
   return {.session = {RandomFromSystem(), RandomFromSystem()},
           .seed = RandomFromSystem(),
           .command_bytes_max = [] { return CommandBytesMax({}); },
           // Never ask the master to repeat an answer. Only replicas need that, because their
           // answers travel on the replication stream and may be lost there.
-          .core = {.bytes_max = kWritesBytesMax, .repeat_after = absl::InfiniteDuration()},
-          .guessed_offer = [&poller] { return poller.GuessOffer(); }};
+          .core = {.bytes_max = kWritesBytesMax, .repeat_after = absl::InfiniteDuration()}};
 }
 
 }  // namespace
 
 ClientNetwork MakeGrpcClientNetwork(const std::shared_ptr<ClientRuntime>& runtime,
-                                    replication::Security security) {
-  const auto credentials = std::make_shared<replication::Credentials>(std::move(security));
+                                    replication::Security security,
+                                    const std::optional<TlsOptions>& tls) {
+  const auto live = std::make_shared<ClientSecurity>(tls, std::move(security), runtime->scheduler);
   replication::GrpcLoop& loop = runtime->network.loop();
   const size_t bytes_max = MastersMessageBytesMax();
   struct Carrier {
     std::shared_ptr<ClientRuntime> runtime;
-    std::shared_ptr<replication::Credentials> credentials;
+    std::shared_ptr<ClientSecurity> security;
   };
-  return {.carrier = std::make_shared<Carrier>(Carrier{runtime, credentials}),
-          .to_nodes = admin::MakeGrpcAdminTransport(loop, *credentials, bytes_max),
-          .to_master = MakeGrpcForwardTransport(loop, *credentials, bytes_max),
+  return {.carrier = std::make_shared<Carrier>(Carrier{runtime, live}),
+          .to_nodes = admin::MakeGrpcAdminTransport(loop, live->credentials(), bytes_max),
+          .to_master = MakeGrpcForwardTransport(loop, live->credentials(), bytes_max),
           .scheduler = {runtime, &runtime->scheduler},
-          .callbacks = runtime->callbacks};
+          .callbacks = runtime->callbacks,
+          .security = live.get()};
 }
 
 ClientParts::ClientParts(const ClientOptions& options, ClientNetwork network)
     : timeout_(options.default_timeout),
       network_(std::move(network)),
-      forwarder_(std::make_shared<Forwarder>(MakeForwarderOptions(poller_), *network_.to_master,
+      forwarder_(std::make_shared<Forwarder>(MakeForwarderOptions(), *network_.to_master,
                                              /*replica=*/nullptr, /*own_server=*/nullptr, clock_)),
       callbacks_(options, network_.callbacks),
       poller_(options, *network_.to_nodes, *network_.scheduler, callbacks_,
@@ -86,8 +88,16 @@ ClientParts::~ClientParts() {
   callbacks_.Stop();
 }
 
+absl::Status ClientParts::Start() {
+  if (network_.security != nullptr) {
+    if (absl::Status s = network_.security->Start(callbacks_.logger()); !s.ok()) return s;
+  }
+  return poller_.Start();
+}
+
 void ClientParts::Close() {
   callbacks_.Mute();
+  if (network_.security != nullptr) network_.security->Stop();
   poller_.Stop();
   forwarder_->Stop();
   waits_->Stop();

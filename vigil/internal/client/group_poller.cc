@@ -40,7 +40,7 @@ MonoTime GroupPoller::BeginPolls() {
   callbacks_.Retry();
   const MonoTime now = SystemClock().Mono();
   MonoTime next = Scheduler::kIdle;
-  std::vector<std::pair<std::string, Poll>> due;
+  std::vector<std::pair<std::string, admin::PollRequest>> due;
   std::vector<std::string> gone;
   {
     MutexLock lock(mu_);
@@ -49,7 +49,7 @@ MonoTime GroupPoller::BeginPolls() {
       Poll& poll = polls_[address];
       if (poll.in_flight) continue;
       poll.in_flight = poll.due <= now;
-      if (poll.in_flight) due.emplace_back(address, poll);
+      if (poll.in_flight) due.emplace_back(address, poll.request);
       if (!poll.in_flight) next = std::min(next, poll.due);
     }
     for (const auto& [address, poll] : polls_) {
@@ -59,45 +59,25 @@ MonoTime GroupPoller::BeginPolls() {
   }
   for (const std::string& address : gone) transport_.Disconnect(address);
   for (const auto& each : due) {
-    const auto& [address, poll] = each;
-    const admin::PollRequest& request = poll.request;
+    const auto& [address, request] = each;
     transport_.Call(
-        address, poll.needs_status() ? admin::Request(admin::StatusRequest{}) : request,
+        address, request,
         kAnswerTimeMax + (request.run == 0 ? absl::ZeroDuration() : request.kWaitMax),
         [this, at = each.first](admin::RpcResult result) { OnAnswer(at, std::move(result)); });
   }
   return next;
 }
 
-bool GroupPoller::CompleteReport(Poll& poll, admin::Reply& reply) {
-  if (const auto* status = std::get_if<NodeStatus>(&reply)) {
-    poll.persistent = status->persistent;
-    return false;
-  }
-  auto& polled = std::get<admin::PollReply>(reply);
-  if (polled.report.persistent) return true;
-  if (std::exchange(poll.old_run, polled.run) != polled.run) poll.persistent.reset();
-  polled.report.persistent = poll.persistent;
-  return poll.persistent.has_value();
-}
-
 void GroupPoller::OnAnswer(const std::string& address, admin::RpcResult result) {
   MutexLock lock(mu_);
   if (stopped_) return;
   Poll& poll = polls_[address];
-  if (result.reply.ok() && !CompleteReport(poll, *result.reply)) {
-    poll.in_flight = false;
-    return job_.Wake();
-  }
-  const Poll last = poll;
   const absl::Duration pause = std::clamp(2 * poll.pause, kPauseMin, kPauseMax);
   poll = {.due = SystemClock().Mono() + pause, .pause = pause};
   if (result.reply.ok()) {
     const auto& reply = std::get<admin::PollReply>(*result.reply);
     if (view_.OnReport(address, reply.report)) {
-      poll = {.request = {reply.run, reply.version, reply.next_event},
-              .old_run = last.old_run,
-              .persistent = last.persistent};
+      poll = {.request = {reply.run, reply.version, reply.next_event}};
       callbacks_.OnEvents(reply);
     }
   } else {
@@ -155,11 +135,6 @@ uint64_t GroupPoller::command_bytes_max() const {
 bool GroupPoller::refuses_quorum_acks() const {
   MutexLock lock(mu_);
   return view_.refuses_quorum_acks();
-}
-
-Ack GroupPoller::GuessOffer() const {
-  MutexLock lock(mu_);
-  return view_.GuessOffer();
 }
 
 bool GroupPoller::lacks_quorum() const {

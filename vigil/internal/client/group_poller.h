@@ -48,20 +48,13 @@ class GroupPoller {
   bool HasFailed(const std::string& address) const;
   Topology topology() const;
   uint64_t command_bytes_max() const;
-  // These three methods call the GroupView methods of the same names.
+  // These two methods call the GroupView methods of the same names.
   bool refuses_quorum_acks() const;
   bool lacks_quorum() const;
-  Ack GuessOffer() const;
 
  private:
   struct Poll {
-    bool needs_status() const { return old_run != 0 && !persistent; }
-
     admin::PollRequest request;
-    // A node of Vigil 0.7 is asked for its status, for NodeReport::persistent. The answer holds until
-    // the node restarts or a poll fails.
-    uint64_t old_run = 0;
-    std::optional<bool> persistent = {};
     bool in_flight = false;
     MonoTime due;
     absl::Duration pause;  // The current back-off, from which `due` was computed.
@@ -69,8 +62,6 @@ class GroupPoller {
 
   MonoTime BeginPolls();
   void OnAnswer(const std::string& address, admin::RpcResult result);
-  // Completes the report of a node of Vigil 0.7. Returns false if that takes another call.
-  static bool CompleteReport(Poll& poll, admin::Reply& reply);
 
   admin::AdminTransport& transport_;
   ClientCallbacks& callbacks_;

@@ -181,33 +181,6 @@ bool GroupView::refuses_quorum_acks() const {
   return best_.refuses_quorum_acks;
 }
 
-Ack GroupView::GuessOffer() const {
-  if (refuses_quorum_acks()) return Ack::kMemory;
-  // A voter that has never answered is assumed to have a disk. A wrong guess can then make a write
-  // fail, but cannot lose it.
-  return CountVoters(/*persistent=*/false) == 0 ? Ack::kInSyncDurable : Ack::kInSync;
-}
-
-int GroupView::CountVoters(bool persistent) const {
-  return static_cast<int>(std::ranges::count_if(best_.members, [&](const MemberStatus& member) {
-    const auto says_so = [&](const auto& each) {
-      const auto& report = each.second.report;
-      return report && report->name == member.name && report->persistent == persistent;
-    };
-    return member.kind != MemberKind::kReadReplica && std::ranges::any_of(peers_, says_so);
-  }));
-}
-
-bool GroupView::AwaitsDisks(const Peer& master) const {
-  const auto member = std::ranges::find(best_.members, best_.master, &MemberStatus::name);
-  if (member == best_.members.end() || !member->version.starts_with("0.7.")) return false;
-  if (asked_all() || GuessOffer() != Ack::kInSyncDurable) return false;
-  const auto readers =
-      std::ranges::count(best_.members, MemberKind::kReadReplica, &MemberStatus::kind);
-  return !master.report ||
-         2 * CountVoters(/*persistent=*/true) <= std::ssize(best_.members) - readers;
-}
-
 bool GroupView::lacks_quorum() const {
   if (!asked_all()) return false;
   const absl::StatusOr<std::string> master = Choose({}).address;
@@ -257,7 +230,7 @@ Topology GroupView::topology() const {
 
 std::optional<ForwardRoute> GroupView::route() const {
   const auto master = Find(best_.master);
-  if (master == peers_.end() || AwaitsDisks(master->second)) return std::nullopt;
+  if (master == peers_.end()) return std::nullopt;
   return ForwardRoute{.epoch = {best_.epoch, {best_.epoch_leader}}, .address = master->first};
 }
 

@@ -62,7 +62,7 @@ class GroupView {
   // Returns the addresses to poll: the seeds and the current members.
   std::vector<std::string> addresses() const;
   Topology topology() const;
-  // Returns where writes go. For a master of Vigil 0.7, returns nullopt until GuessOffer() has its facts.
+  // Returns where writes go.
   std::optional<ForwardRoute> route() const;
   Choice Choose(const CallTarget& target) const;
   bool HasFailed(const std::string& address) const;
@@ -76,9 +76,6 @@ class GroupView {
   // decides, or another node's report until the master has answered. Returns false before any node
   // has answered.
   bool refuses_quorum_acks() const;
-  // Returns this client's guess at the Ack of a default write (write/offer.h). A voter that is down
-  // counts as it last described itself.
-  Ack GuessOffer() const;
   // Returns true if this client knows that its writes cannot reach a quorum, now or after a
   // failover: the client has tried every address, no majority of the voting members answers, and no
   // master reports a quorum. In a group that refuses quorum Acks, true means that the master does
@@ -97,11 +94,6 @@ class GroupView {
     return seeds_.contains(address) || listed_.contains(address);
   }
   void ChooseBest();
-  // Returns how many voters have reported that they have a disk, or that they have none.
-  int CountVoters(bool persistent) const;
-  // Returns true if the master goes by GuessOffer(), and that guess may still be more than the group
-  // can give.
-  bool AwaitsDisks(const Peer& master) const;
   bool HasMajority(const admin::NodeReport& report) const;
   // Returns the peer at whose address the node `name` answers. That need not be the node's
   // advertised address. If the node does not answer anywhere, returns the peer at the advertised

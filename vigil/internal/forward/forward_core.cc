@@ -6,7 +6,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
+#include "engine/command/requests.h"
 #include "vigil/internal/write/write_errors.h"
+#include "vigil/store.h"
 
 namespace vigil {
 namespace {
@@ -68,6 +70,14 @@ std::string CauseIn(const absl::Status& last) {
 
 }  // namespace
 
+ForwardRequest ForwardCore::Copy::Request(const SessionId& session, const ForwardRoute& route,
+                                          std::shared_ptr<const Command> command) const {
+  if (asks_about)
+    command = CopyCommand(internal::WaitRequest(*asks_about, command->ack, time_left).command());
+  return {call,      session,    slot, sequence, route.epoch, in_doubt, std::move(command),
+          time_left, predecessor};
+}
+
 ForwardCore::ForwardCore(const ForwardCoreOptions& options, uint64_t seed)
     : options_(options), random_(seed), sequences_(options.slots) {
   // The lowest slot is taken first.
@@ -75,25 +85,45 @@ ForwardCore::ForwardCore(const ForwardCoreOptions& options, uint64_t seed)
 }
 
 absl::StatusOr<uint64_t> ForwardCore::Begin(MonoTime deadline, bool wait_if_full, size_t bytes,
-                                            MonoTime now, bool pops, const WriteOrder& order,
-                                            bool may_go_unseen) {
+                                            MonoTime now, const WriteTraits& traits,
+                                            const WriteOrder& order) {
   const bool much = bytes_ != 0 && bytes_ + bytes > options_.bytes_max;
   if (much || writes_.size() >= options_.writes_max) {
     ++counters_.refused;
     return engine::BackPressureError(absl::StrCat(
         writes_.size(), " writes of ", bytes_, " bytes are being forwarded; nothing was applied"));
   }
-  const uint64_t number = ++numbers_;
-  Write& write = writes_[number];
-  write.caller_deadline = deadline;
-  write.wait_if_full = wait_if_full;
-  write.pops = pops;
-  write.may_go_unseen = may_go_unseen;
-  write.bytes = bytes;
-  write.thread = order.thread;
+  const uint64_t number = Add({.caller_deadline = deadline,
+                               .wait_if_full = wait_if_full,
+                               .bytes = bytes,
+                               .thread = order.thread,
+                               .traits = traits},
+                              now);
   if (!order.may_be_overtaken) predecessors_.insert({order.thread, number});
-  bytes_ += bytes;
-  SetDeadline(number, write, deadline);
+  return number;
+}
+
+uint64_t ForwardCore::BeginAwaitingFate(const Outcome& popped, const absl::Status& missed,
+                                        MonoTime now) {
+  const std::optional<Receipt> receipt = ReceiptOf(missed);
+  assert(receipt);
+  return Add({.caller_deadline = now,
+              .in_doubt = true,
+              .receipt = receipt,
+              .traits = {.pops = true, .awaits_fate = true},
+              .only_asks = true,
+              .popped = ForwardReply{.kind = Kind::kUnknown,
+                                     .receipt = receipt.value_or(Receipt{}),
+                                     .outcome = std::string(popped.tuple.view()),
+                                     .popped = true}},
+             now);
+}
+
+uint64_t ForwardCore::Add(Write write, MonoTime now) {
+  const uint64_t number = ++numbers_;
+  bytes_ += write.bytes;
+  Write& added = writes_[number] = std::move(write);
+  SetDeadline(number, added, added.final_deadline());
   waiting_.insert(number);
   TakeSlots(now);
   return number;
@@ -220,9 +250,12 @@ void ForwardCore::TakeUnknown(Write& write, ForwardReply reply) {
 
 void ForwardCore::TakeReply(uint64_t number, Write& write, ForwardReply reply, MonoTime now) {
   if (reply.duplicate) ++counters_.deduplicated;
+  if (write.only_asks && reply.kind == Kind::kDone)
+    return TakeFate(number, write, std::move(reply), now);
   if (reply.kind == Kind::kDone || reply.kind == Kind::kUnknown ||
       reply.kind == Kind::kUncommitted) {
-    write.popped.reset();
+    // Until a master has confirmed another result, a failover may bring the earlier pop back.
+    if (reply.kind == Kind::kDone || !write.awaits_fate()) write.popped.reset();
     write.large_entry |= reply.popped && reply.outcome.size() > kOutcomeBytesMax;
   }
   switch (reply.kind) {
@@ -231,13 +264,14 @@ void ForwardCore::TakeReply(uint64_t number, Write& write, ForwardReply reply, M
     case Kind::kUncommitted:
       TakeUnknown(write, AsUnknown(reply));
       write.state = State::kCommitting;
-      SetDeadline(number, write, std::min(write.caller_deadline, now + options_.commit_wait_max));
+      SetDeadline(number, write, std::min(write.final_deadline(), now + options_.commit_wait_max));
       actions_.push_back(AwaitCommit{write.call, write.epoch, reply.record, write.deadline});
       write.done = std::move(reply);
-      if (write.cancelled && !write.lacks_popped()) EndCancelled(number, write);
+      if (write.cancelled && !write.outlasts_cancel()) EndCancelled(number, write);
       return;
     case Kind::kUnknown:
       TakeUnknown(write, std::move(reply));
+      SetDeadline(number, write, write.final_deadline());
       return Retry(number, write, now);
     case Kind::kNotMaster:
       write.last =
@@ -260,6 +294,19 @@ void ForwardCore::TakeReply(uint64_t number, Write& write, ForwardReply reply, M
   }
 }
 
+void ForwardCore::TakeFate(uint64_t number, Write& write, ForwardReply reply, MonoTime now) {
+  if (!reply.status.ok() && !absl::IsAborted(reply.status)) return Retry(number, write, now);
+  ForwardReply popped = *std::exchange(write.popped, std::nullopt);
+  if (reply.status.ok()) {
+    reply.outcome = std::move(popped.outcome);
+    reply.popped = true;
+    return Done(number, write, std::move(reply), now);
+  }
+  write.receipt.reset();
+  if (write.sent_in_two_epochs) return EndUnknown(number, write, reply.status);
+  End(number, absl::UnavailableError("a failover has undone the pop; nothing was applied"));
+}
+
 void ForwardCore::OnCaughtUp(uint64_t number, bool has_record) {
   const auto it = writes_.find(number);
   if (it == writes_.end() || it->second.state != State::kCatchingUp) return;
@@ -273,11 +320,11 @@ void ForwardCore::OnTime(MonoTime now) {
     Write& write = writes_.at(number);
     if (write.state == State::kCatchingUp) {
       EndUnseen(number, write, absl::StatusCode::kDeadlineExceeded);
-    } else if (now < write.caller_deadline) {
+    } else if (now < write.final_deadline()) {
       // The deadline that has passed is only the shorter one for seeing the write committed
       // (commit_wait_max). Restore the caller's deadline, and resend the write if this node still
       // has not seen the commit.
-      SetDeadline(number, write, write.caller_deadline);
+      SetDeadline(number, write, write.final_deadline());
       if (write.state == State::kCommitting) Retry(number, write, now);
     } else {
       EndAtDeadline(number, write);
@@ -304,12 +351,13 @@ void ForwardCore::Cancel(uint64_t number) {
   if (it == writes_.end()) return;
   Write& write = it->second;
   write.cancelled = true;
-  if (write.lacks_popped()) return;
+  if (write.outlasts_cancel()) return;
   EndCancelled(number, write);
 }
 
 void ForwardCore::EndUnseen(uint64_t number, Write& write, absl::StatusCode code) {
-  if (write.may_go_unseen) return End(number, *std::move(write.done));
+  write.done->unseen = true;
+  if (write.traits.may_go_unseen) return End(number, *std::move(write.done));
   ++counters_.unknown;
   const absl::Status why(code,
                          "the master has accepted the write, but the write has not reached this "
@@ -327,6 +375,13 @@ void ForwardCore::EndCancelled(uint64_t number, Write& write) {
                             : absl::CancelledError("the write was cancelled; nothing was applied");
   if (write.receipt) status = WithReceipt(std::move(status), *write.receipt);
   End(number, std::move(status));
+}
+
+void ForwardCore::OnNodeFailed() {
+  for (auto next = writes_.begin(); next != writes_.end();) {
+    auto& [number, write] = *next++;
+    if (write.awaits_fate()) EndAtDeadline(number, write);
+  }
 }
 
 void ForwardCore::CancelAll() {
@@ -378,7 +433,7 @@ void ForwardCore::Flush(MonoTime now) {
     } else if (write.retry_at > now) {
       if (write.lost) break;
       ++it;
-    } else if (IsTooLate(write, now)) {
+    } else if (IsTooLate(write, now) && !write.awaits_fate()) {
       EndAtDeadline(number, write);
       TakeSlots(now);
       it = idle_.upper_bound(number);  // The freed slot may have added a later write to idle_.
@@ -427,6 +482,8 @@ ForwardCore::Copy ForwardCore::MakeCopy(uint64_t number, Write& write, MonoTime 
   // this node for lack of a connection.
   if (!std::exchange(write.not_sent, false))
     ++(write.first_sent ? counters_.retried : counters_.sent);
+  write.only_asks |= IsTooLate(write, now);
+  write.sent_in_two_epochs |= !write.only_asks && write.first_sent && write.epoch != route_->epoch;
   if (!write.first_sent) write.first_sent = now;
   write.state = State::kInFlight;
   write.lost = false;
@@ -438,8 +495,10 @@ ForwardCore::Copy ForwardCore::MakeCopy(uint64_t number, Write& write, MonoTime 
           .slot = write.slot,
           .sequence = write.sequence,
           .in_doubt = write.in_doubt,
-          .time_left = TimeoutForMaster(write.caller_deadline - now),
-          .predecessor = IdOf(FindPredecessor(write.thread, number))};
+          .time_left = TimeoutForMaster(write.final_deadline() - now),
+          .predecessor = IdOf(FindPredecessor(write.thread, number)),
+          .asks_about =
+              write.only_asks ? std::optional<LogPosition>(write.popped->receipt) : std::nullopt};
 }
 
 void ForwardCore::Retry(uint64_t number, Write& write, MonoTime now) {
@@ -453,7 +512,7 @@ void ForwardCore::RetryAt(uint64_t number, Write& write, MonoTime at) {
   write.retry_at = at;
   write.state = State::kIdle;
   idle_.insert(number);
-  if (write.cancelled && !write.lacks_popped()) EndCancelled(number, write);
+  if (write.cancelled && !write.outlasts_cancel()) EndCancelled(number, write);
 }
 
 void ForwardCore::Done(uint64_t number, Write& write, ForwardReply reply, MonoTime now) {
@@ -466,15 +525,15 @@ void ForwardCore::Done(uint64_t number, Write& write, ForwardReply reply, MonoTi
   FreeSlot(write);
   predecessors_.erase({write.thread, number});
   write.state = State::kCatchingUp;
-  write.may_go_unseen |= reply.popped;
+  write.traits.may_go_unseen |= reply.popped;
   write.done = std::move(reply);
   const MonoTime limit =
-      write.may_go_unseen ? now + options_.catch_up_max : MonoTime::InfiniteFuture();
+      write.traits.may_go_unseen ? now + options_.catch_up_max : MonoTime::InfiniteFuture();
   SetDeadline(number, write, std::min(write.caller_deadline, limit));
   actions_.push_back(CatchUp{.write = number,
                              .receipt = write.done->receipt,
                              .deadline = write.deadline,
-                             .first_sent = *write.first_sent});
+                             .first_sent = write.only_asks ? MonoTime{} : *write.first_sent});
 }
 
 void ForwardCore::EndAtDeadline(uint64_t number, const Write& write) {

@@ -60,6 +60,11 @@
 // Cancel() does not end a pop whose answer is missing, because the popped element exists only in
 // that answer. The pop continues until the answer arrives or its deadline passes.
 //
+// A pop with the default Ack *awaits its fate* once its elements have arrived: neither its deadline
+// nor Cancel() ends it. It is resent until a master confirms it. When a resend is no longer safe
+// (kRetryFor), its copies only ask the master whether the group has kept the pop's record. A pop that
+// this node has applied as master has no dedup entry, and so asks from the start.
+//
 // Writes are sent in the order in which they began. When the connection breaks, later writes wait
 // until the lost writes have been resent. Each copy names its predecessor (write_order.h), and is
 // held back while the predecessor waits to be resent, because the master would only refuse it.
@@ -134,6 +139,17 @@ struct WriteOrder {
   bool may_be_overtaken = true;  // If false, the thread's later writes wait for this one.
 };
 
+// What the core must know about a write's command. See the functions of these names in command.h.
+struct WriteTraits {
+  static WriteTraits Of(const Command& command) {
+    return {IsPop(command), MayGoUnseen(command), AwaitsFate(command)};
+  }
+
+  bool pops = false;
+  bool may_go_unseen = true;
+  bool awaits_fate = false;
+};
+
 class ForwardCore {
  public:
   struct Copy {
@@ -144,12 +160,11 @@ class ForwardCore {
     bool in_doubt = false;
     absl::Duration time_left;
     std::optional<WriteId> predecessor;
+    // If set, the copy is not the write itself, but a Wait for this record of the write.
+    std::optional<LogPosition> asks_about = {};
 
     ForwardRequest Request(const SessionId& session, const ForwardRoute& route,
-                           std::shared_ptr<const Command> command) const {
-      return {call,      session,    slot, sequence, route.epoch, in_doubt, std::move(command),
-              time_left, predecessor};
-    }
+                           std::shared_ptr<const Command> command) const;
   };
   struct Send {
     uint64_t batch = 0;
@@ -173,7 +188,7 @@ class ForwardCore {
     uint64_t write = 0;
     Receipt receipt;
     MonoTime deadline;
-    MonoTime first_sent;  // No master had the write before this time.
+    MonoTime first_sent;  // No master had the write before this time. {} if that is not known.
   };
   struct Finish {
     uint64_t write = 0;
@@ -198,10 +213,13 @@ class ForwardCore {
 
   // Begins a write and returns its number. Returns kResourceExhausted if too many writes or bytes
   // are being forwarded. If `wait_if_full` is true, a write that meets back-pressure at the master
-  // is retried until the deadline. `pops` is IsPop() of the command.
+  // is retried until the deadline.
   absl::StatusOr<uint64_t> Begin(MonoTime deadline, bool wait_if_full, size_t bytes, MonoTime now,
-                                 bool pops = false, const WriteOrder& order = {},
-                                 bool may_go_unseen = true);
+                                 const WriteTraits& traits = {}, const WriteOrder& order = {});
+  // Begins to await the fate of a pop that this node has applied as master, and returns its number.
+  // `missed` is the error with which the wait for the pop's Ack has ended.
+  // REQUIRES: `missed` has a receipt.
+  uint64_t BeginAwaitingFate(const Outcome& popped, const absl::Status& missed, MonoTime now);
   // Returns the predecessor that the next write of `thread` would have.
   std::optional<WriteId> PredecessorFor(uint64_t thread) const;
   // Returns false if PredecessorFor() is nullopt for every thread.
@@ -217,6 +235,9 @@ class ForwardCore {
   void OnTime(MonoTime now);
   void Cancel(uint64_t write);
   void CancelAll();
+  // Call this when this node has failed, and so will learn of no further master. Pops then no longer
+  // await their fate.
+  void OnNodeFailed();
 
   // Builds the next batch, if one is due. Call this after all earlier actions have been executed,
   // so that the callers woken by those actions can add their next writes to the batch.
@@ -258,9 +279,10 @@ class ForwardCore {
     absl::Status last;  // The error of the most recent failed attempt.
     std::optional<Receipt> receipt;
     std::optional<ForwardReply> done;  // The master's reply, in kCommitting and kCatchingUp.
-    bool pops = false;
-    bool may_go_unseen = true;
+    WriteTraits traits;
     bool cancelled = false;
+    bool only_asks = false;           // True if the copies ask about the record of `popped`.
+    bool sent_in_two_epochs = false;  // True if two masters may each have applied the write.
     // True if the current master has logged a result for the write, but the record is not yet known
     // to be as durable as the write's Ack requires.
     bool decided = false;
@@ -268,8 +290,14 @@ class ForwardCore {
     bool large_entry = false;
 
     bool may_be_applied() const { return in_doubt || state == State::kInFlight; }
-    bool lacks_popped() const {
-      return pops && may_be_applied() && !decided && state != State::kCatchingUp;
+    bool awaits_fate() const { return traits.awaits_fate && popped.has_value(); }
+    // Returns true if Cancel() does not end the write.
+    bool outlasts_cancel() const {
+      return awaits_fate() ||
+             (traits.pops && may_be_applied() && !decided && state != State::kCatchingUp);
+    }
+    MonoTime final_deadline() const {
+      return awaits_fate() ? MonoTime::InfiniteFuture() : caller_deadline;
     }
   };
 
@@ -282,6 +310,9 @@ class ForwardCore {
   static std::optional<WriteId> IdOf(const Write* write);
   void TakeReply(uint64_t number, Write& write, ForwardReply reply, MonoTime now);
   void TakeUnknown(Write& write, ForwardReply reply);
+  // Handles the master's final answer to a copy that asks about a pop's record.
+  void TakeFate(uint64_t number, Write& write, ForwardReply reply, MonoTime now);
+  uint64_t Add(Write write, MonoTime now);
   void Lose(uint64_t number, Write& write, const absl::Status& why, MonoTime now);
   // Returns the time of the next keep-alive, or the infinite future if none is needed.
   MonoTime next_keep_alive() const;

@@ -9,16 +9,6 @@
 #include "vigil/internal/forward/answer_coding.h"
 
 namespace vigil {
-namespace {
-
-// The Redis port forwards its commands, scripts included, as a call of a built-in procedure. The
-// sending node has checked the rights of the Redis user, so only a node may make such a call.
-bool CallsBuiltInProcedure(const Command& command) {
-  return command.kind == Command::Kind::kCall &&
-         internal::TupleReader(command.arguments).String().starts_with("__vigil__:");
-}
-
-}  // namespace
 
 ForwardServer::ForwardServer(engine::Engine& engine, replication::Replicator& replicator,
                              Writer& writer, const Clock& clock, size_t permits)
@@ -66,6 +56,7 @@ void ForwardServer::Serve(const ForwardBatch& batch, Respond respond) {
 
 void ForwardServer::ServeOne(const ForwardRequest& request, bool completes_quorum, Served& served) {
   ++received_;
+  // The sending node has checked the rights of the Redis user, so only a node may make such a call.
   if (served.from_client && CallsBuiltInProcedure(*request.command)) {
     return AddReply({.call = request.call,
                      .kind = ForwardReply::Kind::kRefused,

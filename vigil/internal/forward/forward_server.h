@@ -55,6 +55,8 @@ class ForwardServer final : public ForwardHandler {
   // Sends the replies of the writes whose wait for an Ack has ended. Call this when the commit
   // index or the epoch has changed.
   void Moved();
+  // See AckWaiter::OnMissedQuorum().
+  void OnMissedQuorum(std::function<void()> listener) { acks_.OnMissedQuorum(std::move(listener)); }
   // Answers the waiting writes, and refuses all later writes. Idempotent.
   void Stop();
 

@@ -44,9 +44,6 @@ struct ForwardRequest {
   absl::Duration time_left;
   // The write that the master must have executed before this one (write_order.h).
   std::optional<WriteId> predecessor = {};
-  // What the sender believes that a default write waits for (write/offer.h). Only a master that
-  // runs Vigil 0.7 goes by this guess.
-  Ack guessed_offer = Ack::kMemory;
 };
 
 struct ForwardBatch {
@@ -90,6 +87,7 @@ struct ForwardReply {
   // changed any data.
   uint64_t record = 0;
   bool changed = false;
+  bool unseen = false;  // See Outcome::unseen. The sender sets this field; it is not sent.
 };
 
 struct ForwardAnswer {

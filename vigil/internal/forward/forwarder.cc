@@ -13,7 +13,9 @@
 #include "engine/command/requests.h"
 #include "vigil/internal/forward/answer_coding.h"
 #include "vigil/internal/forward/write_order.h"
+#include "vigil/internal/write/ack.h"
 #include "vigil/internal/write/log_position.h"
+#include "vigil/store.h"
 
 namespace vigil {
 namespace {
@@ -32,10 +34,19 @@ absl::StatusOr<Outcome> OutcomeOf(const Command& command,
   Outcome outcome;
   outcome.tuple.assign(reply->outcome);
   outcome.popped = reply->popped;
+  outcome.unseen = reply->unseen;
   const absl::Status concluded = reply->status.ok() ? Conclude(command, reply->receipt, outcome)
                                                     : Conclude(command, reply->status, outcome);
   if (!concluded.ok()) return concluded;
   return outcome;
+}
+
+// Calls `begin` with a callback, and returns the callback's argument.
+absl::StatusOr<Outcome> BlockOn(absl::FunctionRef<void(Forwarder::Done)> begin) {
+  // The promise is shared, because set_value() may still be running when get() has returned.
+  const auto promise = std::make_shared<std::promise<absl::StatusOr<Outcome>>>();
+  begin([promise](auto outcome) { promise->set_value(std::move(outcome)); });
+  return promise->get_future().get();
 }
 
 }  // namespace
@@ -67,18 +78,37 @@ void Forwarder::ApplyRoute(MonoTime now) {
 }
 
 absl::StatusOr<Outcome> Forwarder::Await(const Command& command) {
-  // The promise is shared, because set_value() may still be running when get() has returned.
-  const auto promise = std::make_shared<std::promise<absl::StatusOr<Outcome>>>();
-  Begin(command, OnFull::kWait,
-        [promise](auto outcome) { promise->set_value(std::move(outcome)); });
-  return promise->get_future().get();
+  return BlockOn([&](Done done) { Begin(command, OnFull::kWait, std::move(done)); });
+}
+
+absl::StatusOr<Outcome> Forwarder::AwaitFate(const Command& pop, const Outcome& popped,
+                                             const absl::Status& missed) {
+  return BlockOn([&](Done done) { BeginAwaitingFate(pop, popped, missed, std::move(done)); });
+}
+
+void Forwarder::BeginAwaitingFate(const Command& pop, const Outcome& popped,
+                                  const absl::Status& missed, Done done) {
+  std::shared_ptr<const Command> copy = CopyCommand(pop);
+  bool has_begun = false;
+  Step([&](MonoTime now) ABSL_NO_THREAD_SAFETY_ANALYSIS {
+    if (stopped_ || !worker_.Hold().ok()) return;
+    used_ = true;
+    ApplyRoute(now);
+    Pending& pending = pending_[core_.BeginAwaitingFate(popped, missed, now)];
+    pending = {std::move(copy), std::move(done)};
+    has_begun = true;
+  });
+  if (has_begun) return;
+  Outcome outcome = popped;
+  const absl::Status concluded = Conclude(pop, missed, outcome);
+  if (!concluded.ok()) return done(concluded);
+  done(std::move(outcome));
 }
 
 uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
                           std::optional<uint32_t> slot) {
   const size_t bytes = BytesOf(command);
-  const bool pops = IsPop(command);
-  const bool may_go_unseen = replica_ == nullptr || MayGoUnseen(command);
+  const WriteTraits traits = WriteTraits::Of(command);
   // A write with a given slot is the forwarder's own, and belongs to no thread.
   const WriteOrder order = slot ? WriteOrder{} : WriteOrder{ThisThread(), MayBeOvertaken(command)};
   if (const size_t most = options_.command_bytes_max(); bytes > most) {
@@ -97,8 +127,8 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
     }
     used_ = true;
     ApplyRoute(now);
-    absl::StatusOr<uint64_t> begun = core_.Begin(now + command.timeout, on_full == OnFull::kWait,
-                                                 bytes, now, pops, order, may_go_unseen);
+    absl::StatusOr<uint64_t> begun =
+        core_.Begin(now + command.timeout, on_full == OnFull::kWait, bytes, now, traits, order);
     has_predecessors_ = core_.has_predecessors();
     if (begun.ok()) {
       Pending& pending = pending_[*begun];
@@ -115,6 +145,11 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
 
 void Forwarder::Cancel(uint64_t write) {
   Step([&](MonoTime) ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.Cancel(write); });
+}
+
+void Forwarder::OnNodeFailed() {
+  Step([&](MonoTime) ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.OnNodeFailed(); },
+       Then::kLeaveToThread);
 }
 
 std::optional<WriteId> Forwarder::PredecessorForThisThread() const {
@@ -252,8 +287,6 @@ void Forwarder::Execute(ForwardCore::Send& send) {
       batch.requests.push_back(
           copy.Request(options_.session, send.route, pending_.at(copy.write).command));
   }
-  const Ack offer = options_.guessed_offer();
-  for (ForwardRequest& request : batch.requests) request.guessed_offer = offer;
   if (send.route.here) {
     // Bypass the network, because a node may be unable to reach its own address.
     return own_server_->Serve(batch, [this](ForwardAnswer answer) {
@@ -292,7 +325,8 @@ void Forwarder::Execute(ForwardCore::CatchUp& wait) {
   bool recent = false;
   {
     MutexLock lock(mu_);
-    recent = record.index != 0 && pending_.at(wait.write).command->kind != Command::Kind::kWait;
+    recent = replica_ != nullptr && record.index != 0 &&
+             pending_.at(wait.write).command->kind != Command::Kind::kWait;
   }
   const auto then = [this, recent, wait](bool has_it) {
     // Mark this node as caught up, so that it serves reads. A caller that has written through this
@@ -303,8 +337,8 @@ void Forwarder::Execute(ForwardCore::CatchUp& wait) {
     Step([&](MonoTime) ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.OnCaughtUp(wait.write, has_it); },
          Then::kLeaveToThread);
   };
-  if (replica_ == nullptr) return then(false);
-  if (record.index == 0 || replica_->followed().Has(record)) return then(true);
+  if (replica_ == nullptr || record.index == 0 || replica_->followed().Has(record))
+    return then(true);
   if (!options_.catches_up_unconfirmed && replica_->confirmed_at() == MonoTime{})
     return then(false);
   replica_->AskRecord(record, wait.deadline, [then](const replication::ReadAnswer& answer) {
@@ -330,7 +364,12 @@ void Forwarder::Execute(ForwardCore::Finish& finish) {
     if (draining_) changed_.NotifyAll();
   }
   absl::StatusOr<Outcome> outcome = out_of_memory_;
-  CatchBadAlloc([&] { outcome = OutcomeOf(*ended.command, finish.result); });
+  CatchBadAlloc([&] {
+    const absl::Status& status =
+        finish.result.ok() ? finish.result->status : finish.result.status();
+    if (HasMissedQuorum(ended.command->ack, status)) options_.on_missed_quorum();
+    outcome = OutcomeOf(*ended.command, finish.result);
+  });
   ended.done(std::move(outcome));
 }
 

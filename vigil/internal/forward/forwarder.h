@@ -61,8 +61,8 @@ struct ForwarderOptions {
   // If false, a write does not wait for its record to reach a replica that no quorum has confirmed
   // yet. That suits a node that is not read until then.
   bool catches_up_unconfirmed = true;
-  // Returns ForwardRequest::guessed_offer. Called for each batch, on any thread, under no lock.
-  std::function<Ack()> guessed_offer = [] { return Ack(Ack::kMemory); };
+  // Called before a write ends for which HasMissedQuorum() holds. Runs on any thread, under no lock.
+  std::function<void()> on_missed_quorum = [] {};
 };
 
 class Forwarder final : public Cancellable, private ForwardTransport::Listener {
@@ -99,6 +99,15 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
   uint64_t Begin(const Command& command, OnFull on_full, Done done,
                  std::optional<uint32_t> slot = {});
   void Cancel(uint64_t write) override;
+  // These ask the group about a pop that this node has applied as master (AwaitsFate()). `missed` is
+  // the error with which the wait for the pop's Ack has ended. The result is `popped` if the group has
+  // kept the pop, or if the Forwarder stops first. It is kUnavailable if a failover has undone the pop.
+  absl::StatusOr<Outcome> AwaitFate(const Command& pop, const Outcome& popped,
+                                    const absl::Status& missed);
+  void BeginAwaitingFate(const Command& pop, const Outcome& popped, const absl::Status& missed,
+                         Done done);
+  // Call this regularly once the node has failed (ForwardCore::OnNodeFailed). Does not block.
+  void OnNodeFailed();
   // Returns the write that the calling thread's next write must not overtake (write_order.h).
   std::optional<WriteId> PredecessorForThisThread() const;
   // If this returns false, PredecessorForThisThread() would return nullopt. Takes no lock.

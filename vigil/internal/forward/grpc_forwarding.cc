@@ -28,6 +28,7 @@
 #include "replication/net/grpc_service.h"
 #include "replication/net/grpc_unary.h"
 #include "vigil/internal/forward/answer_coding.h"
+#include "vigil/internal/forward/connection_attempts.h"
 #include "vigil/internal/forward/silence_detector.h"
 #include "vigil/internal/forward/wire.h"
 
@@ -55,11 +56,6 @@ constexpr size_t kCommandPartBytes = 256 << 10;
 // A larger outcome is sent in a message of its own. A full batch of outcomes of this size makes a
 // message of 16 MiB.
 constexpr size_t kSharedOutcomeBytesMax = 64 << 10;
-
-// No keep-alive can be sent during the handshakes of a connection, so an attempt to connect is given
-// up after this time. The next attempt has only the limits of gRPC and of the authentication,
-// because the network or the master may merely be slow.
-constexpr absl::Duration kDialTimeout = absl::Seconds(3);
 
 absl::Status Broken(const std::string& why) {
   return absl::UnavailableError(absl::StrCat("the connection to the master broke: ", why));
@@ -133,8 +129,6 @@ class ClientStream final : private GrpcClientStream<v1::ForwardRequest, v1::Forw
   ClientStream(GrpcLoop& loop, GrpcConnection connection, Listener& listener,
                const ClientStream* previous)
       : listener_(listener),
-        dials_until_(previous && previous->was_overdue_ ? MonoTime::InfiniteFuture()
-                                                        : SystemClock().Mono() + kDialTimeout),
         failure_(previous ? previous->failure() : ""),
         silence_(previous ? previous->silence().Next() : SilenceDetector()),
         keep_alives_(loop, [this](bool timed_out) { OnKeepAlive(timed_out); }),
@@ -163,13 +157,11 @@ class ClientStream final : private GrpcClientStream<v1::ForwardRequest, v1::Forw
   }
 
   void Close() { stream_.Cancel(); }
-  // Gives up connecting if the attempt is overdue, or the master's IP address has changed. The
-  // attempt could take long to fail. REQUIRES: the caller is inside ForwardTransport::Send().
+  // Gives up connecting if the master's IP address has changed. The attempt could take long to fail.
   void CloseIfHopeless() {
-    if (stream_.has_begun()) return;
-    was_overdue_ = SystemClock().Mono() >= dials_until_;
-    if (was_overdue_ || stream_.connection().IsOutdated()) Close();
+    if (!has_begun() && stream_.connection().IsOutdated()) Close();
   }
+  bool has_begun() const { return stream_.has_begun(); }
   void AwaitEnd() {
     stream_.AwaitEnd();
     keep_alives_.AwaitIdle();
@@ -260,8 +252,6 @@ class ClientStream final : private GrpcClientStream<v1::ForwardRequest, v1::Forw
   }
 
   Listener& listener_;
-  const MonoTime dials_until_;
-  bool was_overdue_ = false;
   mutable Mutex mu_;
   uint64_t last_batch_ ABSL_GUARDED_BY(mu_) = 0;  // The highest batch number that was sent.
   bool ending_ ABSL_GUARDED_BY(mu_) = false;
@@ -296,29 +286,30 @@ class GrpcForwardTransport final : public ForwardTransport {
     std::shared_ptr<ClientStream> stream;
     {
       MutexLock lock(mu_);
-      if (const auto it = streams_.find(address); it != streams_.end()) stream = it->second;
+      if (const auto it = streams_.find(address); it != streams_.end())
+        stream = it->second.current();
     }
     if (stream != nullptr) stream->KeepAlive();
   }
 
   void KeepOnly(const std::string& address) override {
     MutexLock lock(mu_);
-    for (auto& [to, stream] : streams_) {
-      if (to != address) stream->Close();
+    for (const auto& [to, attempts] : streams_) {
+      if (to != address) attempts.ForEach(&ClientStream::Close);
     }
   }
 
   void Close() override {
-    std::map<std::string, std::shared_ptr<ClientStream>> streams;
+    std::map<std::string, ConnectionAttempts<ClientStream>> streams;
     {
       MutexLock lock(mu_);
       closed_ = true;
       streams.swap(streams_);
     }
-    for (const auto& [to, stream] : streams) stream->Close();
+    for (const auto& [to, attempts] : streams) attempts.ForEach(&ClientStream::Close);
     // Wait here and not in the streams' destructors. A callback that is inside Send() may hold the
     // last reference to its own stream.
-    for (const auto& [to, stream] : streams) stream->AwaitEnd();
+    for (const auto& [to, attempts] : streams) attempts.ForEach(&ClientStream::AwaitEnd);
   }
 
  private:
@@ -328,12 +319,14 @@ class GrpcForwardTransport final : public ForwardTransport {
                                                           Listener& listener) {
     MutexLock lock(mu_);
     if (closed_) return {};
-    std::shared_ptr<ClientStream>& stream = streams_[address];
-    if (stream != nullptr && !stream->ended()) return {stream, false};
-    stream = std::make_shared<ClientStream>(
+    ConnectionAttempts<ClientStream>& attempts = streams_[address];
+    const MonoTime now = SystemClock().Mono();
+    if (!attempts.Advance(now)) return {attempts.current(), false};
+    const auto stream = std::make_shared<ClientStream>(
         loop_,
         GrpcConnection(loop_.resolver(), address, credentials_.now(), message_bytes_max_, {}),
-        listener, stream.get());
+        listener, attempts.current().get());
+    attempts.Add(stream, now);
     return {stream, true};
   }
 
@@ -342,7 +335,7 @@ class GrpcForwardTransport final : public ForwardTransport {
   const size_t message_bytes_max_;
 
   Mutex mu_;
-  std::map<std::string, std::shared_ptr<ClientStream>> streams_ ABSL_GUARDED_BY(mu_);
+  std::map<std::string, ConnectionAttempts<ClientStream>> streams_ ABSL_GUARDED_BY(mu_);
   bool closed_ ABSL_GUARDED_BY(mu_) = false;
 };
 
@@ -407,10 +400,8 @@ class ServerStream final : public GrpcServerStream<v1::ForwardRequest, v1::Forwa
     }
   }
 
-  // The empty answer makes a sender of version 0.7 ignore the report.
   void PutReport(uint64_t received_bytes, uint64_t announced_bytes) {
     v1::ForwardReply out;
-    out.set_answer(EncodeAnswer({}));
     out.set_received_bytes(received_bytes);
     out.set_announced_bytes(announced_bytes);
     writer().Put(std::move(out));

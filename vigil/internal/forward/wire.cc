@@ -52,12 +52,9 @@ void ToProto(const ForwardRequest& from, v1::ForwardRequest* to) {
   replication::WriteProto(from.epoch, *to->mutable_epoch());
   to->set_in_doubt(from.in_doubt);
   to->set_time_left(absl::ToInt64Nanoseconds(from.time_left));
-  Command command = *from.command;
+  const Command& command = *from.command;
   to->clear_open_ack();
-  if (internal::DependsOnOffer(command.ack)) {
-    WriteOpenAck(command.ack, *to->mutable_open_ack());
-    command.ack = internal::Settle(command.ack, from.guessed_offer);
-  }
+  if (internal::DependsOnOffer(command.ack)) WriteOpenAck(command.ack, *to->mutable_open_ack());
   to->set_command(EncodeCommand(command));
   to->set_receipt_leader(command.receipt.leader);
   to->clear_versions();

@@ -242,12 +242,16 @@ void VisitGroup(auto& s, auto&& row) {
       Gauge("replication_syncing", "Whether this replica is in a full sync or a rewind."));
   row("lag", s.lag, replica,
       Gauge("replication_lag_records", "Records by which this replica lags the master."));
+  row("in_sync", s.in_sync, Info{kReplication, "in_sync"},
+      Gauge("in_sync", "Whether default writes wait for this node, as far as it knows."));
   row("odown", s.odown, in_group,
       Gauge("sentinel_odown", "Whether a quorum sees the master down."));
   row("tilt", s.tilt, in_group,
       Gauge("sentinel_tilt", "Whether the sentinel distrusts its timers after a stall."));
   row("role", s.role);
   row("loading", s.loading);
+  row("refuses_reads", s.refuses_reads, in_group, Info{kReplication, "refuses_reads"},
+      Gauge("refuses_reads", "Whether plain reads fail on this node."));
   row("chained", s.chained);
   row("formed", s.formed);
   row("retired", s.retired);

@@ -1,5 +1,6 @@
 #include "vigil/internal/node/command_executor.h"
 
+#include <cassert>
 #include <utility>
 
 #include "engine/command/duration_check.h"
@@ -36,6 +37,8 @@ CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
       turns_(std::make_shared<TurnWaiter>(engine_, *acks_, clock_)),
       server_(engine_, replicator_, writer_, ports.clock, options.forwarder.core.writes_max) {
   acks_->AlsoRun([turns = turns_] { return turns->Run(); });
+  acks_->OnMissedQuorum([this] { staleness_.OnMissedQuorum(); });
+  server_.OnMissedQuorum([this] { staleness_.OnMissedQuorum(); });
 }
 
 [[gnu::noinline]] absl::Status CommandExecutor::Read(const Command& command, Outcome& outcome) {
@@ -67,7 +70,12 @@ absl::Status CommandExecutor::Execute(const Command& command, Outcome& outcome) 
 
 absl::Status CommandExecutor::AwaitOrForward(const Command& command,
                                              absl::StatusOr<Written>&& written, Outcome& outcome) {
-  if (written.ok()) return Conclude(command, AwaitAck(*written), outcome);
+  if (written.ok()) {
+    const absl::StatusOr<Receipt> receipt = AwaitAck(*written);
+    if (!written->awaits_fate || !absl::IsDeadlineExceeded(receipt.status()))
+      return Conclude(command, receipt, outcome);
+    return TakeOutcome(forwarder_->AwaitFate(command, outcome, receipt.status()), outcome);
+  }
   if (!forwarder_->Takes(written.status(), command.timeout)) return written.status();
   return TakeOutcome(forwarder_->Await(command), outcome);
 }
@@ -100,7 +108,12 @@ absl::StatusOr<Outcome> CommandExecutor::Execute(const Command& command) {
 absl::StatusOr<Receipt> CommandExecutor::AwaitAck(Written& written) {
   PendingAck& ack = written.ack;
   if (ack.reached()) return AnswerOf(ack);
-  const MonoTime deadline = written.deadline.at();
+  absl::StatusOr<Receipt> receipt = BlockFor(ack, written.deadline.at());
+  if (HasMissedQuorum(ack.to_group, receipt.status())) staleness_.OnMissedQuorum();
+  return receipt;
+}
+
+absl::StatusOr<Receipt> CommandExecutor::BlockFor(PendingAck& ack, MonoTime deadline) {
   for (;;) {
     const bool to_disk = ack.to_disk;
     const auto ticket = engine_.sync_waiters().TicketFor(ack.receipt.index);
@@ -146,6 +159,11 @@ AsyncOperation CommandExecutor::Begin(const Command& command, Done<Outcome> done
     acks_->AnswerWith(*std::move(permit), std::move(done), written.status(), delivery);
     return OperationOf(absl::OkStatus());
   }
+  if (written->awaits_fate) {
+    assert(delivery == AckDelivery::kPosted);
+    AnswerAtFate(*std::move(permit), command, *written, std::move(outcome), std::move(done));
+    return OperationOf(absl::OkStatus());
+  }
   auto answer = [done = std::move(done), command,
                  outcome = std::move(outcome)](absl::StatusOr<Receipt> receipt) mutable {
     if (done) done(OrStatus(Conclude(command, receipt, outcome), outcome));
@@ -158,6 +176,25 @@ AsyncOperation CommandExecutor::AnswerAtAck(AckWaiter::Permit permit, const Writ
   if (!written.ack.reached()) acks_->OncePerBatch([this] { port_.Flush(); });
   return OperationOf(acks_, acks_->Await(std::move(permit), written.ack, written.deadline.at(),
                                          std::move(done), delivery));
+}
+
+void CommandExecutor::AnswerAtFate(AckWaiter::Permit permit, const Command& pop,
+                                   const Written& written, Outcome outcome, Done<Outcome> done) {
+  auto answer = [this, command = CopyCommand(pop), outcome = std::move(outcome),
+                 done = std::move(done)](const absl::StatusOr<Receipt>& receipt) mutable {
+    // The operation was admitted before, so its second permit is exempt from the limit.
+    auto again = absl::IsDeadlineExceeded(receipt.status())
+                     ? acks_->AcquirePermit(AckDelivery::kInline)
+                     : absl::CancelledError();
+    if (again.ok()) {
+      forwarder_->BeginAwaitingFate(*command, outcome, receipt.status(),
+                                    acks_->Answering(*std::move(again), std::move(done)));
+    } else if (done) {
+      done(OrStatus(Conclude(*command, receipt, outcome), outcome));
+    }
+  };
+  // The operation is dropped, because Cancel() must not end the wait.
+  AnswerAtAck(std::move(permit), written, std::move(answer)).status().IgnoreError();
 }
 
 void CommandExecutor::Send(const Command& command, Forwarder::Done done) {

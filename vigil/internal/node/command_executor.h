@@ -48,7 +48,7 @@ class CommandExecutor {
     const Clock& clock;
     std::function<absl::Status()> not_master;  // Returns the error that names the master.
     const DataPresence& presence;
-    const StalenessLimit& staleness;
+    StalenessLimit& staleness;
   };
   struct Options {
     WriterOptions writer;
@@ -117,6 +117,10 @@ class CommandExecutor {
   // Completes Execute() by waiting for the Ack, or by forwarding a write that this node has refused.
   absl::Status AwaitOrForward(const Command& command, absl::StatusOr<Written>&& written,
                               Outcome& outcome);
+  absl::StatusOr<Receipt> BlockFor(PendingAck& ack, MonoTime deadline);
+  // Like AnswerAtAck(), but for a pop that awaits its fate (AwaitsFate()).
+  void AnswerAtFate(AckWaiter::Permit permit, const Command& pop, const Written& written,
+                    Outcome outcome, Done<Outcome> done);
   absl::Status Read(const Command& command, Outcome& outcome);
   // Implements Execute() for a command that waits for an element, such as a blocking pop.
   absl::Status AwaitElement(const Command& command, Outcome& outcome);
@@ -127,7 +131,7 @@ class CommandExecutor {
   const Ack default_ack_;
   const absl::Duration default_timeout_;
   const DataPresence& presence_;
-  const StalenessLimit& staleness_;
+  StalenessLimit& staleness_;
   ReplicatorPort port_;
   Writer writer_;
   // These three objects are shared with the AsyncOperation handles that can cancel an operation.

@@ -157,9 +157,11 @@ class NodeImpl final : public HookedNode {
   }
 
   absl::StatusOr<Subscription> Subscribe(OneString channel,
-                                         std::function<void(std::string_view)> callback) override {
+                                         std::function<void(std::string_view)> callback,
+                                         std::function<void()> on_gap) override {
     if (guard_.refuses()) return guard_.Refusal();
-    return OfThisProcess(parts_->messages->Subscribe(channel, std::move(callback)));
+    return OfThisProcess(
+        parts_->messages->Subscribe(channel, std::move(callback), std::move(on_gap)));
   }
 
  private:

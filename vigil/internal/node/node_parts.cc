@@ -13,6 +13,7 @@
 #include "engine/rocksdb/own_files.h"
 #include "engine/snapshot/recovery.h"
 #include "engine/storage/shortage.h"
+#include "replication/auth/openssl_random.h"
 #include "replication/core/autopilot.h"
 #include "replication/identity.h"
 #include "replication/memory_backup.h"
@@ -126,9 +127,12 @@ absl::Status SyncAndMarkClean(engine::Engine& engine, replication::Replicator& r
 }  // namespace
 
 absl::Status NodeParts::Start(const OpenStorage& open_storage, const Limit& limit) {
+  if (!options.is_private()) {
+    if (absl::Status s = replication::CheckOpenSsl(); !s.ok()) return s;
+  }
   auto read = SecurityOf(options.security);
   if (!read.ok()) return read.status();
-  security.emplace(options.security, *std::move(read), clock, callbacks.logger);
+  security.emplace(options.security.tls, *std::move(read), CertificatesOf, clock, callbacks.logger);
   if (const std::string small = WarningOfSmallContainer(options); !small.empty())
     LogMessage(callbacks.logger, LogSeverity::kWarning, small);
   absl::Status loaded = engine::WithRecoveryHint(OpenEngine(open_storage, limit));
@@ -251,8 +255,11 @@ bool NodeParts::AwaitsRemoval() const {
   if (!options.autopilot || !options.data_dir.empty() || shared_port) return false;
   const replication::MemberView view = replicator->view();
   const std::vector<sentinel::PeerReport> peers = monitor->status().peers;
+  const bool has_replica = std::ranges::any_of(replicator->status().replicas,
+                                               [](const auto& each) { return each.second.linked; });
   return replication::AwaitsRemoval(
-      view.id, view.configuration, *options.autopilot, [&](const replication::Member& member) {
+      view.id, view.configuration, *options.autopilot, has_replica,
+      [&](const replication::Member& member) {
         return std::ranges::none_of(
             peers, [&](const PeerStatus& peer) { return peer.name == member.name && peer.sdown; });
       });
@@ -459,17 +466,18 @@ void NodeParts::OpenOperations() {
   presence.emplace(*engine, *replicator);
   staleness.emplace(
       StalenessLimit::Ports{clock, [this] { return replicator->confirmed_at(); },
-                            [this] { return IsQuorum(commands->admission().offer()); }, &node_},
+                            [this] { return IsQuorum(commands->admission().offer()); },
+                            [this] { return replicator->isolated(); }, &node_},
       MaxStalenessOf(options));
   now.emplace(*engine, *replicator, clock, [this] { changes->Wake(); });
   const auto facts = [this] { return replicator->log_facts(); };
   const auto ask_now = [this](absl::Duration patience) { return now->Ask(patience); };
   changes.emplace(*engine, facts, executor, ask_now);
-  messages.emplace(*changes, facts, ask_now, executor.exceptions());
+  messages.emplace(*changes, facts, ask_now, executor.exceptions(), callbacks.logger);
   auto command_options = MakeCommandOptions(options, *engine);
   command_options.forwarder.on_out_of_memory = [this] { engine->FailForLackOfMemory(); };
   command_options.forwarder.catches_up_unconfirmed = owner == nullptr;
-  command_options.forwarder.guessed_offer = [this] { return commands->admission().offer(); };
+  command_options.forwarder.on_missed_quorum = [this] { staleness->OnMissedQuorum(); };
   command_options.writer.caches_only = owner != nullptr;
   if (owner) command_options.writer.has_lease = owner->has_lease;
   commands.emplace(
@@ -658,6 +666,7 @@ void NodeParts::UpdateOffer() {
 void NodeParts::Tick() {
   UpdateOffer();
   policy->Tick();
+  if (!engine->health().ok()) commands->forwarder().OnNodeFailed();
   if (!owner) ReportReads();
   if (monitor && !owner) WarnOfQuorumOutage();
   if (const uint64_t index = engine->TakeUnreportedFlush())

@@ -237,8 +237,11 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   NodeStatus to;
   to.role = ToRoleView(from);
   to.linked = from.view.linked;
+  to.in_sync = to.role.role == NodeRole::kMaster ? !from.isolated : from.in_sync;
   to.syncing = from.syncing;
   to.loading = parts.engine->loading() || !parts.presence->HasData();
+  // A CacheNode has no plain reads. Its caches call their loaders instead.
+  to.refuses_reads = !parts.owner && (to.loading || !parts.staleness->Allows());
   to.chained = from.chained;
   to.commit_index = commit;
   to.refusal = from.refusal;

@@ -4,6 +4,10 @@
 // t proves that the node has every quorum write that had returned by t. So a read before
 // t + max_staleness misses no write that is older than max_staleness.
 //
+// A caller whose write has waited for a quorum in vain often reads the key to learn the outcome. On
+// a node that is cut off, that read would show a write which a failover is about to undo. So until
+// its next confirmation, such a node refuses reads as soon as it knows that it is cut off.
+//
 // Each read looks at the clock. A timer would not do, because a process that wakes from a pause may
 // read before its timer fires.
 //
@@ -35,13 +39,16 @@ class StalenessLimit {
     std::function<MonoTime()> confirmed_at = {};  // Replicator::confirmed_at().
     // Returns false in a group that has chosen to go on without a majority. No limit applies there.
     std::function<bool()> needs_quorum = {};
-    const Store* store = nullptr;  // Identifies the node for AnyAge.
+    std::function<bool()> isolated = {};  // Replicator::isolated().
+    const Store* store = nullptr;         // Identifies the node for AnyAge.
   };
   StalenessLimit(Ports ports, absl::Duration max_staleness) : ports_(std::move(ports)) {
     Set(max_staleness);
   }
 
   void Set(absl::Duration max_staleness);
+  // Call this before the caller of a write learns that the write has missed its quorum.
+  void OnMissedQuorum();
 
   // Returns true if the calling thread may read. Call this before reading the data.
   bool Allows() const {
@@ -54,9 +61,13 @@ class StalenessLimit {
 
  private:
   bool AllowsAfterRenewal() const;
+  // Returns the time of the last confirmation, or `now` if this node needs none.
+  MonoTime ConfirmedAt(MonoTime now) const;
+  bool IsCutOff(MonoTime confirmed, MonoTime now) const;
 
   const Ports ports_;
   std::atomic<int64_t> max_staleness_ns_;
+  std::atomic<int64_t> missed_quorum_at_ns_{INT64_MIN};
   // Reads before this time need not ask the replicator, whose cache lines every write invalidates.
   mutable std::atomic<int64_t> fresh_until_ns_;
 };

@@ -8,6 +8,7 @@
 #include "engine/command/command.h"
 #include "vigil/internal/write/write_errors.h"
 #include "vigil/operation.h"
+#include "vigil/store.h"
 
 namespace vigil {
 namespace {
@@ -155,6 +156,12 @@ absl::Status Cancelled(const PendingAck& ack) {
                        ack.applied ? "the wait for the write was cancelled: its outcome is unknown"
                                    : "the wait for the write was cancelled; nothing was applied"),
                    ack);
+}
+
+bool HasMissedQuorum(Ack awaited, const absl::Status& status) {
+  if (status.ok() || (!IsQuorum(awaited) && !internal::DependsOnOffer(awaited))) return false;
+  const std::optional<Receipt> receipt = ReceiptOf(status);
+  return receipt && !IsQuorum(receipt->reached);
 }
 
 }  // namespace vigil

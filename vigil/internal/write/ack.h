@@ -112,6 +112,10 @@ std::optional<absl::StatusOr<Receipt>> Evaluate(PendingAck& ack, const AckProgre
 absl::Status TimedOut(const PendingAck& ack);
 absl::Status Cancelled(const PendingAck& ack);
 
+// Returns true if `status` ends a write that was applied, and has waited for a quorum in vain.
+// `awaited` is the write's Ack, or PendingAck::to_group.
+bool HasMissedQuorum(Ack awaited, const absl::Status& status);
+
 }  // namespace vigil
 
 #endif  // VIGIL_INTERNAL_WRITE_ACK_H_

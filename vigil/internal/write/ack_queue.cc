@@ -73,7 +73,8 @@ AckQueue::Answer AckQueue::Take(uint64_t waiter, absl::StatusOr<Receipt> result)
   const Waiter& gone = taken.mapped();
   OrderOf(gone.ack).erase({gone.ack.receipt.index, waiter});
   deadlines_.erase({gone.deadline, waiter});
-  return {std::move(taken.mapped().done), std::move(result), gone.delivery};
+  const bool has_missed_quorum = HasMissedQuorum(gone.ack.to_group, result.status());
+  return {std::move(taken.mapped().done), std::move(result), gone.delivery, has_missed_quorum};
 }
 
 }  // namespace vigil

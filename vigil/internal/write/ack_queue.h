@@ -39,6 +39,7 @@ class AckQueue {
     Done done;
     absl::StatusOr<Receipt> result;
     AckDelivery delivery = AckDelivery::kPosted;
+    bool has_missed_quorum = false;  // See HasMissedQuorum().
   };
 
   // Adds a waiting write, and returns its number for Cancel(), which is never 0.

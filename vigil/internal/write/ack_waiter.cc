@@ -169,6 +169,7 @@ MonoTime AckWaiter::Run() {
 }
 
 void AckWaiter::Queue(AckQueue::Answer& answer) {
+  if (answer.has_missed_quorum) on_missed_quorum_();
   if (answer.delivery == AckDelivery::kInline) return Call(answer);
   answers_.push_back(std::move(answer));
 }

@@ -116,6 +116,11 @@ class AckWaiter final : public Cancellable {
     if (!worker_.Retry()) Moved();
   }
 
+  // `listener` is called before each answer with AckQueue::Answer::has_missed_quorum is delivered. It
+  // runs on any thread, under a lock, and must not block.
+  // REQUIRES: no operation has begun.
+  void OnMissedQuorum(std::function<void()> listener) { on_missed_quorum_ = std::move(listener); }
+
   // AlsoRun() makes the waiter's thread also run `step`, as a Worker would. Wake(), Hold() and
   // Release() behave like the Worker methods of the same names.
   // REQUIRES: AlsoRun() is called before any operation has begun.
@@ -155,6 +160,7 @@ class AckWaiter final : public Cancellable {
   const Clock& clock_;
   const size_t permits_;
   Worker::Step also_;
+  std::function<void()> on_missed_quorum_ = [] {};
   std::atomic<size_t> outstanding_{0};
   std::atomic<uint64_t> polls_{0};
   // True if PostDeliver() ran out of memory. Run() then tries again.

@@ -94,6 +94,16 @@ bool IsPop(const Command& command) {
   return rule != nullptr && rule->has(engine::Rule::kPops);
 }
 
+bool CallsBuiltInProcedure(const Command& command) {
+  return command.kind == Command::Kind::kCall &&
+         internal::TupleReader(command.arguments).String().starts_with("__vigil__:");
+}
+
+bool AwaitsFate(const Command& command) {
+  return internal::AwaitsAllOffered(command.ack) &&
+         (IsPop(command) || CallsBuiltInProcedure(command));
+}
+
 bool MayGoUnseen(const Command& command) {
   if (!command.names_rule()) return command.kind != Command::Kind::kCall;
   const engine::Rule* const rule = engine::FindRule(command.rule);

@@ -41,6 +41,12 @@ size_t BytesOf(const Command& command);
 void ForEachKey(const Command& command, absl::FunctionRef<void(const KeyName&)> visit);
 // Returns true if the command removes data and returns that data (engine::Rule::kPops).
 bool IsPop(const Command& command);
+// The Redis port forwards its commands, scripts included, as a call of a built-in procedure.
+bool CallsBuiltInProcedure(const Command& command);
+// Returns true if the command, once it has popped elements, waits beyond its time-out until the group
+// has kept or undone it. An error could lose the elements, and an OK could deliver them twice. That
+// holds for the default Ack. A caller that names an Ack gets the elements at the time-out.
+bool AwaitsFate(const Command& command);
 // Returns true if a forwarded command may succeed before it has reached the caller's node. That
 // holds if an error would discard what the command has taken, such as an element, a lock or a job.
 // It also holds for a cache's write, which takes effect in its own process at once, and for a
@@ -59,7 +65,7 @@ bool UsesAnyKey(const Command& command);
 // If that wait failed, its error is normally returned. A pop that has removed elements returns OK
 // instead. The removal may still be committed, so the elements would be lost if the caller did not
 // receive them. A transaction that contains a pop does return the error, because the caller must
-// learn that its other writes are unconfirmed.
+// learn that its other writes are unconfirmed. See also AwaitsFate().
 //
 // The keys and values that `command` points to are not read, and may already have been freed.
 absl::Status Conclude(const Command& command, const absl::StatusOr<Receipt>& receipt,

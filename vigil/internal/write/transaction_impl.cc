@@ -88,7 +88,7 @@ std::optional<std::string> TransactionImpl::GetRange(OneString key, uint64_t off
 std::optional<KeyInfo> TransactionImpl::Inspect(OneString key, const ReadOptions& options) {
   if (!Has(options.database)) return std::nullopt;
   std::optional<KeyInfo> info = engine_.Inspect(key, options.database);
-  if (info) info->version = VersionOf(info->version);
+  if (info) info->version = VersionOf(info->version.index);
   return info;
 }
 

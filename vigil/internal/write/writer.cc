@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cassert>
+#include <utility>
 #include <vector>
 
 #include "absl/cleanup/cleanup.h"
@@ -73,8 +74,14 @@ absl::StatusOr<Written> Writer::Apply(const Command& command, const WriteMode& m
   if (command.kind != Command::Kind::kWait) {
     if (absl::Status s = admission_.CheckTimeout(command.ack, command.timeout); !s.ok()) return s;
   }
-  command.ack = admission_.Settle(command.ack);
-  return Apply(command, mode, outcome);
+  const Ack unsettled = std::exchange(command.ack, admission_.Settle(command.ack));
+  absl::StatusOr<Written> written = Apply(command, mode, outcome);
+  command.ack = unsettled;
+  if (written.ok() && outcome.popped && !written->ack.reached() && AwaitsFate(command)) {
+    written->awaits_fate = true;
+    written->deadline = MonoTime::InfiniteFuture();
+  }
+  return written;
 }
 
 [[gnu::noinline]] absl::StatusOr<Written> Writer::ApplyOther(const Command& command,

@@ -64,6 +64,9 @@ struct Written {
 
   PendingAck ack;
   Deadline deadline;  // The deadline of the wait for `ack`.
+  // True for a pop that has removed elements, and whose wait has no deadline (AwaitsFate()). If that
+  // wait ends with kDeadlineExceeded, this node has lost its role, and must ask the next master.
+  bool awaits_fate = false;
 };
 
 // The parameters with which an admitted write calls the engine.
