@@ -1,8 +1,8 @@
 // CacheNode: the caches of one replica of a service. All replicas open it with the same options,
-// find each other by one name, and need neither a volume nor an operator.
+// find each other through the service's database, and need neither a volume nor an operator.
 //
-//   auto node = vigil::CacheNode::Open(
-//       {.group = "shop", .peers = {"shop-headless:7001"}, .secret = secret});
+//   auto node = vigil::CacheNode::Open({.group = "shop", .secret = secret, .listen = "[::]:7001",
+//                                       .registry = vigil::PostgresRegistry(database_url)});
 //   vigil::Cache<Product> products(**node, "products", {.ttl = 10min});
 //
 // A CacheNode holds only caches (cache.h), so it may discard all that it has. If its group loses
@@ -15,10 +15,13 @@
 // If the node has found no group, the call returns kUnavailable at once, and the invalidation is
 // delivered later. So the readiness of a service must not depend on the group.
 //
-// The replicas never form two groups, so an OK from an invalidation speaks for all of them. A listed
-// address that does not answer may hide a group, and so delays a founding: by two minutes, or by
-// eleven if it refuses connections. While most listed addresses stay away, there is no group.
-// docs/deploying.md describes a deployment, and what these rules assume.
+// With a `registry`, the replicas never form two groups, so an OK from an invalidation speaks for all
+// of them. One replica is enough for a group, and a lost group is replaced within 30 seconds.
+//
+// Without a database, the replicas can find each other by a name (`peers`). A listed address that
+// does not answer may then hide a group, and so delays a founding: by two minutes, or by eleven if it
+// refuses connections. While most listed addresses stay away, there is no group. A name server that
+// repeats an old list for minutes can cause two groups. docs/deploying.md describes both ways.
 //
 // Thread-safety: thread-safe. Callbacks, exit() and fork() are handled as for a Node (node.h).
 // Lifetime: the node must outlive every call of its caches. The destructor calls Close().
@@ -36,6 +39,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "vigil/duration.h"
+#include "vigil/registry.h"
 #include "vigil/security.h"
 #include "vigil/status.h"
 
@@ -47,15 +51,17 @@ class CacheNodeParts;
 namespace vigil {
 
 struct CacheNodeOptions {
-  // The group's name, which `peers` requires. Nodes of different groups refuse each other.
+  // The group's name, which `registry` and `peers` require. Nodes of different groups refuse each other.
   // Range: 1 to 64 characters from A-Z a-z 0-9 . - _
   std::string group = {};
 
   // The addresses of all replicas, including this one, as "host:port" or "[IPv6]:port". A host name
   // stands for all its addresses, so one name is enough. The name must list the replicas
-  // themselves, not a load balancer. If `peers` is empty, the caches are private to this process,
-  // and the node opens no port. `group` and the secrets must then be empty, too, so that an unset
-  // variable cannot make a shared cache private. Range: up to 256 addresses.
+  // themselves, not a load balancer. Range: up to 256 addresses.
+  //
+  // Without `peers` and `registry`, the caches are private to this process, and the node opens no
+  // port. `group` and the secrets must then be empty, too, so that an unset variable cannot make a
+  // shared cache private. Give both options only while a fleet moves from one to the other.
   std::vector<std::string> peers = {};
 
   // The secret that all replicas share. See SecurityOptions::secrets. Range: empty, or 16 to 1024
@@ -81,11 +87,20 @@ struct CacheNodeOptions {
 
   // The IP address and port to listen on. Set this to run several nodes on one machine. By default,
   // the node listens on the port of `peers`. It listens on all interfaces, unless all `peers` are
-  // loopback addresses.
+  // loopback addresses. Without `peers`, this option is required: "[::]:7001" is every interface.
   std::string listen = {};
   // The address at which the other replicas reach this one. Set this if the port is mapped. By
-  // default, the node uses `listen`, or else its address on the route to its peers.
+  // default, the node uses `listen`, or else its address on the route to its peers. A founder
+  // that has no `peers` goes by the default route.
   std::string advertise = {};
+
+  // The registry through which the replicas find each other (registry.h). All replicas of a group
+  // must use the same database.
+  std::shared_ptr<Registry> registry = {};
+  // How long a group may act after its master has last written to the registry. If the registry is
+  // away for longer, invalidations fail and the replicas cache locally, but they keep their entries. A
+  // lost group is replaced only after this time, and a few seconds more. Range: 5 s to 1 h.
+  Duration registry_lease = absl::Seconds(20);
 
   // The longest time that Close() takes, apart from a running callback. In a healthy group, Close()
   // returns much sooner. Range: 100 ms to 1 h.

@@ -22,6 +22,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,7 @@
 #include "vigil/duration.h"
 #include "vigil/node.h"
 #include "vigil/options.h"
+#include "vigil/registry.h"
 
 #pragma GCC visibility push(default)
 namespace vigil::testing {
@@ -108,6 +110,31 @@ class Group {
  private:
   struct __attribute__((visibility("hidden"))) Parts;
   const std::unique_ptr<Parts> parts_;
+};
+
+// A Registry in memory, for several CacheNodes in one process:
+//
+//   auto registry = std::make_shared<vigil::testing::MemoryRegistry>();
+//   auto a = vigil::CacheNode::Open({.group = "g", .listen = "127.0.0.1:7001", .registry = registry});
+//
+// Thread-safety: thread-safe.
+class MemoryRegistry final : public Registry {
+ public:
+  MemoryRegistry();
+  ~MemoryRegistry() override;
+
+  // While `is_available` is false, every call returns kUnavailable, as in an outage of a database.
+  void SetAvailable(bool is_available);
+
+  absl::StatusOr<std::optional<std::string>> Read(const std::string& group,
+                                                  absl::Duration timeout) override;
+  absl::StatusOr<bool> CompareAndSwap(const std::string& group,
+                                      const std::optional<std::string>& expected,
+                                      const std::string& desired, absl::Duration timeout) override;
+
+ private:
+  struct __attribute__((visibility("hidden"))) State;
+  const std::unique_ptr<State> state_;
 };
 
 }  // namespace vigil::testing

@@ -28,6 +28,7 @@
 #include "vigil/recipes/queue.h"         // IWYU pragma: export
 #include "vigil/recipes/rate_limiter.h"  // IWYU pragma: export
 #include "vigil/recipes/table.h"         // IWYU pragma: export
+#include "vigil/registry.h"              // IWYU pragma: export
 #include "vigil/status.h"                // IWYU pragma: export
 #include "vigil/store.h"                 // IWYU pragma: export
 #include "vigil/transaction.h"           // IWYU pragma: export

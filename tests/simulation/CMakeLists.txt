@@ -16,7 +16,8 @@ vigil_test(simulation_test simulation
   LINK vigil_simulation
   SWEEPS Simulation.MembersComeAndGo Simulation.MembersMayHaveNoDisk Simulation.FullSyncsContinue*
     Simulation.ASecondFault* */WithRogueLeaders.* Simulation.KeepsTheInvariantsWithMoreSeeds
-    Simulation.MastersHandOver Simulation.AGroupOutlivesTheLoss*
+    Simulation.MastersHandOver Simulation.CacheNodesWithARegistry*
+    Simulation.AGroupOutlivesTheLoss*
   EXHAUSTIVE Simulation.KeepsTheInvariantsWithManyMoreSeeds)
 cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
 set_tests_properties(simulation_test PROPERTIES PROCESSORS ${cores})  # each_seed.h

@@ -32,7 +32,8 @@ bool AwaitsRemoval(Process& process) {
   const replication::ReplicationCore& core = process.member().core();
   return core.options().autopilot &&
          replication::AwaitsRemoval(process.member().view().id, core.configuration(),
-                                    *core.options().autopilot, [](const auto&) { return true; });
+                                    *core.options().autopilot, /*has_replica=*/false,
+                                    [](const auto&) { return true; });
 }
 
 }  // namespace

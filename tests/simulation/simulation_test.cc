@@ -414,6 +414,16 @@ TEST(Simulation, CacheNodesNeedNoOperator) {
     EXPECT_GT(counts[kind], 0u) << kind;
 }
 
+TEST(Simulation, CacheNodesWithARegistryAreNeverTwoGroups) {
+  std::map<std::string, uint64_t> counts;
+  RunSeeds(24, {"registry"}, [&](const Outcome& outcome) {
+    for (const auto& [kind, count] : outcome.faults) counts[kind] += count;
+  });
+  for (const char* kind :
+       {"lost_group", "registry_outage", "handover_for_registry", "lost_registry_answer"})
+    EXPECT_GT(counts[kind], 0u) << kind;
+}
+
 TEST(Simulation, CacheNodesBeyondTheLimitHarmNobodyAndJoinLater) {
   RunSeeds(1, {"full_group"}, [](const Outcome&) {});
 }

@@ -233,10 +233,12 @@ TEST_F(CacheNodes, AHundredInnerNodesLeaveNothingBehind) {
 TEST_F(CacheNodes, AForkedChildIsRefusedAndExitClosesAnOpenNode) {
   InFreshProcess([&] {
     static std::unique_ptr<CacheNode> node;
-    // This node is older, so exit() closes it later. Until then it can see the other one leave.
-    static const CacheNode* const other = OpenReady(1).release();
+    // These nodes are older, so exit() closes them later. Until then they can see `node` leave. With
+    // only one of them, `node` would get no vote.
+    static const CacheNode* const others[] = {OpenReady(1).release(), OpenReady(2).release()};
     std::atexit([] {
-      if (other->status().members.size() != 1) _exit(1);
+      if (others[0]->status().members.size() > 2 && others[1]->status().members.size() > 2)
+        _exit(1);
     });
     options_.advertise = absl::StrCat("localhost:", *PortOf(addresses_[0]));
     node = OpenReady(0);

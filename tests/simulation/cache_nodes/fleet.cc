@@ -8,7 +8,7 @@
 namespace vigil::simulation {
 
 Fleet::Fleet(World& world, Calls& calls, ForwardCalls& forward_calls)
-    : world_(world), calls_(calls) {
+    : registry(world), staging(world), world_(world), calls_(calls) {
   for (int i = 0; i < Network::kMachinesMax; ++i) {
     machines_.emplace_back(world, calls, forward_calls, replication::Configuration{}, i, "");
     world.network.Unplug(i);
@@ -50,7 +50,7 @@ Pod* Fleet::Start() {
   Process& node = machines_[machine];
   world_.faults["reused_address"] += node.starts() > 0;
   world_.network.PlugIn(node.machine());
-  Pod& pod = pods_.emplace_back(world_, calls_, node, static_cast<Observer&>(*this));
+  Pod& pod = pods_.emplace_back(world_, calls_, node, static_cast<Observer&>(*this), discovery);
   world_.Fault("start", node.name());
   living_.push_back(&pod);
   records_[&pod] = {.started_at = world_.scheduler.now(), .salt = world_.random.Next()};
@@ -78,13 +78,20 @@ void Fleet::OnEnded(Pod& pod) {
 
 // --- The name
 
+absl::Duration Fleet::LagOf(int machine) const {
+  if (names.prompt.contains(machine) || names.lag == absl::ZeroDuration()) return {};
+  if (!names.caching.contains(machine)) return names.lag;
+  return (world_.scheduler.now() - MonoTime{}) % names.lag;
+}
+
 std::set<int> Fleet::Answer(const Pod& pod) const {
-  if (names.failing.contains(pod.machine())) return {};
+  if (names.failing.contains(pod.machine()) || names.cut_off.contains(pod.machine())) return {};
+  const absl::Duration lag = LagOf(pod.machine());
   const MonoTime now = world_.scheduler.now();
   std::set<int> listed = names.stale;
   for (const Pod& each : pods_) {
     const Record& record = records_.at(&each);
-    if (record.started_at + names.lag <= now && now + -names.lag < record.ended_at)
+    if (record.started_at + lag <= now && now + -lag < record.ended_at)
       listed.insert(each.machine());
   }
   std::erase_if(listed, [&](int machine) {
@@ -107,6 +114,7 @@ PeerListing Fleet::List(const Pod& pod, const PeerQuery& query) {
   for (const int machine : listed) listing.answer.insert(network.AddressOf(machine));
   if (!listed.empty()) record.last_answer = listed;
   if (query.keeps_last_answers) listed = record.last_answer;
+  listing.is_outdated = listing.answer.empty() && !listed.empty();
   if (listed.empty()) listing.failures = {"the name does not resolve"};
   if (!listed.empty() && Misleads(pod, listed)) clients_.OnMisled();
   for (const std::string& address : query.more) {
@@ -121,6 +129,7 @@ PeerListing Fleet::List(const Pod& pod, const PeerQuery& query) {
 
 // Only a founder and a master judge by their list.
 bool Fleet::Misleads(const Pod& pod, const std::set<int>& answer) const {
+  if (names.cut_off.contains(pod.machine())) return false;
   const bool has_group = pod.formation().note(pod.clock().Mono()).has_group;
   if (has_group && !pod.node().member().core().is_master()) return false;
   MonoTime due = world_.scheduler.now() + -names.lag;

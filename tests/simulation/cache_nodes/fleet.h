@@ -26,6 +26,9 @@ class Fleet final : private Pod::Observer {
   // How the name server errs. The numbers are machines.
   struct Names {
     absl::Duration lag = {};     // Its answers are this old.
+    std::set<int> prompt = {};   // These get current answers.
+    std::set<int> caching = {};  // The answers to these change only at each multiple of `lag`.
+    std::set<int> cut_off = {};  // These get an error, which excuses no second group.
     std::set<int> hidden = {};   // These and the other machines are not listed for each other.
     std::set<int> failing = {};  // These get an error.
     std::set<int> stale = {};    // These are listed even without a pod.
@@ -53,6 +56,9 @@ class Fleet final : private Pod::Observer {
   PodClients& clients() { return clients_; }
 
   Names names;
+  VirtualRegistry registry;
+  VirtualRegistry staging;   // Another database, for a pod that must stay out.
+  Pod::Discovery discovery;  // For the pods that start from now on.
 
  private:
   struct Record {
@@ -71,6 +77,7 @@ class Fleet final : private Pod::Observer {
   void OnEnded(Pod& pod) override;
   bool IsFree(int machine) const;
   bool IsStillListed(int machine) const;
+  absl::Duration LagOf(int machine) const;
   // Returns the machines that the name server lists for `pod`, or none if it fails.
   std::set<int> Answer(const Pod& pod) const;
   bool Misleads(const Pod& pod, const std::set<int>& answer) const;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "replication/core/autopilot.h"
 #include "tests/engine/cache/cache_writes.h"
 
 namespace vigil::simulation {
@@ -56,7 +57,14 @@ std::string Orchestrator::Run() {
     OverfillGroup();
     return fleet_.violation();
   }
+  if (world_.profile.registry) {
+    RunWithRegistry();
+    return fleet_.violation();
+  }
   if (OneIn(2)) fleet_.names.lag = world_.random.Between({}, absl::Seconds(OneIn(4) ? 30 : 3));
+  for (int machine = OneIn(2) ? Network::kMachinesMax : 0; machine-- > 0;) {
+    if (!OneIn(3)) (OneIn(2) ? fleet_.names.prompt : fleet_.names.caching).insert(machine);
+  }
   if (OneIn(6)) world_.streams.SetSyncGap(world_.random.Between({}, absl::Milliseconds(500)));
   if (OneIn(16)) {
     StartBesideAnAbsentPod();
@@ -80,8 +88,17 @@ std::string Orchestrator::Run() {
   has_early_faults ? PlayFaults() : AwaitOneGroup();
   Deploy();
   if (!has_early_faults) PlayFaults();
-  if (ok() && fleet_.living().size() <= 3 && OneIn(2))
-    OneIn(3) ? OutnumberGroup() : InterruptCopy();
+  if (ok() && fleet_.living().size() <= 3 && OneIn(2)) {
+    if (!OneIn(3)) {
+      InterruptCopy();
+    } else if (OneIn(3)) {
+      OneIn(2) ? OutnumberGroupBesideBriefPods() : CutOffZone();
+    } else {
+      OutnumberGroup();
+    }
+  } else if (ok() && fleet_.living().size() <= 4 && OneIn(3)) {
+    CrashNewPods();
+  }
   return fleet_.violation();
 }
 
@@ -363,10 +380,96 @@ void Orchestrator::OutnumberGroup() {
   AwaitOneGroup();
 }
 
+// A majority of new pods cannot reach the group. Their name server refreshes its answer every 30
+// seconds. Between two refreshes, the group has a further pod, with which it is not outnumbered.
+void Orchestrator::OutnumberGroupBesideBriefPods() {
+  Fleet::Names& names = fleet_.names;
+  const auto run_until_refresh = [&] {
+    RunFor(kNameLagMax - (world_.scheduler.now() - MonoTime{}) % kNameLagMax);
+  };
+  RunFor(kNameLagMax);
+  world_.Fault("brief_pods", "*");
+  names.lag = kNameLagMax;
+  for (int machine = 0; machine < Network::kMachinesMax; ++machine) names.prompt.insert(machine);
+  std::vector<Pod*> majority;
+  for (size_t n = fleet_.living().size() + 1; n > 0; --n) {
+    majority.push_back(fleet_.Start());
+    names.prompt.erase(majority.back()->machine());
+    names.caching.insert(majority.back()->machine());
+  }
+  Partition(Fault::kPartition, majority);
+  for (int round = 0; round < 4 && ok(); ++round) {
+    run_until_refresh();
+    RunFor(absl::Seconds(3));
+    Pod& brief = *fleet_.Start();
+    RunFor(absl::Seconds(22));
+    brief.Kill();
+  }
+  Await(absl::Seconds(5) + kOneGroupWithin, "a majority founds no group after its wait",
+        [&] { return std::ranges::all_of(majority, &Pod::ready); });
+  RunFor(absl::Seconds(10));
+  EndFaults();
+  AwaitOneGroup();
+}
+
+// The group is cut off from one of its pods, and from the name server. So it never learns of the new
+// pods that make a majority with that pod.
+void Orchestrator::CutOffZone() {
+  const std::vector<Pod*> zone = fleet_.living();
+  std::vector<Pod*> majority = {fleet_.Start()};
+  RunFor(absl::Seconds(3));  // This gives the master a survey that lists the pod.
+  StoreEntries();
+  AwaitOneGroup();
+  if (!ok()) return;
+  world_.Fault("cut_off_zone", "*");
+  for (const Pod* pod : zone) fleet_.names.cut_off.insert(pod->machine());
+  while (majority.size() <= zone.size()) majority.push_back(fleet_.Start());
+  Partition(Fault::kPartition, majority);
+  AwaitGroupOf(majority, Formation::kOutageMax + FoundingWait::kShort + kOneGroupWithin);
+  RunFor(absl::Seconds(10));
+  fleet_.names.cut_off.clear();
+  EndFaults();
+  AwaitOneGroup();
+}
+
+// A bad release: as many new pods as there are old ones crash twice, soon after their start. The
+// roll-out may first close an old pod, which is often the master.
+void Orchestrator::CrashNewPods() {
+  StoreEntries();
+  if (!ok()) return;
+  world_.Fault("crash_loop", "*");
+  std::vector<Pod*> old = fleet_.living();
+  Pod* const closed = old.size() > 1 && OneIn(2) ? old.front() : nullptr;
+  std::erase(old, closed);
+  for (int round = 0; round < 2 && ok(); ++round) {
+    std::vector<Pod*> crashing;
+    while (crashing.size() < old.size()) crashing.push_back(fleet_.Start());
+    RunFor(world_.random.Between({}, absl::Seconds(2)));
+    if (round == 0 && closed != nullptr) {
+      Close(*closed);
+      Await(absl::Seconds(20), "Close exceeds close_timeout", [&] { return !closed->alive(); });
+      RunFor(absl::Seconds(1));
+    }
+    const absl::Duration pace = AnyPace();
+    for (Pod* pod : crashing) {
+      world_.Fault("kill", pod->node().name());
+      pod->Kill();
+      RunFor(world_.random.Between({}, pace));
+    }
+    const auto result = std::make_shared<std::optional<absl::Status>>();
+    fleet_.clients().Invalidate(*old.back(),
+                                [result](const absl::Status& status) { *result = status; });
+    Await(absl::Seconds(10), "crashing replicas keep an invalidation from succeeding",
+          [&] { return result->has_value() && (*result)->ok(); });
+  }
+  AwaitOneGroup();
+  CheckEntries();
+}
+
 // The group first gets the time to remove the voters that earlier faults have killed. Each replica
 // must also have seen the end of those faults, because a replica without a quorum does not leave.
 void Orchestrator::StoreEntries() {
-  Await(kOneGroupWithin, "the voters are not the living replicas", [&] {
+  Await(kOneGroupWithin, "the voters are not an odd number of living replicas", [&] {
     const Pod* const master = Master();
     if (master == nullptr) return false;
     const replication::Configuration& voters = master->node().member().core().configuration();
@@ -379,7 +482,7 @@ void Orchestrator::StoreEntries() {
     };
     return std::ranges::all_of(fleet_.living(), sees_all) && !voters.joint() &&
            living == voters.size() &&
-           (living == replication::kMembersMax || living == std::ssize(fleet_.living()));
+           living == replication::OddVotersAmong(static_cast<int>(fleet_.living().size()));
   });
   Pod* const master = Master();
   engine::CacheEntry entry;
@@ -411,6 +514,7 @@ void Orchestrator::CheckEntries() {
 void Orchestrator::PlayFaults() {
   for (uint64_t n = 1 + world_.random.Uniform(8); n > 0 && ok(); --n) {
     Inject(static_cast<Fault>(world_.random.Uniform(static_cast<int>(Fault::kRepair) + 1)));
+    if (world_.profile.registry && OneIn(2)) InjectRegistryFault();
     RunFor(world_.random.Between({}, OneIn(2) ? absl::Seconds(1) : 1.6 * Formation::kOutageMax));
   }
   EndFaults();
@@ -530,6 +634,7 @@ void Orchestrator::EndFaults() {
   fleet_.names.hidden.clear();
   fleet_.names.failing.clear();
   fleet_.names.omitted.clear();
+  fleet_.registry.faults = {};
 }
 
 // --- One group
@@ -563,7 +668,8 @@ void Orchestrator::AwaitOneGroup() {
   RunFor(fleet_.names.lag);
   world_.trace.Say("*", "AWAIT one group");
   const MonoTime began = world_.scheduler.now();
-  const absl::Duration timeout = kOneGroupWithin + fleet_.FoundingDelay();
+  const absl::Duration timeout =
+      world_.profile.registry ? absl::Seconds(30) : kOneGroupWithin + fleet_.FoundingDelay();
   std::map<const Pod*, absl::Duration> syncs;
   absl::Duration longest_sync;
   for (; ok() && Master() == nullptr; RunFor(kOrchestratorPoll)) {
@@ -574,7 +680,7 @@ void Orchestrator::AwaitOneGroup() {
     }
     const MonoTime from = std::clamp(fleet_.unlisted_asked_at(), began, began + absl::Seconds(40));
     if (world_.scheduler.now() - from > timeout + longest_sync)
-      fleet_.Fail("the replicas are not one group after 20 seconds, their wait and a full sync");
+      fleet_.Fail("the replicas are not one group after their wait and a full sync");
   }
   world_.faults["long_full_sync"] += longest_sync > Formation::kOutageMax;
   AwaitRest();

@@ -5,10 +5,14 @@
 // After each of these, the replicas must be one group within 20 seconds, a full sync and the wait for
 // listed addresses without a pod. They must also deliver their invalidations, and a deploy must keep
 // the entries. Some runs end with a new replica whose invalidations must succeed while it copies, or
-// with a majority of new replicas that cannot reach the group. One sick replica must not keep the
+// with a majority of new replicas that cannot reach the group. New replicas that keep crashing must
+// cost the old ones neither their entries nor ten seconds of invalidations. One sick replica must not keep the
 // others from founding a group. PodClients has the other checks.
 //
 // `--faults full_group` instead starts more replicas than a group has room for.
+//
+// With `--faults registry`, the replicas have a registry in the place of the name, and 30 seconds to
+// become one group (registry_scenarios.cc).
 //
 // Thread-compatible.
 #ifndef VIGIL_TESTS_SIMULATION_CACHE_NODES_ORCHESTRATOR_H_
@@ -53,7 +57,20 @@ class Orchestrator {
   void CloseDuringPromotion();
   void InterruptCopy();
   void OutnumberGroup();
+  void OutnumberGroupBesideBriefPods();
+  void CutOffZone();
+  void CrashNewPods();
   void EndFaults();
+
+  void RunWithRegistry();
+  void MoveToRegistry();
+  void RollOut();
+  void InjectRegistryFault();
+  void OutlastRegistryOutage();
+  void CutMasterFromRegistry();
+  void LoseGroup();
+  void StartOnCopyOfRegistry();
+  void RestartFromZero();
 
   void AwaitOneGroup();
   void AwaitRest();

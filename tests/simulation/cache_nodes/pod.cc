@@ -19,13 +19,15 @@ absl::Duration CloseStepTimeout() { return OptionsOfPod().close_timeout / 4; }
 
 }  // namespace
 
-Pod::Pod(World& world, Calls& calls, Process& node, Observer& observer)
+Pod::Pod(World& world, Calls& calls, Process& node, Observer& observer, const Discovery& discovery)
     : world_(world),
       calls_(calls),
       node_(node),
       observer_(observer),
+      registry_(discovery.registry),
       formation_(world.random.Next(), node.clock().Mono(),
-                 world.profile.small_samples ? 4 : Formation::kFleetProbesMax),
+                 world.profile.small_samples ? 4 : Formation::kFleetProbesMax,
+                 registry_ ? std::optional(discovery.options) : std::nullopt),
       service_(std::make_shared<CacheService>(*this, world.random.Next())) {
   OpenNode({});
   HoldWrites(true);
@@ -40,6 +42,7 @@ void Pod::Kill() {
   HoldWrites(false);
   EndNode();
   Resume();
+  if (registry_ != nullptr) registry_->Disconnect(machine());
   observer_.OnEnded(*this);
 }
 
@@ -108,9 +111,22 @@ void Pod::Perform(const Formation::SendProbe& action) {
 void Pod::Perform(const Formation::ReplaceNode& action) {
   EndNode();
   SetLeaseEnd(action.lease_end);
+  SetRegistryLeaseEnd(action.registry_lease_end);
   Post(world_.random.Between({}, Formation::kTick / 2), [this, action] {
     if (alive()) OpenNode(action);
   });
+}
+
+void Pod::Perform(const RegistryCall& action) {
+  registry_->Call(machine(), action, [this, request = action.request](const auto& answer) {
+    Post({}, [=, this] { formation_.OnRegistryAnswered(request, answer, clock().Mono()); });
+  });
+}
+
+void Pod::Perform(const Formation::HandOver& action) {
+  world_.Fault("handover_for_registry", node_.name());
+  node_.monitor().AskFailover(action.successor, clock().Mono() + RegistryCall::kTimeout,
+                              /*leaving=*/false, [](const absl::Status&) {});
 }
 
 void Pod::Perform(const Formation::ClearCaches& action) {
@@ -172,21 +188,40 @@ void Pod::LeaveGroup() {
 void Pod::HandOver(MonoTime deadline) {
   if (!alive()) return;
   const auto await_removal = [=, this] {
-    WaitWhile([this] { return AwaitsRemoval(); }, deadline, [this] { Kill(); });
+    WaitWhile([this] { return AwaitsRemoval(); }, deadline, [this] { EndAndRelease(); });
   };
   if (node_.member().view().configuration.voters().size() < 2) return await_removal();
   node_.monitor().AskFailover({}, deadline, /*leaving=*/true,
                               [=, this](const absl::Status&) { Post({}, await_removal); });
 }
 
+// As RegistryCaller::End.
+void Pod::EndAndRelease() {
+  const Lineage ended =
+      Formation::LineageEndingWith(InnerNodeFacts::Of(node_.member().status(), {}, false));
+  Kill();
+  if (registry_ == nullptr || !ended) return;
+  registry_->Call(machine(), {}, [this, ended](const absl::StatusOr<RegistryCall::Answer>& read) {
+    const auto desired = read.ok() ? Released(read->text, ended) : std::nullopt;
+    if (!desired) return;
+    registry_->Call(machine(), {RegistryCall::Kind::kSwap, 0, read->text, *desired},
+                    [](const auto&) {});
+    registry_->Disconnect(machine());
+  });
+  registry_->Disconnect(machine());
+}
+
 bool Pod::AwaitsRemoval() const {
   const replication::MemberView view = node_.member().view();
   const std::vector<sentinel::PeerReport> peers = node_.monitor().status().peers;
-  return replication::AwaitsRemoval(
-      view.id, view.configuration, CacheNodeAutopilot(), [&](const replication::Member& member) {
-        return std::ranges::none_of(
-            peers, [&](const auto& peer) { return peer.name == member.name && peer.sdown; });
-      });
+  const bool has_replica = std::ranges::any_of(node_.member().status().replicas,
+                                               [](const auto& each) { return each.second.linked; });
+  return replication::AwaitsRemoval(view.id, view.configuration, CacheNodeAutopilot(), has_replica,
+                                    [&](const replication::Member& member) {
+                                      return std::ranges::none_of(peers, [&](const auto& peer) {
+                                        return peer.name == member.name && peer.sdown;
+                                      });
+                                    });
 }
 
 }  // namespace vigil::simulation

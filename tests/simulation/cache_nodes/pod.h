@@ -12,7 +12,9 @@
 #include <string>
 #include <vector>
 
+#include "tests/simulation/cache_nodes/virtual_registry.h"
 #include "tests/simulation/node/process.h"
+#include "vigil/cache_node.h"
 #include "vigil/internal/cache/replaceable_backend.h"
 #include "vigil/internal/cache_node/formation.h"
 
@@ -30,8 +32,14 @@ class Pod final : public ReplaceableBackend {
     virtual void OnEnded(Pod& pod) = 0;
   };
 
+  // How the replica finds its group. By default it has only peers.
+  struct Discovery {
+    VirtualRegistry* registry = nullptr;
+    Registration::Options options = {.lease = CacheNodeOptions().registry_lease};
+  };
+
   // Starts the replica. REQUIRES: `node` is dead.
-  Pod(World& world, Calls& calls, Process& node, Observer& observer);
+  Pod(World& world, Calls& calls, Process& node, Observer& observer, const Discovery& discovery);
 
   void Close();
   void Kill();
@@ -71,6 +79,9 @@ class Pod final : public ReplaceableBackend {
   void Perform(const Formation::SendProbe& action);
   void Perform(const Formation::ReplaceNode& action);
   void Perform(const Formation::ExtendLease& action) { SetLeaseEnd(action.end); }
+  void Perform(const RegistryCall& action);
+  void Perform(const Formation::SetRegistryLease& action) { SetRegistryLeaseEnd(action.end); }
+  void Perform(const Formation::HandOver& action);
   void Perform(const Formation::ClearCaches& action);
   void Perform(const Formation::AttachCaches&) { Attach(node_.caches(), *service_); }
   void Perform(const Formation::Log& action) { Warn(action.text); }
@@ -79,6 +90,7 @@ class Pod final : public ReplaceableBackend {
   void LeaveGroup();
   void HandOver(MonoTime deadline);
   bool AwaitsRemoval() const;
+  void EndAndRelease();
   // Calls `then` once `waits` returns false, or at `deadline`, unless the pod ends first.
   void WaitWhile(std::function<bool()> waits, MonoTime deadline, std::function<void()> then);
 
@@ -86,6 +98,7 @@ class Pod final : public ReplaceableBackend {
   Calls& calls_;
   Process& node_;
   Observer& observer_;
+  VirtualRegistry* const registry_;
   Formation formation_;
   const std::shared_ptr<CacheService> service_;
   uint64_t last_tick_ = 0;

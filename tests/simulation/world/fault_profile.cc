@@ -210,6 +210,11 @@ std::optional<FaultProfile> Scripted(std::string_view name, const FaultProfile& 
     profile.nodes_max = 8;  // The smallest group that keeps room for a node that returns.
     return profile;
   }
+  if (name == "registry") {
+    FaultProfile profile = *Scripted("cache_nodes", drawn);
+    profile.registry = true;
+    return profile;
+  }
   if (name == "narrow_links" || name == "slow_replica") {
     const bool is_narrow = name == "narrow_links";
     FaultProfile profile = *Scripted("cache_nodes", {});

@@ -170,6 +170,7 @@ struct FaultProfile {
   // --- CacheNodes. These let a dozen replicas behave like a large fleet.
   bool small_samples = false;  // Surveys take samples from four replicas on.
   size_t nodes_max = 0;        // The size of a full group, or 0 for the product's limit.
+  bool registry = false;       // The replicas find each other through a registry.
 
   // --- The healing phase (healing.h).
   bool minority_stays_down = false;
@@ -179,10 +180,10 @@ struct FaultProfile {
     return script == Script::kCacheNodes || script == Script::kNarrowLinks ||
            script == Script::kSlowReplica;
   }
-  // Returns what the guarantees promise for a default write throughout this run. With witnesses, the
-  // group may be a pair or in the available mode at times, and then promises nothing.
+  // Returns what the guarantees promise for a default write throughout this run. A group that is in
+  // the available mode at times promises nothing.
   Ack promised_default() const {
-    if (witnesses > 0 || mixed_modes) return Ack::kMemory;
+    if (takeovers() || mixed_modes) return Ack::kMemory;
     if (memory_only || fsync == Fsync::kNever) return Ack::kInSync;
     return diskless_members > 0 ? internal::WithDisksIfAny(Ack::kInSync) : Ack::kInSyncDurable;
   }

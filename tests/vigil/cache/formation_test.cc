@@ -161,6 +161,7 @@ TEST(Formation, ANodeFoundsAGroupOrWarnsWhyItDoesNot) {
       {{}, {.own = 1}, ""},
       {{{"127.0.0.1:1", Refuses()}, {"[::1]:1", Refuses()}}, {.own = 1}, ""},
       {{{"192.0.2.1:1", Refuses()}}, {.own = 1}, "(192.0.2.1:1: it refuses connections). Start"},
+      {{{"a", Silent()}}, {.own = 1}, "With the option registry"},
       {{{"a", Elector()}}, {.own = 1}, ""},
       {{{"a", Elector()}, {"b", Refuses()}}, {.own = 1}, "waits another 10m56s before"},
       {{{"a", Elector()}, {"b", Silent()}}, {.own = 1}, "(b: another secret). Start or reconnect"},
@@ -426,7 +427,7 @@ TEST(Formation, AGroupStartsOverIfMostListedAddressesStayStrangers) {
   } cases[] = {
       {"half are silent", {{"a", Silent()}}, 0},
       {"most are silent", {{"a", Silent()}, {"b", Silent()}}, 60},
-      {"most close connections", {{"a", Closes()}, {"b", Closes()}}, 60},
+      {"most close connections", {{"a", Closes()}, {"b", Closes()}}, 600},
       {"most have no group", {{"a", Says({51})}, {"b", Says({52})}}, 60},
       {"most have another group", {{"a", InLineage(8)}, {"b", InLineage(8)}}, 60},
       {"most refuse", {{"a", Refuses()}, {"b", Refuses()}}, 600},
@@ -443,6 +444,29 @@ TEST(Formation, AGroupStartsOverIfMostListedAddressesStayStrangers) {
     EXPECT_EQ(replica.Pass(2.5).substr(0, 10), "start-over") << name;
     EXPECT_THAT(replica.warnings, ::testing::Contains(HasSubstr("outside its group"))) << name;
   }
+}
+
+TEST(Formation, GoodSurveysRenewAnOutnumberedGroupsLeaseInFullOnlyAfterThirtySeconds) {
+  for (const double life : {28, 34}) {
+    Replica replica = OnlyVoterWith({}, 0);
+    replica.peers = {{"a", Silent()}, {"b", Silent()}};
+    ASSERT_EQ(replica.Pass(55), "");
+    replica.listing.own = 2;
+    ASSERT_EQ(replica.Pass(life), "");
+    replica.listing.own = 1;
+    EXPECT_EQ(replica.Pass(90 - 55 - life), life < 30 ? "start-over" : "");
+  }
+}
+
+TEST(Formation, WhileTheNameFailsOneSilentAddressEndsTheLease) {
+  Replica replica = OnlyVoterWith({}, 0);
+  replica.listing.is_outdated = true;
+  replica.peers = {{"a", InLineage(7)}};
+  EXPECT_EQ(replica.Pass(100), "");
+  replica.peers = {{"b", Silent()}};
+  EXPECT_EQ(replica.Pass(55), "");
+  EXPECT_THAT(replica.warnings, ElementsAre(HasSubstr("does not resolve")));
+  EXPECT_EQ(replica.Pass(5), "start-over");
 }
 
 TEST(Formation, OnlyANodeInAGroupJudgesByTheLastAnswerOfAFailingName) {
@@ -811,13 +835,14 @@ TEST(InnerNodeFacts, ANodeInAFullSyncFollowsAQuorum) {
   EXPECT_TRUE(InnerNodeFacts::Of(status, {}, /*reaches_quorum=*/true).follows_quorum);
 }
 
-TEST(PeerNote, BeginsWithTheFieldsOfRelease07AndReadsThoseAlone) {
-  const PeerNote note{5, true, {7}, 3, {8}, absl::Seconds(1), absl::Seconds(2), true, {"a:1"}};
+TEST(PeerNote, HasItsFieldsInOrderAndNeedsThemAll) {
+  PeerNote note{5, true, {7}, 3, {8}, absl::Seconds(1), absl::Seconds(2), true, {}, {"a:1"}};
   EXPECT_EQ(note.Encode(), "cache-node 5 1 7 3 8 1000 2000 1 a:1");
   EXPECT_EQ(PeerNote::Decode(note.Encode()), note);
-  EXPECT_EQ(PeerNote::Decode("cache-node 5 1 7 3"),
-            (PeerNote{5, true, {7}, 3, {7}, GroupLease::kShort, GroupLease::kLong}));
-  EXPECT_FALSE(PeerNote::Decode("cache-node 5 1"));
+  note.registry.emplace(absl::Seconds(3), 9);
+  EXPECT_EQ(note.Encode(), "cache-node 5 1 7 3 8 1000 2000 1 registry=3000/9 a:1");
+  EXPECT_EQ(PeerNote::Decode(note.Encode()), note);
+  EXPECT_FALSE(PeerNote::Decode("cache-node 5 1 7 3 8 1000 2000"));
 }
 
 TEST(PeerNote, NodesPassOnDifferentPartsOfALongAnswer) {
@@ -845,6 +870,7 @@ TEST(PeerNames, ANameThatStopsResolvingListsNobodyOrItsLastAnswer) {
   EXPECT_EQ(last.own, 1u);
   EXPECT_THAT(last.others, ElementsAre("192.0.2.1:7001"));
   EXPECT_THAT(last.failures, IsEmpty());
+  EXPECT_TRUE(last.is_outdated);
   EXPECT_THAT(last.answer, IsEmpty()) << "only a present answer is passed on";
   const PeerListing later = names.List({}, MonoTime{} + absl::Seconds(4));
   EXPECT_EQ(later.own, 0u);
@@ -853,6 +879,21 @@ TEST(PeerNames, ANameThatStopsResolvingListsNobodyOrItsLastAnswer) {
   EXPECT_THAT(names.List({.keeps_last_answers = true}, MonoTime{} + absl::Seconds(6)).others,
               IsEmpty())
       << "the node's next group does not inherit the old answer";
+}
+
+TEST(PeerNames, TheListIsNotOutdatedWhileAnotherNameResolves) {
+  bool has_stopped = false;
+  replication::Resolver resolver([&](const std::string& address, const auto& found) {
+    if (has_stopped && address.starts_with("b")) return found(absl::NotFoundError("no such name"));
+    found(std::vector<std::string>{address.starts_with("b") ? "192.0.2.2:1" : "192.0.2.1:1"});
+  });
+  PeerNames names({.peers = {"a:1", "b:1"}, .listen = "127.0.0.1:1", .advertise = "192.0.2.1:1"},
+                  resolver);
+  names.List({}, {});
+  has_stopped = true;
+  const PeerListing last = names.List({.keeps_last_answers = true}, MonoTime{} + absl::Seconds(2));
+  EXPECT_THAT(last.others, ElementsAre("192.0.2.2:1"));
+  EXPECT_FALSE(last.is_outdated);
 }
 
 TEST(PeerNames, ANameIsResolvingUntilItsFirstLookUpEndsOrHangs) {
@@ -909,6 +950,7 @@ TEST(CacheNodeOptions, ErrorsNameTheOption) {
       {{.second_secret = secret}, "peers is empty"},
       {{.secret = "short"}, "16 to 1024 bytes"},
       {{.max_memory = 0}, "max_memory is"},
+      {{.registry_lease = absl::Seconds(4)}, "5s to 1h"},
   };
   for (const auto& [options, text] : cases)
     EXPECT_THAT(options.Validate().ToString(), HasSubstr(text));

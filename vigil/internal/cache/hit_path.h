@@ -128,9 +128,10 @@ inline void AppendFullKey(std::string_view prefix, std::string_view key,
                                           const HitRequest& read, absl::Status& result) {
   const auto find = [&](std::string_view key, engine::ValueId known, Hit& hit) {
     const MonoTime now = backend.NowIfLeased();
-    const auto inner = backend.inner(now);
-    return inner ? FindHit(ref, *inner, *inner->data(), key, read.may_load, known, hit, now)
-                 : FindAnyHit(ref, backend, nullptr, key, read.may_load, known, hit);
+    if (const auto inner = backend.leased_inner(now))
+      return FindHit(ref, *inner, *inner->data(), key, read.may_load, known, hit, now);
+    const auto kept = backend.inner();
+    return FindAnyHit(ref, backend, kept ? kept->data() : nullptr, key, read.may_load, known, hit);
   };
   return TryHitBy(find, ref, read, result);
 }

@@ -1,7 +1,9 @@
 #include "vigil/internal/cache/replaceable_backend.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "engine/base/out_of_memory.h"
 #include "engine/base/reason.h"
@@ -14,6 +16,13 @@ namespace {
 absl::Status NoGroupError() {
   return engine::WithReason(Reason::kNoQuorum,
                             absl::UnavailableError("this node has no group at present"));
+}
+
+absl::Status NoLeaseError() {
+  return engine::WithReason(
+      Reason::kNoQuorum,
+      absl::UnavailableError(
+          "the lease of this node's group has ended; the node's status says why"));
 }
 
 }  // namespace
@@ -124,7 +133,22 @@ void ReplaceableBackend::Detach(CacheService& service) {
   inner_.Retract();
 }
 
+void ReplaceableBackend::SetLeaseEnd(MonoTime end) {
+  lease_end_ = end;
+  leases_end_ = std::min(end, registry_lease_end_.load());
+}
+
+void ReplaceableBackend::SetRegistryLeaseEnd(MonoTime end) {
+  registry_lease_end_ = end;
+  leases_end_ = std::min(end, lease_end_.load());
+}
+
 // --- Reads
+
+RcuPointer<CacheBackend>::Reader ReplaceableBackend::inner() const {
+  const MonoTime end = lease_end_;
+  return inner_.Read(/*is_allowed=*/end == MonoTime::InfiniteFuture() || clock().Mono() < end);
+}
 
 CacheLimits ReplaceableBackend::limits() const {
   const auto backend = inner();
@@ -142,7 +166,7 @@ std::optional<LogEnd> ReplaceableBackend::log_end() const {
 
 MonoTime ReplaceableBackend::confirmed_at() const {
   const auto backend = inner();
-  return backend ? backend->confirmed_at() : MonoTime{};
+  return backend ? std::min(backend->confirmed_at(), registry_lease_end_.load()) : MonoTime{};
 }
 
 bool ReplaceableBackend::IsMergedAfter(const engine::MarkId& mark, uint64_t index) const {
@@ -152,14 +176,21 @@ bool ReplaceableBackend::IsMergedAfter(const engine::MarkId& mark, uint64_t inde
 
 void ReplaceableBackend::Observe(absl::Span<const CacheQuery> queries, bool may_block,
                                  Observed done) {
-  if (const auto backend = inner()) return backend->Observe(queries, may_block, std::move(done));
-  done({queries.size(), Observation{.end = {.index = switches_}}});
+  const auto backend = inner();
+  if (!backend) return done({queries.size(), Observation{.end = {.index = switches_}}});
+  backend->Observe(queries, may_block,
+                   [end = registry_lease_end_.load(),
+                    then = std::move(done)](std::vector<Observation> seen) mutable {
+                     for (Observation& each : seen)
+                       each.confirmed_at = std::min(each.confirmed_at, end);
+                     then(std::move(seen));
+                   });
 }
 
 // --- Writes
 
 bool ReplaceableBackend::reaches_master() const {
-  const auto backend = inner();
+  const auto backend = leased_inner(NowIfLeased());
   return backend && backend->reaches_master();
 }
 
@@ -170,13 +201,15 @@ bool ReplaceableBackend::fills_need_messages() const {
 
 absl::Status ReplaceableBackend::CheckDeliverable() const {
   if (closed()) return absl::CancelledError("the node is closed");
-  if (const auto backend = connected_.Read()) return backend->CheckDeliverable();
+  if (const auto backend = connected_.Read())
+    return has_lease() ? backend->CheckDeliverable() : NoLeaseError();
   const MutexLock lock(mu_);
   return holds_writes_ ? absl::OkStatus() : NoGroupError();
 }
 
 void ReplaceableBackend::Send(const Command& command, Done<Outcome> done) {
-  if (const auto backend = inner()) return backend->Send(command, std::move(done));
+  if (const auto backend = leased_inner(NowIfLeased()))
+    return backend->Send(command, std::move(done));
   done(NoGroupError());
 }
 
@@ -196,7 +229,7 @@ std::shared_ptr<ReplaceableBackend::HeldWrite> ReplaceableBackend::Hold(const Co
 // The end of an inner node cancels its writes, but the CacheNode itself goes on.
 absl::StatusOr<Outcome> ReplaceableBackend::WithoutEndOfNode(
     absl::StatusOr<Outcome> outcome) const {
-  if (outcome.ok() && !has_lease()) return engine::WithUnknownOutcome(NoGroupError());
+  if (outcome.ok() && !has_lease()) return engine::WithUnknownOutcome(NoLeaseError());
   if (!absl::IsCancelled(outcome.status()) || connected_.Read()) return outcome;
   return engine::WithUnknownOutcome(NoGroupError());
 }

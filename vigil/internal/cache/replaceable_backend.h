@@ -12,7 +12,7 @@
 // A subclass supplies the clock, the log and the callback thread, which outlive the inner node.
 //
 // Thread-safety: thread-safe, except that one thread at a time calls HoldWrites(), Connect(),
-// Attach() and Detach(). No read waits for any of these.
+// Attach(), Detach() and the setters. No read waits for any of these.
 #ifndef VIGIL_INTERNAL_CACHE_REPLACEABLE_BACKEND_H_
 #define VIGIL_INTERNAL_CACHE_REPLACEABLE_BACKEND_H_
 
@@ -49,15 +49,19 @@ class ReplaceableBackend : public CacheBackend {
   void Detach(CacheService& service);
   // From `end` on, the reads are local and no write succeeds, as if no backend were connected.
   // Initially there is no end.
-  void SetLeaseEnd(MonoTime end) { lease_end_ = end; }
+  void SetLeaseEnd(MonoTime end);
+  // From `end` on, no write succeeds either. But the reads still see the attached data, which count as
+  // last confirmed at `end`. Initially there is no end.
+  void SetRegistryLeaseEnd(MonoTime end);
   // Returns the present time, or {} if there is no lease, so that a private cache reads no clock.
   MonoTime NowIfLeased() const {
-    return lease_end_.load() == MonoTime::InfiniteFuture() ? MonoTime{} : clock().Mono();
+    return leases_end_.load() == MonoTime::InfiniteFuture() ? MonoTime{} : clock().Mono();
   }
   bool has_lease() const { return HasLease(NowIfLeased()); }
   // Returns the attached backend, or null. Detach() waits until the result is destroyed.
-  RcuPointer<CacheBackend>::Reader inner() const { return inner(NowIfLeased()); }
-  RcuPointer<CacheBackend>::Reader inner(MonoTime now) const {
+  RcuPointer<CacheBackend>::Reader inner() const;
+  // Like inner(), but returns null unless the node has both leases at `now`, a result of NowIfLeased().
+  RcuPointer<CacheBackend>::Reader leased_inner(MonoTime now) const {
     return inner_.Read(/*is_allowed=*/HasLease(now));
   }
 
@@ -87,7 +91,7 @@ class ReplaceableBackend : public CacheBackend {
   // Is called exactly once, on any thread, and must only signal.
   using Answered = std::function<void(absl::StatusOr<Outcome>)>;
 
-  bool HasLease(MonoTime now) const { return now == MonoTime{} || now < lease_end_.load(); }
+  bool HasLease(MonoTime now) const { return now == MonoTime{} || now < leases_end_.load(); }
   // Returns the limits while no backend is attached.
   virtual CacheLimits LocalLimits() const = 0;
   // Returns true if no backend will be attached again.
@@ -108,6 +112,8 @@ class ReplaceableBackend : public CacheBackend {
   // log's end, so that a value which was loaded in one local period is not served in the next.
   std::atomic<uint64_t> switches_{0};
   std::atomic<MonoTime> lease_end_{MonoTime::InfiniteFuture()};
+  std::atomic<MonoTime> registry_lease_end_{MonoTime::InfiniteFuture()};
+  std::atomic<MonoTime> leases_end_{MonoTime::InfiniteFuture()};  // The earlier of those two.
 };
 
 // Returns the write that clears all caches, whatever their names.

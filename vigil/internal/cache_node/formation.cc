@@ -56,23 +56,31 @@ InnerNodeFacts InnerNodeFacts::Of(const replication::ReplicatorStatus& status,
   facts.confirmed_at = confirmed_at;
   facts.refusal = status.refusal;
   facts.master_address = status.master_address;
+  facts.address = view.address;
   for (const replication::Member& voter : view.configuration.voters()) {
-    if (self == nullptr || voter.name != self->name) facts.voters.insert(voter.address);
+    if (self != nullptr && voter.name == self->name) continue;
+    facts.voters.insert(voter.address);
+    facts.voter_names[voter.address] = voter.name;
   }
   for (const auto& [replica, progress] : status.replicas) {
     if (!progress.linked) continue;
     facts.replicas.insert(replica.address);
     facts.starved_replicas += progress.starved;
+    facts.has_heir |= progress.formed;
   }
   return facts;
 }
 
-Formation::Formation(uint64_t id, MonoTime now, size_t fleet_probes_max)
+Formation::Formation(uint64_t id, MonoTime now, size_t fleet_probes_max,
+                     const std::optional<Registration::Options>& registry)
     : id_(id % PeerNote::kNoCandidate),
       fleet_probes_max_(fleet_probes_max),
+      has_peers_(!registry || registry->has_peers),
       ticked_at_(now),
       votes_from_(now + kVoteValidity),
-      warn_at_(now + kFirstWarningAfter) {}
+      warn_at_(now + kFirstWarningAfter) {
+  if (registry) registration_.emplace(*registry, id_, now);
+}
 
 std::vector<Formation::Action> Formation::Tick(const InnerNodeFacts& node, ListPeers list,
                                                MonoTime now) {
@@ -86,14 +94,16 @@ std::vector<Formation::Action> Formation::Tick(const InnerNodeFacts& node, ListP
   ticked_at_ = now;
   if (is_closing_) {
     // The replicas of a closing master still need the lease.
-    if (state_ != State::kLocal) Survey(node, list, now);
+    if (state_ != State::kLocal && has_peers_) Survey(node, list, now);
+    if (state_ != State::kLocal && registration_) FollowRegistry(node, now);
     return std::exchange(actions_, {});
   }
 
   if (HasLostLease(now)) {  // Rule 3.
     StartOver(absl::StrCat(
         "the other replicas may soon found a new group. Either this process was paused, or most of "
-        "the addresses in the option peers have long been outside its group",
+        "the addresses in the option peers have long been outside its group, or one of them was "
+        "silent while the name did not resolve",
         inner_.silence.empty() ? "" : ": ", inner_.silence));
   } else if (HasLostQuorum()) {  // Rule 3.
     if (inner_.is_founder && state_ == State::kJoining) candidate_from_ = now + kOutageMax;
@@ -107,7 +117,12 @@ std::vector<Formation::Action> Formation::Tick(const InnerNodeFacts& node, ListP
         "it is the only voter, and several nodes have failed to copy from it. Check whether the "
         "network drops large packets, as it does with a wrong MTU");
   } else {
-    Survey(node, list, now);
+    // `node` describes the present inner node only as long as that is not replaced.
+    const auto is_replacement = [](const Action& each) {
+      return std::holds_alternative<ReplaceNode>(each);
+    };
+    if (has_peers_) Survey(node, list, now);
+    if (registration_ && std::ranges::none_of(actions_, is_replacement)) FollowRegistry(node, now);
   }
   WarnIfLocal(now);
   assert(state_ != State::kMember || inner_.lineage == last_lineage_);
@@ -179,11 +194,16 @@ bool Formation::owes_clear() const {
 bool Formation::DelaysClose(const InnerNodeFacts& node) const {
   const bool is_sole_voter = node.confirmed_at == MonoTime::InfiniteFuture();
   if (HasLostLease(ticked_at_)) return false;
-  return owes_clear() || (is_sole_voter && !node.replicas.empty());
+  return owes_clear() || (is_sole_voter && !node.replicas.empty() && !node.has_heir);
+}
+
+Lineage Formation::LineageEndingWith(const InnerNodeFacts& node) {
+  return node.is_voter && node.voters.empty() ? node.lineage : Lineage{};
 }
 
 bool Formation::ExpectsGroup() const {
-  return !inner_.is_missing && (state_ != State::kLocal || !has_surveyed_);
+  const bool is_starting = has_peers_ ? !has_surveyed_ : registration_->IsStarting(ticked_at_);
+  return !inner_.is_missing && (state_ != State::kLocal || is_starting);
 }
 
 bool Formation::HasQuorum() const {
@@ -223,14 +243,55 @@ void Formation::StartOver(const std::string& reason) {
 }
 
 // The actions come first, so that a failed allocation leaves the state unchanged.
-void Formation::Replace(ReplaceNode next, Lineage lineage, GroupLease lease, Log log) {
+void Formation::Replace(ReplaceNode next, Lineage lineage, GroupLease lease, Log log,
+                        const RegistryLease& registry_lease) {
   const bool has_group = next.has_group();
+  if (!has_peers_) lease = {MonoTime::InfiniteFuture(), MonoTime::InfiniteFuture()};
+  if (registration_) next.registry_lease_end = registry_lease.end;
   next.lineage = lineage;
   next.lease_end = lease.end();
   actions_.push_back(std::move(log));
   actions_.push_back(std::move(next));
   state_ = has_group ? State::kJoining : State::kLocal;
-  inner_ = {.lineage = lineage, .lease = lease};
+  inner_ = {.lineage = lineage, .lease = lease, .registry_lease_end = registry_lease.end};
+  if (registration_) registration_->OnReplaced(has_group, registry_lease);
+}
+
+// --- The registry
+
+void Formation::FollowRegistry(const InnerNodeFacts& node, MonoTime now) {
+  const Registration::Step step = registration_->Tick({.has_group = state_ != State::kLocal,
+                                                       .lineage = inner_.lineage,
+                                                       .is_master = node.is_master,
+                                                       .confirmed_at = inner_.confirmed_at,
+                                                       .address = node.address,
+                                                       .master_address = node.master_address,
+                                                       .voters = node.voter_names,
+                                                       .candidate_from = candidate_from_},
+                                                      now);
+  if (step.call) actions_.push_back(*step.call);
+  for (const std::string& address : step.probes)
+    actions_.push_back(SendProbe{step.probe_request, address});
+  if (!step.successor.empty()) actions_.push_back(HandOver{step.successor});
+  if (!step.warning.empty()) actions_.push_back(Log{LogSeverity::kWarning, step.warning});
+  if (const MonoTime end = registration_->lease().end;
+      std::exchange(inner_.registry_lease_end, end) != end)
+    actions_.push_back(SetRegistryLease{end});
+  if (is_closing_) return;
+  if (!step.start_over.empty()) {
+    StartOver(step.start_over);
+  } else if (step.join) {
+    const Lineage lineage = step.join->LowestLineage();
+    Join(*step.join, lineage,
+         {LogSeverity::kNotice, "this node joins lineage " + ToString(lineage)});
+  } else if (step.found) {
+    ++counters_.foundings;
+    Replace({.founds = true}, {}, {},
+            {LogSeverity::kNotice,
+             "this node founds a group, because the registry names no living one"},
+            *step.found);
+    inner_.is_founder = true;
+  }
 }
 
 // --- Surveys
@@ -265,6 +326,7 @@ void Formation::BeginSurvey(const InnerNodeFacts& node, PeerListing listing, Mon
   inner_.surveyed_at = now;
   inner_.survey_request = ++last_request_;
   inner_.is_resolving = listing.is_resolving;
+  inner_.has_warned_of_name &= listing.is_outdated;
   // The master asks all, because it renews the lease. So a large group also finds another one as
   // soon as a small group does.
   inner_.is_complete = node.is_master || KeepSample(listing.others);
@@ -318,6 +380,7 @@ absl::Duration Formation::SurveyPeriod() const {
 
 void Formation::OnProbed(uint64_t request, const std::string& address,
                          const sentinel::AskResult& result) {
+  if (registration_ && registration_->OnProbed(request, address, result)) return;
   if (inner_.survey && request == inner_.survey_request) {
     inner_.survey->OnProbed(address, result);
   } else if (state_ == State::kLocal && inner_.surveyed_at && result.answer.ok()) {
@@ -362,13 +425,29 @@ void Formation::RenewLease(const PeerSurvey& survey, MonoTime now) {
   if (HasLostLease(now)) return;
   const MonoTime end = inner_.lease.end();
   inner_.lease.Extend(survey.LeaseOf(inner_.lineage));
-  if (inner_.followers) inner_.lease.Extend(survey.Renewal(inner_.lineage, *inner_.followers));
+  if (inner_.followers) {
+    if (!inner_.probation) inner_.probation.emplace(inner_.lease);
+    const GroupLease offered =
+        survey.Renewal(inner_.lineage, *inner_.followers, CountClosed(survey, now));
+    inner_.lease.Extend(inner_.probation->Admit(offered, *inner_.surveyed_at));
+  } else {
+    inner_.probation.reset();
+  }
   inner_.silence = inner_.followers && !survey.AllAnswer() ? survey.DescribeSilent() : "";
+  if (inner_.followers && survey.MayMissReplacements() &&
+      !std::exchange(inner_.has_warned_of_name, true)) {
+    actions_.push_back(Log{
+        LogSeverity::kWarning,
+        absl::StrCat("the option peers does not resolve, and in its last answer ", inner_.silence,
+                     ". New replicas may have taken their place, so this group will start over "
+                     "unless the name server or those addresses answer")});
+  }
   if (inner_.lease.end() > end) actions_.push_back(ExtendLease{inner_.lease.end()});
 }
 
 void Formation::Join(const PeerSurvey& survey, Lineage lineage, Log log) {
-  Replace({.seeds = survey.SeedsOf(lineage)}, lineage, survey.LeaseOf(lineage), std::move(log));
+  Replace({.seeds = survey.SeedsOf(lineage)}, lineage, survey.LeaseOf(lineage), std::move(log),
+          survey.RegistryLeaseOf(lineage));
 }
 
 // Rule 2.
@@ -380,7 +459,7 @@ void Formation::Elect(const PeerSurvey& survey, MonoTime now) {
     inner_.could_be_elected = true;
     return Vote(0, now);
   }
-  inner_.is_refused = IsRefused(survey, now);
+  inner_.is_refused = CountClosed(survey, now) > 0 || survey.HasRefusal();
   const bool has_refusal = inner_.is_refused || survey.HasRefusedPeer();
   if (survey.FindsMajorityWithoutGroup()) {
     inner_.wait.OnMajority(inner_.listed, has_refusal, now);
@@ -409,16 +488,17 @@ void Formation::Elect(const PeerSurvey& survey, MonoTime now) {
 }
 
 // Through a proxy, a refusal looks like a connection that is closed at once. The other end may see a
-// plain refusal, and then has the long lease. So such an address needs the long wait. But a dead
-// address also resets a connection now and then, when gRPC gives up connecting.
-bool Formation::IsRefused(const PeerSurvey& survey, MonoTime now) {
+// plain refusal, and then has the long lease. So such an address has the long wait and the long
+// lease. But a dead address also resets a connection now and then, when gRPC gives up connecting.
+// Returns the number of addresses that keep closing connections.
+size_t Formation::CountClosed(const PeerSurvey& survey, MonoTime now) {
   constexpr absl::Duration kClosingMin = absl::Seconds(10);
   std::erase_if(inner_.closing_since,
                 [&](const auto& each) { return !survey.closing().contains(each.first); });
-  bool is_refused = survey.HasRefusal();
+  size_t closed = 0;
   for (const std::string& address : survey.closing())
-    is_refused |= now - inner_.closing_since.try_emplace(address, now).first->second >= kClosingMin;
-  return is_refused;
+    closed += now - inner_.closing_since.try_emplace(address, now).first->second >= kClosingMin;
+  return closed;
 }
 
 // A node that must wait stands aside, too. Otherwise each new node could make the wait begin anew.
@@ -430,7 +510,7 @@ void Formation::JudgeOwnChances(const PeerSurvey& survey, bool must_wait, MonoTi
 }
 
 bool Formation::IsCandidate() const {
-  return inner_.could_be_elected && ticked_at_ >= candidate_from_ && !is_closing_;
+  return has_peers_ && inner_.could_be_elected && ticked_at_ >= candidate_from_ && !is_closing_;
 }
 
 void Formation::Vote(uint64_t candidate, MonoTime now) {
@@ -446,20 +526,28 @@ PeerNote Formation::note(MonoTime now) const {
   const bool invites = HasQuorum() && !is_closing_ && !HasLostLease(now) &&
                        now - inner_.confirmed_at < kInvitationValidity;
   const bool stands_aside = state_ == State::kLocal && !IsCandidate();
+  std::optional<std::pair<absl::Duration, uint64_t>> registry;
+  if (registration_) {
+    const RegistryLease& lease = registration_->lease();
+    registry.emplace(std::max(lease.end - now, absl::ZeroDuration()), lease.sequence);
+  }
   return {.id = stands_aside ? id_ | PeerNote::kNoCandidate : id_,
           .has_group = state_ != State::kLocal,
           .lineage = invites ? inner_.lineage : Lineage{},
           .vote = inner_.vote,
           .member_of = inner_.lineage,
-          .short_lease = std::max(inner_.lease.short_end - now, absl::ZeroDuration()),
-          .long_lease = std::max(inner_.lease.long_end - now, absl::ZeroDuration()),
+          .short_lease = std::clamp(inner_.lease.short_end - now, {}, GroupLease::kShort),
+          .long_lease = std::clamp(inner_.lease.long_end - now, {}, GroupLease::kLong),
           .is_refused = inner_.is_refused,
+          .registry = registry,
           .listed = passed_on_};
 }
 
 std::string Formation::WhyLocal() const {
   switch (state_) {
     case State::kLocal:
+      if (!has_peers_)
+        return "this node has no group: " + registration_->WhyWithoutGroup(ticked_at_);
       return "this node has no group: " +
              (inner_.obstacle.empty() ? "it is asking its peers" : inner_.obstacle);
     case State::kJoining:
@@ -473,14 +561,20 @@ std::string Formation::WhyLocal() const {
   return {};
 }
 
+std::string Formation::WhyUntrusted() const {
+  const bool has_lease = !registration_ || ticked_at_ < registration_->lease().end;
+  return has_lease ? "" : registration_->WhyWithoutLease();
+}
+
 void Formation::WarnIfLocal(MonoTime now) {
-  if (state_ == State::kMember) warn_at_ = now + kFirstWarningAfter;
+  if (state_ == State::kMember && WhyUntrusted().empty()) warn_at_ = now + kFirstWarningAfter;
   if (now < warn_at_) return;
   warn_at_ = now + kWarningPeriod;
   // A long copy is part of an ordinary deploy.
   const bool is_copying = state_ == State::kJoining && inner_.outage < kQuorumValidity;
   actions_.push_back(Log{is_copying ? LogSeverity::kNotice : LogSeverity::kWarning,
-                         "the caches are local for now, because " + WhyLocal()});
+                         "the caches are local for now, because " +
+                             (state_ == State::kMember ? WhyUntrusted() : WhyLocal())});
 }
 
 }  // namespace vigil

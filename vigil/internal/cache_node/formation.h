@@ -21,6 +21,9 @@
 //   kLocal     The node could not be opened, and kOutageMax has passed.      kLocal     3
 //   not kLocal A survey finds a lower lineage with a quorum.                 kJoining   4
 //
+// With a registry, Registration decides when the node joins or founds a group, in the place of the
+// surveys. It can also make the node start over.
+//
 // Each transition to kLocal or kJoining replaces the inner node. Invalidations go through the inner
 // node in every state but kLocal.
 //
@@ -41,6 +44,7 @@
 #include "replication/status_snapshot.h"
 #include "vigil/internal/cache_node/group_lease.h"
 #include "vigil/internal/cache_node/peer_survey.h"
+#include "vigil/internal/cache_node/registration.h"
 #include "vigil/internal/cache_node/unlisted_peers.h"
 
 namespace vigil {
@@ -63,9 +67,12 @@ struct InnerNodeFacts {
   MonoTime confirmed_at = {};           // Replicator::confirmed_at(), or {} if the node has failed.
   std::set<std::string> replicas = {};  // The addresses of the nodes that follow this node.
   size_t starved_replicas = 0;          // How many of those nodes report ReplicaAck::starved.
+  bool has_heir = false;                // True if one of those nodes has copied the data.
   std::string refusal = {};             // Why the master refuses this node, or empty.
   std::string master_address = {};      // Empty if unknown.
-  std::set<std::string> voters = {};    // The addresses of the other voters.
+  std::string address = {};             // The node's own.
+  std::map<std::string, std::string> voter_names = {};  // Those of `voters`, by address.
+  std::set<std::string> voters = {};                    // The addresses of the other voters.
 };
 
 class Formation {
@@ -95,11 +102,20 @@ class Formation {
     std::vector<std::string> seeds = {};
     MonoTime lease_end = {};  // As in ExtendLease, for the new node.
     Lineage lineage = {};     // The lineage of the group behind `seeds`.
+    MonoTime registry_lease_end = MonoTime::InfiniteFuture();  // As in SetRegistryLease.
   };
   // Lets the caches use the inner node until `end`. They must read the clock themselves, because a
   // process that wakes from a pause may take a request before its next Tick().
   struct ExtendLease {
     MonoTime end;
+  };
+  // Like ExtendLease, but after `end` the caches keep the node's data, and count them as unconfirmed.
+  struct SetRegistryLease {
+    MonoTime end;
+  };
+  // Asks the inner node to hand its role over to the voter `successor`.
+  struct HandOver {
+    std::string successor;
   };
   // Sends ClearAllCommand() through the inner node, and calls OnCleared().
   struct ClearCaches {
@@ -111,23 +127,32 @@ class Formation {
     LogSeverity severity;
     std::string text;
   };
-  using Action = std::variant<SendProbe, ReplaceNode, ExtendLease, ClearCaches, AttachCaches, Log>;
+  using Action = std::variant<SendProbe, ReplaceNode, ExtendLease, ClearCaches, AttachCaches, Log,
+                              RegistryCall, SetRegistryLease, HandOver>;
   using ListPeers = absl::FunctionRef<PeerListing(const PeerQuery&)>;
 
   // Begins in kLocal. `id` must be random.
-  Formation(uint64_t id, MonoTime now, size_t fleet_probes_max = kFleetProbesMax);
+  Formation(uint64_t id, MonoTime now, size_t fleet_probes_max = kFleetProbesMax,
+            const std::optional<Registration::Options>& registry = std::nullopt);
 
   // Call this every kTick, and execute the actions in order. `list` is called when a survey begins.
   std::vector<Action> Tick(const InnerNodeFacts& node, ListPeers list, MonoTime now);
   void OnProbed(uint64_t request, const std::string& address, const sentinel::AskResult& result);
+  // See Registration::OnAnswered(). REQUIRES: the node has a registry.
+  void OnRegistryAnswered(uint64_t request, const absl::StatusOr<RegistryCall::Answer>& answer,
+                          MonoTime now) {
+    registration_->OnAnswered(request, answer, now);
+  }
   // `acknowledged_in` is the epoch of the clear's receipt, or nullopt if the clear has failed.
   void OnCleared(uint64_t request, std::optional<Epoch> acknowledged_in, MonoTime now);
 
   // Begins rule 5. From now on, the node neither joins a group nor invites others into its own.
   void Close() { is_closing_ = true; }
   // Returns true if a closing node should run a little longer before its inner node leaves: either
-  // the node owes_clear(), or it is the only voter and a replica is about to get a vote.
+  // the node owes_clear(), or it is the only voter and its replicas are still copying.
   bool DelaysClose(const InnerNodeFacts& node) const;
+  // Returns the lineage that ends with the closed inner node `node`, or zero if the group goes on.
+  static Lineage LineageEndingWith(const InnerNodeFacts& node);
   // Returns true if the group that this node joins may lack invalidations of its former group.
   bool owes_clear() const;
 
@@ -139,8 +164,10 @@ class Formation {
   PeerNote note(MonoTime now) const;
   // Returns why the caches are local, or an empty string in kMember.
   std::string WhyLocal() const;
-  // Returns true if the caches use a group that has a quorum.
-  bool ready() const { return state_ == State::kMember && HasQuorum(); }
+  // Returns why the node has no lease in its registry, or an empty string if it has or needs none.
+  std::string WhyUntrusted() const;
+  // Returns true if the caches use a group that has a quorum, and its leases.
+  bool ready() const { return state_ == State::kMember && HasQuorum() && WhyUntrusted().empty(); }
   // Returns the id that this node has as a candidate.
   uint64_t id() const { return id_; }
   const FormationCounters& counters() const { return counters_; }
@@ -150,6 +177,7 @@ class Formation {
 
   void Follow(const InnerNodeFacts& node, MonoTime now);
   void Arrive(const InnerNodeFacts& node);
+  void FollowRegistry(const InnerNodeFacts& node, MonoTime now);
   void Survey(const InnerNodeFacts& node, ListPeers list, MonoTime now);
   void BeginSurvey(const InnerNodeFacts& node, PeerListing listing, MonoTime now);
   void ForgetDoubtfulPeers(const InnerNodeFacts& node, const PeerListing& listing, MonoTime now);
@@ -159,12 +187,13 @@ class Formation {
   void RenewLease(const PeerSurvey& survey, MonoTime now);
   void Join(const PeerSurvey& survey, Lineage lineage, Log log);
   void Elect(const PeerSurvey& survey, MonoTime now);
-  bool IsRefused(const PeerSurvey& survey, MonoTime now);
+  size_t CountClosed(const PeerSurvey& survey, MonoTime now);
   void JudgeOwnChances(const PeerSurvey& survey, bool must_wait, MonoTime now);
   void Vote(uint64_t candidate, MonoTime now);
   void NoteStarvedReplicas(const InnerNodeFacts& node, absl::Duration elapsed);
   void StartOver(const std::string& reason);
-  void Replace(ReplaceNode next, Lineage lineage, GroupLease lease, Log log);
+  void Replace(ReplaceNode next, Lineage lineage, GroupLease lease, Log log,
+               const RegistryLease& registry_lease = {});
   void WarnIfLocal(MonoTime now);
   bool HasQuorum() const;
   bool HasLostQuorum() const;
@@ -173,6 +202,8 @@ class Formation {
 
   const uint64_t id_;
   const size_t fleet_probes_max_;
+  const bool has_peers_;
+  std::optional<Registration> registration_;
   State state_ = State::kLocal;
   bool is_closing_ = false;
   bool has_surveyed_ = false;  // True once a survey has asked all that `peers` stands for.
@@ -189,6 +220,7 @@ class Formation {
   struct Inner {
     Lineage lineage;  // In kJoining, this may be the lineage that the node expects.
     GroupLease lease;
+    MonoTime registry_lease_end;  // As the caches know it.
     Epoch epoch;
     MonoTime confirmed_at;
     absl::Duration outage;
@@ -210,6 +242,8 @@ class Formation {
     // Set if the node was master when that survey began: the followers that it has not asked.
     std::optional<size_t> followers;
     std::string silence;  // PeerSurvey::DescribeSilent() of the master's last survey, or empty.
+    std::optional<LeaseProbation> probation;  // Set while the node is master.
+    bool has_warned_of_name = false;          // True until the name resolves again.
     FoundingWait wait;
     std::map<std::string, MonoTime> closing_since;  // For each of PeerSurvey::closing().
     bool is_refused = false;                        // PeerNote::is_refused

@@ -11,7 +11,8 @@
 //
 // An address that refuses connections usually belongs to a pod that is still starting, and many
 // such pods must not empty a healthy cache. But a living node behind a dead proxy refuses, too. So
-// refusing addresses have a second, longer lease, and a wait to match.
+// refusing addresses have a second, longer lease, and a wait to match. Behind a proxy, such an
+// address accepts each connection and closes it, and counts in the same way.
 //
 // Pure. Time: passed by the caller. Thread-safety: thread-compatible.
 #ifndef VIGIL_INTERNAL_CACHE_NODE_GROUP_LEASE_H_
@@ -46,6 +47,40 @@ struct GroupLease {
 
   MonoTime short_end = {};
   MonoTime long_end = {};  // For this lease, refusing addresses count as strangers, too.
+};
+
+// Limits the renewals of one master. A replica that lives only briefly can give the master a few good
+// surveys, although the founders' name server never lists that replica, so that their wait goes on.
+// Surveys therefore renew a lease in full only after they have been good for kNameLagMax, when every
+// name server has caught up. Until then they extend it by kNameLagMax in all, which is the time that
+// the founders' wait has to spare. A new master does not know the earlier surveys, so it begins so.
+class LeaseProbation {
+ public:
+  // `inherited` is the lease that the node has when it becomes master.
+  explicit LeaseProbation(const GroupLease& inherited)
+      : short_{inherited.short_end + kNameLagMax}, long_{inherited.long_end + kNameLagMax} {}
+
+  // Returns the part of `offered` that is safe. `offered` is PeerSurvey::Renewal() of the survey that
+  // began at `began`. Call this after each survey.
+  GroupLease Admit(const GroupLease& offered, MonoTime began) {
+    return {short_.Admit(offered.short_end, began), long_.Admit(offered.long_end, began)};
+  }
+
+ private:
+  struct Term {
+    MonoTime Admit(MonoTime offered, MonoTime began) {
+      const bool is_good = offered > began;
+      good_since = is_good ? std::min(good_since, began) : MonoTime::InfiniteFuture();
+      if (is_good && began - good_since >= kNameLagMax) limit = offered + kNameLagMax;
+      return std::min(offered, limit);
+    }
+
+    MonoTime limit;
+    MonoTime good_since = MonoTime::InfiniteFuture();
+  };
+
+  Term short_;
+  Term long_;
 };
 
 // Measures how long a majority of the listed addresses has been without a group.

@@ -36,11 +36,23 @@ void InnerNode::Detach() {
 void InnerNode::Discard() {
   Detach();
   if (parts_ != nullptr) parts_->Abandon();
-  Leave();
+  Destroy();
 }
 
-void InnerNode::Leave() {
+InnerNodeFacts InnerNode::Leave() {
   Detach();
+  Node* node = nullptr;
+  {
+    const MutexLock lock(mu_);
+    node = node_.get();
+  }
+  // Until the node has closed, its autopilot may still give another node a vote.
+  InnerNodeFacts last = node != nullptr && node->Close().ok() ? facts() : InnerNodeFacts{};
+  Destroy();
+  return last;
+}
+
+void InnerNode::Destroy() {
   parts_ = nullptr;
   std::unique_ptr<Node> ending;  // Destroyed after the lock is released.
   const MutexLock lock(mu_);

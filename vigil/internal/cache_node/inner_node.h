@@ -30,9 +30,10 @@ class InnerNode {
   }
   void Attach();
   // Both detach the caches and destroy the node, if there is one. Only Leave() first hands over and
-  // gives up the node's vote, which takes at most half of its close_timeout.
+  // gives up the node's vote, which takes at most half of its close_timeout. It returns the facts of the
+  // closed node.
   void Discard();
-  void Leave();
+  InnerNodeFacts Leave();
 
   // Returns the parts of the node, or null if there is no node.
   NodeParts* parts() const { return parts_; }
@@ -41,6 +42,7 @@ class InnerNode {
 
  private:
   void Detach();
+  void Destroy();
 
   CacheNodeBackend& backend_;
   const NodeOwner owner_;

@@ -40,22 +40,40 @@ absl::Status ValidateAddresses(const CacheNodeOptions& options) {
   return valid;
 }
 
+absl::Status ValidateRegistry(const CacheNodeOptions& options) {
+  const absl::Duration lease = options.registry_lease;
+  if (lease < absl::Seconds(5) || lease > absl::Hours(1))
+    return OutOfRange("registry_lease", absl::FormatDuration(lease), "5s to 1h");
+  if (options.registry == nullptr) return absl::OkStatus();
+  if (options.listen.empty() && options.peers.empty())
+    return OutOfRange("listen", "", "with a registry, an address such as [::]:7001");
+  return options.registry->Validate();
+}
+
 }  // namespace
 
 absl::Status CacheNodeOptions::Validate() const {
   if (absl::Status s = ValidateAddresses(*this); !s.ok()) return s;
+  if (absl::Status s = ValidateRegistry(*this); !s.ok()) return s;
   if (max_memory < 1 << 20) return OutOfRange("max_memory", max_memory, "1 MiB or more");
   Options inner = InnerOptionsOf(*this, {"node", "localhost:1"}, {});
   inner.autopilot.reset();  // An application's own node may not have a min_members of 1.
   if (absl::Status s = inner.Validate(); !s.ok()) return s;
   // Such a cache would answer OK to invalidations that reach no other replica.
-  if (peers.empty() && !(group.empty() && secret.empty() && second_secret.empty())) {
+  if (IsPrivate(*this) && !(group.empty() && secret.empty() && second_secret.empty())) {
     return absl::InvalidArgumentError(
-        "peers is empty, although a group or a secret is given; allowed: the addresses of the "
-        "replicas. For a private cache, give neither a group nor a secret");
+        "peers is empty and there is no registry, although a group or a secret is given; allowed: "
+        "a "
+        "registry, or the addresses of the replicas. For a private cache, give neither a group nor "
+        "a secret");
   }
-  if (peers.empty() || replication::IsLocalOnly(inner.listen)) return absl::OkStatus();
+  if (IsPrivate(*this) || replication::IsLocalOnly(inner.listen)) return absl::OkStatus();
   return ValidateProtectedMode(inner.security, inner.listen);
+}
+
+std::optional<Registration::Options> RegistrationOptionsOf(const CacheNodeOptions& options) {
+  if (options.registry == nullptr) return std::nullopt;
+  return Registration::Options{options.registry_lease, !options.peers.empty()};
 }
 
 std::string ListenAddressOf(const CacheNodeOptions& options) {
@@ -74,7 +92,7 @@ Options InnerOptionsOf(const CacheNodeOptions& options, const MemberAddress& sel
   if (!options.secret.empty()) inner.security.secrets.push_back(options.secret);
   if (!options.second_secret.empty() && options.second_secret != options.secret)
     inner.security.secrets.push_back(options.second_secret);
-  if (options.peers.empty()) return inner;
+  if (IsPrivate(options)) return inner;
 
   inner.group = options.group;
   inner.node_id = self.name;

@@ -54,6 +54,7 @@ PeerNames::PeerNames(const CacheNodeOptions& options, replication::Resolver& res
 std::set<std::string> PeerNames::Resolve(const PeerQuery& query, MonoTime now,
                                          PeerListing& listing) {
   std::set<std::string> endpoints;
+  bool has_last_answer = false;
   for (const std::string& peer : peers_) {
     const auto found = resolver_.LatestAnswer(peer, now);
     std::vector<std::string>& last = last_answers_[peer];
@@ -66,9 +67,12 @@ std::set<std::string> PeerNames::Resolve(const PeerQuery& query, MonoTime now,
       continue;
     }
     endpoints.insert(last.begin(), last.end());
+    has_last_answer |= !found.ok();
     if (found.ok() && replication::LiteralEndpoints(peer).empty())
       listing.answer.insert(last.begin(), last.end());
   }
+  // If each replica has a name of its own, the name of a stopped replica may fail by itself.
+  listing.is_outdated = has_last_answer && listing.answer.empty();
   // A loopback address means another machine to each peer.
   std::erase_if(listing.answer, replication::IsLocalOnly);
   for (const std::string& address : query.more) {
@@ -102,6 +106,22 @@ PeerListing PeerNames::List(const PeerQuery& query, MonoTime now) {
   if (advertise_.empty() && !candidates.empty())
     own_address_ = std::get<std::string>(*candidates.begin());
   return listing;
+}
+
+void PeerNames::FindOwnAddress(std::vector<std::string> seeds) {
+  if (!advertise_.empty()) return;
+  // These addresses are reserved for documentation, so only a default route leads there.
+  seeds.insert(seeds.end(), {"192.0.2.1:9", "[2001:db8::1]:9"});
+  const std::set<std::string> interface_hosts = InterfaceHosts();
+  for (const std::string& host : interface_hosts) seeds.push_back(host + ":9");
+  for (const std::string& seed : seeds) {
+    const std::vector<std::string> endpoints = replication::LiteralEndpoints(seed);
+    const std::string address =
+        endpoints.empty() ? "" : AddressTowards(endpoints[0], interface_hosts);
+    if (address.empty() || replication::IsLocalOnly(address)) continue;
+    own_address_ = address;
+    return;
+  }
 }
 
 bool PeerNames::ListensOnAllInterfaces() const {

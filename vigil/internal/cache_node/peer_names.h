@@ -18,11 +18,14 @@ namespace vigil {
 
 class PeerNames {
  public:
-  // REQUIRES: `options` is valid and has peers. `resolver` outlives this object.
+  // REQUIRES: `options` is valid and not private. `resolver` outlives this object.
   PeerNames(const CacheNodeOptions& options, replication::Resolver& resolver);
 
   // Returns the name server's latest answers, and asks again in the background.
   PeerListing List(const PeerQuery& query, MonoTime now);
+  // Takes the place of List() on a node without peers. Chooses the address on the route to the first
+  // of `seeds`, or on the default route, or else that of any interface.
+  void FindOwnAddress(std::vector<std::string> seeds);
   // Returns the address to advertise, as of the last List(). If the options do not determine the
   // address, it is a loopback address until a name has resolved.
   const std::string& own_address() const { return own_address_; }

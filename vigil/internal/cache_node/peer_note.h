@@ -1,8 +1,8 @@
 // PeerNote: what a CacheNode says about itself in Pong::note.
 //
 // The text is "cache-node", the fields in their order and in decimal, and then the addresses. The
-// leases are in milliseconds. Release 0.7 sends only the first four fields, and reads only those. A
-// later release may add words after the fields, because a word that is no address is ignored.
+// leases are in milliseconds. A later release may add words after the fields, because a word that
+// is no address is ignored.
 //
 // Pure. Thread-safety: thread-compatible.
 #ifndef VIGIL_INTERNAL_CACHE_NODE_PEER_NOTE_H_
@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/time/time.h"
@@ -39,6 +40,9 @@ struct PeerNote {
   absl::Duration short_lease = GroupLease::kShort;
   absl::Duration long_lease = GroupLease::kLong;
   bool is_refused = false;  // True if the node has no group, and an address refuses its probes.
+  // Set if the node has a registry: what is left of the group's lease there, and
+  // RegistryValue::sequence of the last write that the node knows of. The text is "registry=MS/SEQUENCE".
+  std::optional<std::pair<absl::Duration, uint64_t>> registry = {};
   std::vector<std::string> listed = {};  // The present answer of the node's name server, or empty.
 };
 

@@ -12,8 +12,8 @@ namespace {
 
 constexpr char kAdviceOnSilence[] =
     ". Start or reconnect the replicas at those addresses. If they are gone for good, take them "
-    "out "
-    "of the option peers or its name; on Kubernetes, delete their pods by force";
+    "out of the option peers or its name; on Kubernetes, delete their pods by force. With the "
+    "option registry in place of peers, a group is founded without them";
 
 // Returns a number that identifies a node, whether or not the node is a candidate.
 uint64_t NodeBehind(uint64_t id) { return id | PeerNote::kNoCandidate; }
@@ -31,6 +31,7 @@ PeerSurvey::PeerSurvey(uint64_t id, PeerListing listing, MonoTime now)
       own_(listing.own),
       began_(now),
       has_unresolved_(!listing.failures.empty()),
+      is_outdated_(listing.is_outdated),
       awaited_(std::move(listing.others)),
       failures_(std::move(listing.failures)) {}
 
@@ -152,7 +153,8 @@ std::string PeerSurvey::ObstacleToFounding(absl::Duration wait) const {
   if (own_ == 0) {
     return absl::StrCat("no peer offers a group", silence,
                         ", and the option peers does not list this node. The name must list the "
-                        "replicas themselves, as a headless service does, and not a load balancer");
+                        "replicas themselves, as a headless service does, and not a load balancer. "
+                        "The option registry needs no name");
   }
   if (!ReachesMajority())
     return absl::StrCat("too few peers answer to found one", silence, kAdviceOnSilence);
@@ -185,7 +187,7 @@ GroupLease PeerSurvey::LeaseOf(Lineage lineage) const {
   return lease;
 }
 
-GroupLease PeerSurvey::Renewal(Lineage lineage, size_t followers) const {
+GroupLease PeerSurvey::Renewal(Lineage lineage, size_t followers, size_t closed) const {
   const size_t listed = own_ + followers + answers_.size() + CountSilent();
   size_t strangers = CountSilent();
   for (const auto& [address, answer] : answers_) {
@@ -193,9 +195,34 @@ GroupLease PeerSurvey::Renewal(Lineage lineage, size_t followers) const {
     strangers += !note.has_group || (note.member_of && note.member_of != lineage);
   }
   GroupLease lease = GroupLease::From(began_);
-  if (2 * (strangers - refusing_) > listed) lease.short_end = {};
+  const size_t refusing = refusing_ + closed;
+  if (2 * (strangers - refusing) > listed) lease.short_end = {};
   if (2 * strangers > listed) lease.long_end = {};
+  if (MayMissReplacements()) {
+    if (CountSilent() > refusing) lease.short_end = {};
+    lease.long_end = {};
+  }
   return lease;
+}
+
+// --- With a registry
+
+RegistryLease PeerSurvey::RegistryLeaseOf(Lineage lineage) const {
+  RegistryLease lease{.lineage = lineage};
+  for (const auto& [address, answer] : answers_) {
+    const PeerNote& note = answer.note;
+    if (!lineage || note.member_of != lineage || !note.registry) continue;
+    // The end of an expired lease must not move, because max_staleness counts from there.
+    if (note.registry->first > absl::ZeroDuration())
+      lease.end = std::max(lease.end, began_ + note.registry->first);
+    lease.sequence = std::max(lease.sequence, note.registry->second);
+  }
+  return lease;
+}
+
+bool PeerSurvey::LacksRegistry(const std::string& address) const {
+  const auto answer = answers_.find(address);
+  return answer != answers_.end() && !answer->second.note.registry;
 }
 
 }  // namespace vigil

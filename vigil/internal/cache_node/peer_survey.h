@@ -41,6 +41,16 @@ struct PeerListing {
   // The addresses that the name server lists at present, apart from loopback addresses.
   std::set<std::string> answer = {};
   bool answer_has_own = false;
+  // True if no name resolves at present, so that the list repeats the last answers.
+  bool is_outdated = false;
+};
+
+// A node's copy of the lease that its group holds in the registry (registration.h).
+struct RegistryLease {
+  Lineage lineage = {};  // Zero on a founder, until its first renewal.
+  MonoTime end = {};
+  uint64_t sequence =
+      0;  // RegistryValue::sequence of the group's last write, or 0 if none is known.
 };
 
 class PeerSurvey {
@@ -95,8 +105,18 @@ class PeerSurvey {
   // Returns the longest lease that a node of `lineage` reports.
   GroupLease LeaseOf(Lineage lineage) const;
   // Returns the lease that the master of `lineage` gains by this survey. `followers` is the number
-  // of listed addresses that the master has not asked, because their nodes follow it.
-  GroupLease Renewal(Lineage lineage, size_t followers) const;
+  // of listed addresses that the master has not asked, because their nodes follow it. `closed` of
+  // the closing() addresses count as refusing.
+  GroupLease Renewal(Lineage lineage, size_t followers, size_t closed) const;
+  // Returns true if the list is outdated and has a silent address. The replicas at such addresses may
+  // have been replaced by any number of others, of which this node cannot learn.
+  bool MayMissReplacements() const { return is_outdated_ && !AllAnswer(); }
+
+  // --- With a registry
+  // Returns the longest lease in the registry that a node of `lineage` reports.
+  RegistryLease RegistryLeaseOf(Lineage lineage) const;
+  // Returns true if the node at `address` has answered that it has no registry.
+  bool LacksRegistry(const std::string& address) const;
 
  private:
   struct Answer {
@@ -117,6 +137,7 @@ class PeerSurvey {
   size_t own_;
   MonoTime began_;
   bool has_unresolved_;
+  bool is_outdated_;
   std::set<std::string> awaited_;
   size_t refusing_ = 0;  // How many of the silent addresses refuse connections.
   std::set<std::string> closing_;

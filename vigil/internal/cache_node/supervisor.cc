@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -30,7 +31,8 @@ std::string NewNodeName() {
 Supervisor::Supervisor(const CacheNodeOptions& options, CacheNodeBackend& backend)
     : options_(options),
       backend_(backend),
-      formation_(RandomFromSystem(), backend.clock().Mono()),
+      formation_(RandomFromSystem(), backend.clock().Mono(), Formation::kFleetProbesMax,
+                 RegistrationOptionsOf(options)),
       inner_(backend, {.reporter = backend.reporter(),
                        .callbacks = backend.executor(),
                        .caches = *backend.caches(),
@@ -41,7 +43,8 @@ Supervisor::Supervisor(const CacheNodeOptions& options, CacheNodeBackend& backen
                            },
                        .amend_status = [this](NodeStatus& status) { Amend(status); },
                        .has_lease = [this] { return backend_.has_lease(); }}) {
-  if (!options.peers.empty()) names_.emplace(options, resolver_);
+  if (!IsPrivate(options)) names_.emplace(options, resolver_);
+  if (options.registry) registry_.emplace(options.registry, options.group);
 }
 
 absl::Status Supervisor::Start() {
@@ -66,7 +69,13 @@ absl::Status Supervisor::Stop() {
   }
   thread_.Join();
   backend_.HoldWrites(false);
-  inner_.Leave();
+  const InnerNodeFacts last = inner_.Leave();
+  if (registry_) {
+    // A release only saves the next founder a wait, so a database that hangs gets little time.
+    const absl::Duration patience =
+        std::min<absl::Duration>(absl::Seconds(1), options_.close_timeout / 8);
+    registry_->End(Formation::LineageEndingWith(last), backend_.clock().Mono() + patience);
+  }
   if (const MutexLock lock(mu_); !formation_.owes_clear()) return absl::OkStatus();
   const std::string warning =
       "closing on the way from one group to another. Old values may be served until they expire; "
@@ -97,14 +106,18 @@ bool Supervisor::Tick() {
     backend_.set_free_memory(parts->engine->free_memory());
     // A report costs several packets, and the eviction policy is content with one a second.
     parts->ReportReads(/*only_if_full=*/++ticks_ % (absl::Seconds(1) / Formation::kTick) != 0);
+    if (options_.peers.empty() && ticks_ % (absl::Seconds(2) / Formation::kTick) == 0)
+      names_->FindOwnAddress({});
     // A node whose address is gone counts as failed. The only voter would never notice otherwise.
     if (!names_->HasLost(parts->options.members.front().address)) facts = inner_.facts();
   }
+  const auto answered = registry_ ? registry_->Poll() : std::nullopt;
   const MonoTime now = backend_.clock().Mono();
   std::vector<Formation::Action> actions;
   bool expects_group = false;
   {
     const MutexLock lock(mu_);
+    if (answered) formation_.OnRegistryAnswered(answered->request, answered->answer, now);
     if (leave_by_ && (now >= *leave_by_ || !formation_.DelaysClose(facts))) return false;
     actions = formation_.Tick(
         facts, [&](const PeerQuery& query) { return names_->List(query, now); }, now);
@@ -131,10 +144,18 @@ void Supervisor::Execute(const Formation::SendProbe& action) {
 void Supervisor::Execute(const Formation::ReplaceNode& action) {
   inner_.Discard();
   backend_.SetLeaseEnd(action.lease_end);
+  backend_.SetRegistryLeaseEnd(action.registry_lease_end);
   if (const absl::Status opened = OpenNode(action); !opened.ok())
     backend_.Warn(absl::StrCat("this node cannot restart, and will try again: ", opened.message()));
   else if (action.has_group())
     inner_.Connect(action.lineage);
+}
+
+void Supervisor::Execute(const Formation::HandOver& action) {
+  if (inner_.parts() == nullptr) return;
+  inner_.parts()->monitor->AskFailover(action.successor,
+                                       backend_.clock().Mono() + RegistryCall::kTimeout,
+                                       /*leaving=*/false, [](const absl::Status&) {});
 }
 
 void Supervisor::Execute(const Formation::ClearCaches& action) {
@@ -158,6 +179,7 @@ void Supervisor::Execute(const Formation::Log& action) {
 }
 
 absl::Status Supervisor::OpenNode(const Formation::ReplaceNode& plan) {
+  if (names_ && options_.peers.empty()) names_->FindOwnAddress(plan.seeds);
   const MemberAddress self{NewNodeName(), names_ ? names_->own_address() : ""};
   return inner_.Open(InnerOptionsOf(options_, self, plan));
 }
@@ -180,9 +202,12 @@ void Supervisor::Amend(NodeStatus& status) const {
   const MutexLock lock(mu_);
   status.cache_node = true;
   static_cast<FormationCounters&>(status) = formation_.counters();
-  if (backend_.inner()) return;
-  status.confirmed = false;
-  status.unavailable_reason = leave_by_ ? "the node is closed" : formation_.WhyLocal();
+  const bool has_data = static_cast<bool>(backend_.inner());
+  if (has_data && formation_.WhyUntrusted().empty()) return;
+  status.confirmed = status.in_sync = false;
+  status.unavailable_reason = leave_by_  ? "the node is closed"
+                              : has_data ? formation_.WhyUntrusted()
+                                         : formation_.WhyLocal();
 }
 
 }  // namespace vigil

@@ -1,5 +1,5 @@
 // Supervisor: runs Formation on the thread "vigil-peers", and executes its actions on the inner
-// node. Without peers it has no thread, and the inner node is a private store.
+// node. Without peers and a registry it has no thread, and the inner node is a private store.
 //
 // Thread-safety: thread-safe, except that Start() and Stop() are called once each, in this order.
 // Lifetime: `backend` outlives it.
@@ -14,6 +14,7 @@
 #include "vigil/internal/cache_node/formation.h"
 #include "vigil/internal/cache_node/inner_node.h"
 #include "vigil/internal/cache_node/peer_names.h"
+#include "vigil/internal/cache_node/registry_caller.h"
 
 namespace vigil {
 
@@ -29,7 +30,7 @@ class Supervisor {
 
   absl::Status AwaitReady(absl::Duration timeout);
   NodeStatus status() const { return inner_.status(); }
-  // Lets a test replace the inner node. REQUIRES: there are no peers, and so no thread.
+  // Lets a test replace the inner node. REQUIRES: the node is private, and so has no thread.
   InnerNode& inner() { return inner_; }
 
  private:
@@ -39,6 +40,11 @@ class Supervisor {
   void Execute(const Formation::SendProbe& action);
   void Execute(const Formation::ReplaceNode& action);
   void Execute(const Formation::ExtendLease& action) { backend_.SetLeaseEnd(action.end); }
+  void Execute(const RegistryCall& action) { registry_->Begin(action); }
+  void Execute(const Formation::SetRegistryLease& action) {
+    backend_.SetRegistryLeaseEnd(action.end);
+  }
+  void Execute(const Formation::HandOver& action);
   void Execute(const Formation::ClearCaches& action);
   void Execute(const Formation::AttachCaches& action);
   void Execute(const Formation::Log& action);
@@ -48,8 +54,9 @@ class Supervisor {
   const CacheNodeOptions options_;
   CacheNodeBackend& backend_;
   replication::Resolver resolver_;
-  std::optional<PeerNames> names_;  // Set if there are peers. Used only by the thread.
-  int64_t ticks_ = 0;               // Used only by the thread.
+  std::optional<PeerNames> names_;          // Unset in a private node. Used only by the thread.
+  std::optional<RegistryCaller> registry_;  // Used only by the thread, and after its end.
+  int64_t ticks_ = 0;                       // Used only by the thread.
 
   // The inner node's threads take this lock, so it is never held during a call of that node.
   mutable Mutex mu_;

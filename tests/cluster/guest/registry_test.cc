@@ -1,0 +1,105 @@
+// CacheNodes in one process, which find each other through a Registry.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/synchronization/notification.h"
+#include "tests/support/process/free_port.h"
+#include "tests/support/threads.h"
+#include "vigil/testing.h"
+#include "vigil/vigil.h"
+
+namespace vigil::guest_registry {
+
+using test::Eventually;
+using ::testing::HasSubstr;
+
+class CacheNodesWithARegistry : public ::testing::Test {
+ protected:
+  std::unique_ptr<CacheNode> Open(size_t index) {
+    options_.listen = absl::StrCat("127.0.0.1:", ports_[index]);
+    return CacheNode::Open(options_).value();
+  }
+  std::unique_ptr<CacheNode> OpenReady(size_t index) {
+    std::unique_ptr<CacheNode> node = Open(index);
+    EXPECT_EQ(node->WaitUntilReady(), absl::OkStatus());
+    return node;
+  }
+
+  const std::vector<int> ports_ = process::FreePorts(3).value();
+  const std::shared_ptr<testing::MemoryRegistry> registry_ =
+      std::make_shared<testing::MemoryRegistry>();
+  CacheNodeOptions options_{.group = "shop", .registry = registry_};
+};
+
+TEST_F(CacheNodesWithARegistry, NeedAnAddressToListenOn) {
+  EXPECT_THAT(CacheNode::Open(options_).status().ToString(),
+              HasSubstr("INVALID_ARGUMENT: listen is"));
+}
+
+TEST_F(CacheNodesWithARegistry, PassTheirEntriesOnAndTheLastOneReleasesTheValue) {
+  std::unique_ptr<CacheNode> node = OpenReady(0);
+  ASSERT_EQ(Cache<int>(*node, "c").Set("k", 7).status(), absl::OkStatus());
+  node = OpenReady(1);
+  EXPECT_EQ(Cache<int>(*node, "c").GetIfPresent("k").value_or(0), 7);
+  EXPECT_EQ(Cache<int>(*node, "c").Invalidate("other").status(), absl::OkStatus());
+  EXPECT_EQ(node->status().foundings, 0u);
+  node.reset();
+  EXPECT_EQ(Open(2)->WaitUntilReady(absl::Seconds(10)), absl::OkStatus());
+}
+
+TEST_F(CacheNodesWithARegistry, SayNoOkInAnOutageButKeepTheirEntries) {
+  options_.registry_lease = absl::Seconds(5);
+  const auto first = OpenReady(0), second = OpenReady(1);
+  const CacheOptions covered{.stale_if_error = absl::Hours(1), .timeout = absl::Milliseconds(200)};
+  const Cache<int> cache(*second, "c", covered), other(*second, "other", covered);
+  ASSERT_EQ(cache.Set("k", 7).status(), absl::OkStatus());
+  ASSERT_EQ(cache.Set("kept", 7).status(), absl::OkStatus());
+  registry_->SetAvailable(false);
+  for (const auto* node : {&first, &second})
+    ASSERT_TRUE(Eventually([&] { return !(*node)->status().confirmed; }));
+  EXPECT_THAT(other.Invalidate("k").status().ToString(), HasSubstr("UNAVAILABLE"));
+  const auto fail = []() -> absl::StatusOr<int> { return absl::UnavailableError("it is away"); };
+  EXPECT_EQ(cache.Get("k", fail).value_or(0), 7);
+  registry_->SetAvailable(true);
+  ASSERT_EQ(second->WaitUntilReady(), absl::OkStatus());
+  EXPECT_EQ(cache.GetIfPresent("kept").value_or(0), 7);
+  EXPECT_EQ(first->status().foundings + second->status().foundings, 1u);
+}
+
+TEST_F(CacheNodesWithARegistry, OutlastOneThatThrowsAndThenHangs) {
+  struct Broken : Registry {
+    absl::StatusOr<std::optional<std::string>> Read(const std::string&, absl::Duration) override {
+      if (!std::exchange(has_thrown, true)) throw std::runtime_error("no driver");
+      hangs.Notify();
+      may_return.WaitForNotification();
+      return std::nullopt;
+    }
+    absl::StatusOr<bool> CompareAndSwap(const std::string&, const std::optional<std::string>&,
+                                        const std::string&, absl::Duration) override {
+      return false;
+    }
+    bool has_thrown = false;
+    absl::Notification hangs, may_return;
+  };
+  const auto broken = std::make_shared<Broken>();
+  options_.registry = broken;
+  auto node = Open(0);
+  broken->hangs.WaitForNotification();
+  EXPECT_THAT(node->status().unavailable_reason, HasSubstr("it threw: no driver"));
+  EXPECT_EQ(Cache<int>(*node, "c").Get("k", [] { return 2; }).value_or(0), 2);
+  EXPECT_EQ(node->Close(), absl::OkStatus());
+  node.reset();
+  options_.registry.reset();
+  broken->may_return.Notify();
+  EXPECT_TRUE(Eventually([&] { return broken.use_count() == 1; }));
+}
+
+}  // namespace vigil::guest_registry
