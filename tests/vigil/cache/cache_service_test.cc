@@ -1459,6 +1459,28 @@ TEST_F(BulkInvalidationInVirtualTime, ACancelledCallKeepsTheKeysThatItHasNotSent
   EXPECT_EQ(status().undelivered_invalidations, 3u);
 }
 
+std::vector<CacheKey> NumberedKeys(size_t count) {
+  std::vector<CacheKey> keys;
+  for (size_t i = 0; i < count; ++i) keys.push_back(CacheKey::OfEntry("c", std::to_string(i)));
+  return keys;
+}
+
+TEST_F(CacheInVirtualTime, WithoutAGroupALongListNeverExceedsTheBoundOfKeptInvalidations) {
+  node_.is_connected = false;
+  node_.allowed.invalidation_bytes_max = 2000;
+  BulkInvalidation bulk(std::make_shared<CacheRef>(Ref()), NumberedKeys(100), Ack::kQuorum);
+  EXPECT_LE(cache_->local_invalidations.size(), 10u);
+  EXPECT_TRUE(absl::IsUnavailable(bulk.Run([](const Command&) { return Outcome(); })));
+}
+
+// If each Shrink() visited the keys that have yet to fail, this test would take many minutes.
+TEST_F(CacheInVirtualTime, ALongListFailsInLinearTime) {
+  node_.allowed.invalidation_bytes_max = 1;
+  BulkInvalidation bulk(std::make_shared<CacheRef>(Ref()), NumberedKeys(50'000), Ack::kQuorum);
+  EXPECT_FALSE(bulk.Run([](const Command&) { return absl::UnavailableError("no master"); }).ok());
+  EXPECT_EQ(status().undelivered_invalidations, 1u);
+}
+
 TEST_F(CacheInVirtualTime, AWaiterWhoseTimeIsUpGetsTheStaleValue) {
   options_.stale_if_error = absl::Minutes(1);
   Get();

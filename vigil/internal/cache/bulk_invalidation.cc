@@ -12,6 +12,7 @@ BulkInvalidation::BulkInvalidation(std::shared_ptr<const CacheRef> ref,
                                    absl::Span<const CacheKey> keys, Ack ack)
     : ref_(std::move(ref)), ack_(ack) {
   const CacheLimits limits = ref_->service->backend().limits();
+  const absl::Status deliverable = ref_->service->backend().CheckDeliverable();
   for (const KeyName key : keys) {
     // Refusing the whole list for one key would leave the old values of all others in place.
     if (const absl::Status s = limits.CheckKey(key.name); s.ok()) {
@@ -20,6 +21,9 @@ BulkInvalidation::BulkInvalidation(std::shared_ptr<const CacheRef> ref,
       status_ = absl::InvalidArgumentError(
           absl::StrCat(s.message(), "; the other items of the list are invalidated"));
     }
+    // Without a group, fail each key at once. Only failed invalidations count towards the bound on
+    // their memory, so the whole list would otherwise be held first.
+    if (!deliverable.ok()) EndBatch(deliverable);
   }
 }
 
@@ -28,8 +32,12 @@ absl::StatusOr<SharedCommand> BulkInvalidation::TakeBatch(const CacheBackend& ba
   const auto name_of = [this](size_t i) {
     return KeyName{unanswered_[i].key(), {engine::kCacheDatabase}};
   };
-  internal::Request request(
-      {.rule = "cache.invalidate", .key = name_of(0), .ack = ack_, .timeout = ref_->timeout});
+  const std::string value = ValueOfInvalidation(ref_->cache->source_lag());
+  internal::Request request({.rule = "cache.invalidate",
+                             .key = name_of(0),
+                             .value = value,
+                             .ack = ack_,
+                             .timeout = ref_->timeout});
   const size_t bytes_max = backend.limits().batch_bytes_max;
   size_t bytes = RecordBytesOfInvalidation(unanswered_[0].key());
   for (in_flight_ = 1; in_flight_ < unanswered_.size(); ++in_flight_) {

@@ -23,7 +23,7 @@ LocalInvalidations::Items::iterator LocalInvalidations::Put(NamedCache& cache,
   if (is_new) {
     added.front() = &it->first;
     it->second.place = added.begin();
-    NamesIn(State::kSending).splice(NamesIn(State::kSending).end(), added);
+    unkept_.splice(unkept_.end(), added);
     cache.local_invalidations.Add(invalidation.key);
   }
   it->second.sequence = std::max(it->second.sequence, invalidation.sequence);
@@ -118,11 +118,13 @@ bool LocalInvalidations::IsMissingAt(uint64_t hash, const LogEnd& end) const {
 }
 
 bool LocalInvalidations::HasUnacknowledged(uint64_t sequence) const {
+  const auto is_awaited = [&](const Name* name) {
+    const Item& item = items_.at(*name);
+    return item.has_failed || item.sequence <= sequence;
+  };
   return !NamesIn(State::kUndelivered).empty() ||
-         std::ranges::any_of(NamesIn(State::kSending), [&](const Name* name) {
-           const Item& item = items_.at(*name);
-           return item.has_failed || item.sequence <= sequence;
-         });
+         std::ranges::any_of(NamesIn(State::kSending), is_awaited) ||
+         std::ranges::any_of(unkept_, is_awaited);
 }
 
 bool LocalInvalidations::HasFailed(uint64_t hash) const {
@@ -137,16 +139,27 @@ std::vector<Invalidation> LocalInvalidations::ListFailed() const {
   return failed;
 }
 
+std::vector<LocalInvalidations::Items::iterator> LocalInvalidations::ListKept() {
+  std::vector<Items::iterator> kept;
+  for (const Names& names : by_state_) {
+    for (const Name* name : names) kept.push_back(items_.find(*name));
+  }
+  return kept;
+}
+
 void LocalInvalidations::SetState(Item& item, State state) {
-  NamesIn(state).splice(NamesIn(state).end(), NamesIn(item.state), item.place);
+  Names& former = ListOf(item);
   item.state = state;
+  ListOf(item).splice(ListOf(item).end(), former, item.place);
 }
 
 void LocalInvalidations::Keep(Items::iterator it, State state) {
   Item& item = it->second;
   SetState(item, state);
-  if (!std::exchange(item.is_kept, true))
+  if (!std::exchange(item.is_kept, true)) {
+    NamesIn(state).splice(NamesIn(state).end(), unkept_, item.place);
     KeptBytesLike(item) += kInvalidationOverheadBytes + it->first.second.size();
+  }
   const bool has_failed = state != State::kDelivered;
   item.cache->status.undelivered_invalidations +=
       has_failed - std::exchange(item.has_failed, has_failed);
@@ -160,14 +173,14 @@ void LocalInvalidations::NeverForget(Items::iterator it) {
   kept_bytes_ += bytes;
 }
 
-LocalInvalidations::Items::iterator LocalInvalidations::Remove(Items::iterator it) {
+void LocalInvalidations::Remove(Items::iterator it) {
   AssertInvariants(it);
   const Item& item = it->second;
   if (item.is_kept) KeptBytesLike(item) -= kInvalidationOverheadBytes + it->first.second.size();
   item.cache->status.undelivered_invalidations -= item.has_failed;
   item.cache->local_invalidations.Remove(it->first.second);
-  NamesIn(item.state).erase(item.place);
-  return items_.erase(it);
+  ListOf(item).erase(item.place);
+  items_.erase(it);
 }
 
 std::optional<std::string> LocalInvalidations::Shrink(size_t bytes_max) {
@@ -177,8 +190,9 @@ std::optional<std::string> LocalInvalidations::Shrink(size_t bytes_max) {
   if (kept_bytes_ <= bytes_max / 2) return std::nullopt;
   std::map<const NamedCache*, size_t> bytes;
   NamedCache* largest = nullptr;
-  for (const auto& [name, item] : items_) {
-    if (!item.is_kept || item.is_set) continue;
+  for (const auto it : ListKept()) {
+    const auto& [name, item] = *it;
+    if (item.is_set) continue;
     bytes[item.cache] += kInvalidationOverheadBytes + name.second.size();
     if (largest == nullptr || bytes[item.cache] > bytes[largest]) largest = item.cache;
   }
@@ -189,10 +203,10 @@ std::optional<std::string> LocalInvalidations::Shrink(size_t bytes_max) {
 
 size_t LocalInvalidations::ForgetOldestSets(size_t bytes_max) {
   if (set_bytes_ <= bytes_max) return 0;
-  std::vector<Items::iterator> sets;
-  for (auto it = items_.begin(); it != items_.end(); ++it) {
-    if (it->second.is_set && it->second.state == State::kUndelivered) sets.push_back(it);
-  }
+  std::vector<Items::iterator> sets = ListKept();
+  std::erase_if(sets, [](Items::iterator it) {
+    return !it->second.is_set || it->second.state != State::kUndelivered;
+  });
   std::ranges::sort(sets, {}, [](Items::iterator it) { return it->second.sequence; });
   size_t forgotten = 0;
   while (forgotten < sets.size() && set_bytes_ > bytes_max / 4 * 3) Remove(sets[forgotten++]);
@@ -203,8 +217,7 @@ size_t LocalInvalidations::ForgetOldestSets(size_t bytes_max) {
 // acknowledged with their latest record. So it only hides this node's entries until its log has
 // that record. A node that copies many entries would otherwise soon clear the group's cache.
 void LocalInvalidations::CollapseDelivered() {
-  for (auto next = items_.begin(); next != items_.end();) {
-    const auto it = next++;
+  for (const auto it : ListKept()) {
     const Item& item = it->second;
     NamedCache& cache = *item.cache;
     if (item.state != State::kDelivered || it->first.second == cache.clear_key) continue;
@@ -226,19 +239,17 @@ void LocalInvalidations::CollapseDelivered() {
 // has returned (`is_kept`) with one invalidation of the whole `cache`. The replacement is added
 // first, so that a failed allocation loses no invalidation.
 void LocalInvalidations::Collapse(NamedCache& cache) {
-  for (auto it = items_.begin(); it != items_.end();) {
-    if (it->second.cache != &cache || !it->second.is_kept || it->first.second == cache.clear_key) {
-      ++it;
-      continue;
-    }
+  for (const auto it : ListKept()) {
+    if (it->second.cache != &cache || it->first.second == cache.clear_key) continue;
     Keep(Put(cache, {cache.clear_key, it->second.sequence}), State::kUndelivered);
-    it = Remove(it);
+    Remove(it);
   }
 }
 
 void LocalInvalidations::AssertInvariants(Items::const_iterator it) const {
   [[maybe_unused]] const Item& item = it->second;
-  assert(items_.size() == by_state_[0].size() + by_state_[1].size() + by_state_[2].size());
+  assert(items_.size() ==
+         by_state_[0].size() + by_state_[1].size() + by_state_[2].size() + unkept_.size());
   assert(*item.place == &it->first);
   // Otherwise the fast path for hits would ignore the invalidation.
   assert(item.cache->local_invalidations.MayCover(it->first.second));

@@ -41,8 +41,9 @@ struct Invalidation {
   bool is_set = false;  // True if the invalidation stands only for Sets.
 };
 
-// Returns the most that the invalidation of `key` adds to a log record: the key, and a bucket of marks.
-inline size_t RecordBytesOfInvalidation(std::string_view key) { return key.size() + 320; }
+// Returns the most that the invalidation of `key` adds to a log record: the key, a bucket of marks, and
+// an intent.
+inline size_t RecordBytesOfInvalidation(std::string_view key) { return 2 * key.size() + 352; }
 
 class LocalInvalidations {
  public:
@@ -91,7 +92,7 @@ class LocalInvalidations {
     }
 
     NamedCache* cache = nullptr;
-    Names::iterator place = {};  // The item's element in NamesIn(state).
+    Names::iterator place = {};  // The item's element in ListOf(item).
     uint64_t sequence = 0;
     State state = State::kSending;
     bool is_kept = false;  // True if the invalidation has outlived its call.
@@ -109,19 +110,23 @@ class LocalInvalidations {
   bool AnyOf(uint64_t hash, absl::FunctionRef<bool(const Item&)> test) const;
   Names& NamesIn(State state) { return by_state_[static_cast<size_t>(state)]; }
   const Names& NamesIn(State state) const { return by_state_[static_cast<size_t>(state)]; }
+  Names& ListOf(const Item& item) { return item.is_kept ? NamesIn(item.state) : unkept_; }
+  std::vector<Items::iterator> ListKept();
   void SetState(Item& item, State state);
   void Keep(Items::iterator it, State state);
   void NeverForget(Items::iterator it);
   size_t& KeptBytesLike(const Item& item) { return item.is_set ? set_bytes_ : kept_bytes_; }
-  Items::iterator Remove(Items::iterator it);
+  void Remove(Items::iterator it);
   void CollapseDelivered();
   void Collapse(NamedCache& cache);
   void AssertInvariants(Items::const_iterator it) const;
 
   Items items_;
-  // The items of each state, oldest first. There can be a million undelivered items, so the
-  // periodic work must not visit them all.
+  // The items with `is_kept` in each state, oldest first. There can be a million undelivered items,
+  // so the periodic work must not visit them all.
   std::array<Names, 3> by_state_;
+  // The other items. One call can add a million, so Shrink() must not visit them.
+  Names unkept_;
   // The memory of the items with `is_kept`: of those without `is_set`, and of those with it.
   size_t kept_bytes_ = 0;
   size_t set_bytes_ = 0;
