@@ -49,6 +49,15 @@ TEST_F(SmallContainer, OfVersion1IsFoundAtTheRootOfItsMount) {
   EXPECT_THAT(Warning(), ::testing::HasSubstr("may use 1536 MiB"));
 }
 
+TEST_F(SmallContainer, MustAlsoHoldTheSharedObjects) {
+  options_.max_memory = 256 << 20;
+  Put("/proc/self/cgroup", "0::/");
+  Put("/sys/fs/cgroup/memory.max", std::to_string(660 << 20));
+  EXPECT_THAT(Warning(), ::testing::HasSubstr("needs up to 704 MiB"));
+  options_.max_object_memory = 1 << 20;
+  EXPECT_EQ(Warning(), "");
+}
+
 TEST_F(SmallContainer, ConcernsOnlyMembersWithALimitAndWithoutADisk) {
   Put("/proc/self/cgroup", "0::/");
   Put("/sys/fs/cgroup/memory.max", "1048576");

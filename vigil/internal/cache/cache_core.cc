@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "vigil/internal/config/object_memory.h"
 
 namespace vigil {
 namespace {
@@ -62,7 +63,6 @@ bool IsUnparsable(const KeyRead& read, const CacheEntry& entry) {
 
 CacheLimits CacheLimits::OfNode(const engine::WriteLimits& limits, size_t max_memory,
                                 size_t free_memory, size_t max_object_memory) {
-  if (max_object_memory == 0) max_object_memory = max_memory == 0 ? 64 << 20 : max_memory / 4;
   const size_t share =
       max_memory == 0 ? size_t{64} << 20 : std::max<size_t>(max_memory / 16, 1 << 20);
   // malloc keeps the memory of dropped fills, and the data cannot reuse it. So even in an empty store,
@@ -70,7 +70,7 @@ CacheLimits CacheLimits::OfNode(const engine::WriteLimits& limits, size_t max_me
   return {.pending_bytes_max = share + std::min(free_memory, max_memory / 16),
           .invalidation_bytes_max = share,
           .batch_bytes_max = std::min(kBatchBytesMax, limits.record_bytes_max / 2),
-          .object_bytes_max = max_object_memory,
+          .object_bytes_max = ObjectBytesMax(max_object_memory, max_memory),
           .max_key_bytes = limits.max_key_bytes,
           .max_value_bytes = limits.max_value_bytes};
 }

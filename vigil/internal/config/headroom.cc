@@ -15,6 +15,7 @@
 #include "engine/concurrency/fork.h"
 #include "engine/concurrency/thread.h"
 #include "vigil/internal/config/layer_options.h"
+#include "vigil/internal/config/object_memory.h"
 
 namespace vigil {
 namespace {
@@ -137,14 +138,16 @@ std::string WarningOfSmallContainer(const Options& options, const std::string& r
   if (options.is_private() || !options.data_dir.empty() || options.max_memory == 0) return "";
   // Estimate the peak memory of a full sync, in MiB to avoid overflow. The node then holds the old
   // and the new data set, each with its own log. Fragmentation adds up to a quarter to the old data
-  // set. The last 32 MiB are for code and network buffers.
+  // set. Shared objects come on top. The last 32 MiB are for code and network buffers.
   const uint64_t data = options.max_memory >> 20;
-  const uint64_t needed = 2 * (data + (LogMemoryBytes(options) >> 20)) + data / 4 + 32;
+  const uint64_t objects = ObjectBytesMax(options.max_object_memory, options.max_memory) >> 20;
+  const uint64_t needed = 2 * (data + (LogMemoryBytes(options) >> 20)) + data / 4 + objects + 32;
   const uint64_t limit = CgroupMemoryLimit(root);
   if (limit == UINT64_MAX || limit >> 20 >= needed) return "";
   return absl::StrCat(
       "this process may use ", limit >> 20, " MiB of memory, but a full sync needs up to ", needed,
-      " MiB: a replica without a disk keeps its old data until it has copied all of its master's. "
+      " MiB: a replica without a disk keeps its old data until it has copied all of its master's, "
+      "and its shared objects (max_object_memory) come on top. "
       "Unless this node stays alone, raise the memory limit of its container, lower its own limit "
       "(max_memory), or let it store its data on a disk");
 }
