@@ -254,7 +254,7 @@ TEST_F(Recipe, ThereIsNoMaster) {
   CloseAll();
   Wipe(kC);
   group_.Open(kA);
-  Await("status", Says("TAKES NO WRITES OR READS: b and c are down.\nStart them, or run "
+  Await("status", Says("TAKES NO WRITES: b and c are down.\nStart them, or run "
                        "`vigil-cli recover` if they are gone for good.\n\n",
                        1));
   group_.Open(kB);
