@@ -147,6 +147,20 @@ class Installed(PackageTest):
         run(build / "dump_key")
         if CACHE["VIGIL_BUILD_REDIS"] == "ON":
             run(build / "redis_port")
+        if CACHE["VIGIL_BUILD_POSTGRES"] == "ON":
+            run(build / "registry")
+            self.assertNotIn("libpq", run("ldd", build / "shop"))
+
+    @unittest.skipUnless(CACHE["VIGIL_BUILD_POSTGRES"] == "ON", "the build has no vigil::postgres")
+    def test_only_the_package_of_the_registry_needs_libpq(self):
+        self.configure("-DCMAKE_DISABLE_FIND_PACKAGE_PostgreSQL=ON", "-DWITHOUT_REGISTRY=ON", prefix=self.prefix)
+        [package] = self.prefix.rglob("vigil.pc")
+        environment = {**os.environ, "PKG_CONFIG_PATH": f"{package.parent}:{LIBRARIES}/lib/pkgconfig"}
+        self.assertNotIn("-lpq", run("pkg-config", "--libs", "vigil", env=environment))
+        flags = shlex.split(run("pkg-config", "--cflags", "--libs", "vigil-postgres", env=environment))
+        run(COMPILER, "-std=c++20", ROOT / "tests/install/consumer/registry.cc", "-o", self.directory / "registry",
+            *flags, f"-Wl,-rpath,{package.parents[1]}")
+        run(self.directory / "registry")
 
     def test_pkg_config_is_enough_even_after_a_move(self):
         self.expect_hello_builds_with_pkg_config(self.prefix.rename(self.directory / "moved"))

@@ -39,9 +39,9 @@ LEAF_HEADERS = [
 TOOLS = ("vigil/cli/", "vigil/server/")
 # They, the Redis port and the recipes reach data only through the API.
 ON_THE_API = TOOLS + ("vigil/internal/dashboard/", "vigil/recipes/", "vigil/internal/recipes/",
-                      "vigil/redis/", "vigil/c/")
+                      "vigil/redis/", "vigil/c/", "vigil/postgres/")
 # What they may include: each other, the API, and what knows no data.
-BESIDE_THE_API = (r'"(vigil/(recipes/|redis/|internal/(dashboard|recipes)/|server/|cli/|c/|(types/|internal/)?\w+\.h)'
+BESIDE_THE_API = (r'"(vigil/(recipes/|redis/|internal/(dashboard|recipes)/|server/|cli/|c/|postgres/|(types/|internal/)?\w+\.h)'
                   r'|engine/(base/|concurrency/|command/|record/glob\.h)|sentinel/protocol/event_names\.h)')
 API_HEADER = r"vigil/(types/|recipes/|redis/|internal/)?\w+\.h"
 # Within a layer, a folder includes only folders that stand before it. "" is the layer's own
@@ -56,7 +56,7 @@ FOLDERS = {
     "vigil": ["", "internal/tasks", "internal/config", "internal/write", "internal/forward",
               "internal/read", "internal/api", "internal/cache", "internal/watch", "internal/metrics", "internal/control",
               "internal/rpc", "internal/client", "internal/node", "internal/cache_node",
-              "internal/recipes", "testing",
+              "internal/recipes", "testing", "postgres",
               "redis/rdb", "redis/resp", "redis/acl", "redis/config", "redis/pubsub",
               "redis/dispatch", "redis/session", "redis/lua/sandbox", "redis/lua", "redis/types",
               "redis/types/stream", "redis/recipes", "redis/commands", "redis/net", "redis/client",
@@ -220,6 +220,7 @@ class Tree:
         self.public_headers |= self.closure("vigil/internal/hooks.h") | self.closure("vigil/internal/server_node.h")
         self.public_headers |= self.closure("vigil/internal/log_history.h") | self.closure("vigil/internal/kept_invalidations.h")
         self.public_headers |= self.closure("vigil/testing.h") | self.closure("vigil/c.h")
+        self.public_headers |= self.closure("vigil/postgres_registry.h")
         self.public_headers |= self.closure("vigil/redis/aof.h") | self.closure("vigil/redis/follower.h")
         for name, source in self.sources.items():
             if name.startswith(("vigil/recipes/", "vigil/internal/recipes/")) and EXPORT in source.code:

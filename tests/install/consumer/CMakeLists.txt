@@ -27,6 +27,11 @@ if(TARGET vigil::redis)
   target_link_libraries(redis_port PRIVATE vigil::redis)
 endif()
 
+if(TARGET vigil::postgres AND NOT WITHOUT_REGISTRY)
+  add_executable(registry registry.cc)
+  target_link_libraries(registry PRIVATE vigil::postgres)
+endif()
+
 add_library(fragments OBJECT ${PROJECT_BINARY_DIR}/fragments.cc)
 target_include_directories(fragments PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(fragments PRIVATE vigil::vigil)

@@ -3,6 +3,7 @@
 #ifndef VIGIL_TESTS_INSTALL_CONSUMER_APPLICATION_H_
 #define VIGIL_TESTS_INSTALL_CONSUMER_APPLICATION_H_
 
+#include <vigil/postgres_registry.h>
 #include <vigil/redis.h>
 #include <vigil/redis/rdb.h>
 #include <vigil/testing.h>
@@ -50,6 +51,14 @@ absl::StatusOr<Product> ReadProduct(std::string_view id);
 absl::StatusOr<std::map<std::string, Product>> ReadProducts(const std::vector<std::string>& ids);
 void BeginReadProduct(std::string_view id, vigil::Done<Product> done);
 void UpdateProduct(std::string_view id);
+
+// Runs an SQL statement in the application's database. Query returns the first column of the first
+// row, and Execute the number of changed rows.
+absl::StatusOr<std::optional<std::string>> Query(std::string_view statement,
+                                                 const std::vector<std::string>& arguments,
+                                                 absl::Duration timeout);
+absl::StatusOr<int> Execute(std::string_view statement, const std::vector<std::string>& arguments,
+                            absl::Duration timeout);
 
 vigil::LogPosition LoadPosition();
 void SavePosition(const vigil::LogPosition& position);
