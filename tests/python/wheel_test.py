@@ -18,7 +18,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 # Runs its arguments where these libraries are empty files.
 WITHOUT_LIBRARIES = ["unshare", "--map-root-user", "--mount", "sh", "-ec", """
     for library in $(find /usr/lib/*-linux-gnu -maxdepth 1 -type f -regextype egrep \
-                     -regex '.*/lib(grpc|gpr|rocksdb|protobuf|absl_base).*[.]so.*'); do
+                     -regex '.*/lib(grpc|gpr|rocksdb|protobuf|absl_base|pq).*[.]so.*'); do
         mount --bind /dev/null "$library"
     done
     exec "$@"
@@ -54,6 +54,18 @@ class Wheel(programs.ProgramTest):
         self.assertEqual(self.run_without_libraries(self.built / "venv/bin/python", "-I", "-c", self.group()),
                          "[b'v', b'v', b'v']\n")
         self.assertTrue((self.package / "py.typed").exists())
+
+    def test_the_bundled_libpq_reads_a_connection_string(self):
+        code = """
+import vigil
+try:
+    vigil.Node(group="shop", secret="s" * 32, listen="127.0.0.1:1", registry="no_such_parameter=1")
+except vigil.InvalidArgumentError as error:
+    print(error)
+"""
+        self.assertIn("unknown parameter", self.run_without_libraries(self.built / "venv/bin/python", "-I", "-c", code))
+        self.assertTrue((self.package / "licenses/libpq5").exists())
+        self.assertEqual([*self.package.glob("lib/libresolv*")], [], "libresolv belongs to the system's glibc")
 
     def test_the_tarball_builds_and_runs_the_c_example(self):
         with tarfile.open(self.tarball) as tarball:

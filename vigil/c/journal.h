@@ -7,8 +7,8 @@
 // process that the host no longer serves the old values.
 //
 // Each group has its own subfolder: `members-`, `peers-` or, with empty peers, `private-`, followed
-// by the group's name in hexadecimal. A host with peers also takes the files of `private-`, because
-// such a process may attach to it.
+// by the group's name in hexadecimal. A registry counts as peers. A host with peers also takes the
+// files of `private-`, because such a process may attach to it.
 //
 // A host of `members-` also replays the files in `invalidations` itself, where earlier versions may
 // have left some. It ignores the symbolic links that version 0.6 may have left there.

@@ -19,6 +19,7 @@
 #include "vigil/c/owner_lock.h"
 #include "vigil/c/shared_directory.h"
 #include "vigil/internal/option_table.h"
+#include "vigil/postgres_registry.h"
 
 namespace vigil::c {
 namespace {
@@ -151,22 +152,36 @@ void InferFailoverMode(const std::string& text, SentinelOptions& options) {
   if (options.takeover_after && !names_mode) options.failover_mode = FailoverMode::kAvailable;
 }
 
+// Sets the registry and its lease, if they are given.
+absl::Status SetRegistry(const OptionTexts& given, [[maybe_unused]] CacheNodeOptions& options) {
+  if (!given.contains("registry")) return absl::OkStatus();
+#ifdef VIGIL_WITH_POSTGRES
+  options.registry = PostgresRegistry(given.at("registry"));
+  if (absl::Duration lease;
+      given.contains("registry_lease") && !option_text::Parse(given.at("registry_lease"), lease))
+    options.registry_lease = lease;
+  return absl::OkStatus();
+#else
+  return absl::UnimplementedError("registry needs a Vigil that is built with VIGIL_BUILD_POSTGRES");
+#endif
+}
+
 // `given` has the text of each option that was given, and `parsed` has those that a Node knows.
 absl::StatusOr<CacheNodeOptions> ToCacheNodeOptions(OptionTexts given, const Options& parsed) {
-  constexpr std::array kAllowed = {"peers",         "group",          "secret",
-                                   "max_memory",    "listen",         "advertise",
+  constexpr std::array kAllowed = {"peers",         "registry",       "registry_lease", "group",
+                                   "secret",        "max_memory",     "listen",         "advertise",
                                    "close_timeout", "protected_mode", "log_descriptor"};
   for (const auto& [name, text] : given) {
     if (name.starts_with("tls_") || std::count(kAllowed.begin(), kAllowed.end(), name)) continue;
     return absl::InvalidArgumentError(absl::StrCat(
         name,
-        " cannot be combined with peers, which selects a node that holds only caches, in "
-        "memory. Its options are socket_dir, ",
+        " cannot be combined with peers or a registry, which select a node that holds only "
+        "caches, in memory. Its options are socket_dir, ",
         absl::StrJoin(kAllowed, ", "), " and tls_*"));
   }
   std::vector<std::string> secrets = parsed.security.secrets;
   if (secrets.size() > 2)
-    return absl::InvalidArgumentError("a node with peers takes up to two secrets");
+    return absl::InvalidArgumentError("a node with peers or a registry takes up to two secrets");
   secrets.resize(2);
   CacheNodeOptions options{.group = parsed.group,
                            .peers = ItemsOf(given["peers"]),
@@ -178,6 +193,7 @@ absl::StatusOr<CacheNodeOptions> ToCacheNodeOptions(OptionTexts given, const Opt
                            .advertise = given["advertise"]};
   if (given.contains("max_memory")) options.max_memory = parsed.max_memory;
   if (given.contains("close_timeout")) options.close_timeout = parsed.close_timeout;
+  if (absl::Status s = SetRegistry(given, options); !s.ok()) return s;
   if (absl::Status s = options.Validate(); !s.ok()) return s;
   return options;
 }
@@ -197,6 +213,11 @@ struct ComparableOptions {
     std::ranges::sort(options.join);
     options.data_dir = options.data_dir.empty() ? "none" : "this directory";
     shown = FormatOptions(options);
+  }
+
+  bool is_cache_node() const { return hidden.contains("peers") || hidden.contains("registry"); }
+  bool is_private_cache() const {
+    return !hidden.contains("registry") && hidden.contains("peers") && hidden.at("peers") == "\n";
   }
 
   OptionTexts shown;
@@ -219,7 +240,7 @@ absl::StatusOr<Options> ParseOptionLines(const std::string& text) {
 
 absl::Status CheckOptionFile(const std::string& text) {
   return ParseLines(text, [](const std::string& name, const std::string& value) -> Allowed {
-    if (name.ends_with("secret")) return std::nullopt;
+    if (name.ends_with("secret") || name == "registry") return std::nullopt;
     if (value.starts_with('#') || absl::StrContains(value, " #") || absl::StrContains(value, "\t#"))
       return "a comment only on a line of its own";
     if (value.find_first_of("\"'=") == 0) return "a name, a space, and a value without quotes or =";
@@ -241,19 +262,22 @@ absl::StatusOr<NodeConfig> NodeConfig::Of(const std::string& text) {
     if (name.starts_with("tls_") && name.ends_with("_file"))
       value = std::filesystem::absolute(value);
     if (name != "log_descriptor") absl::StrAppend(&config.lines, name, " ", value, "\n");
-    if (name == "peers" || name == "advertise") return Allowed();
+    if (name == "peers" || name == "registry" || name == "advertise") return Allowed();
+    if (absl::Duration lease; name == "registry_lease") return option_text::Parse(value, lease);
     return ParseOption(name, value, config.options);
   });
   InferFailoverMode(text, config.options.sentinel);
   if (!valid.ok()) return valid;
   absl::StrAppend(&config.lines, kIdleTimeoutComment,
                   absl::FormatDuration(config.sharing.idle_timeout), "\n");
-  if (given.contains("peers")) {
+  if (given.contains("registry_lease") && !given.contains("registry"))
+    return absl::InvalidArgumentError("registry_lease is only for a node with a registry");
+  if (given.contains("peers") || given.contains("registry")) {
     const absl::StatusOr<CacheNodeOptions> options = ToCacheNodeOptions(given, config.options);
     if (!options.ok()) return options.status();
     config.cache_node = *options;
   } else if (given.contains("advertise")) {
-    return absl::InvalidArgumentError("advertise is only for a node with peers");
+    return absl::InvalidArgumentError("advertise is only for a node with peers or a registry");
   } else if (valid = config.options.Validate(); !valid.ok()) {
     return valid;
   }
@@ -265,7 +289,7 @@ absl::StatusOr<NodeConfig> NodeConfig::Of(const std::string& text) {
   std::string& dir = data_dir.empty() ? config.sharing.socket_dir : data_dir;
   if (dir.empty() && config.sharing.shared)
     return absl::InvalidArgumentError(
-        "a shared node needs a data_dir, or a socket_dir if it has peers or is to store nothing");
+        "a shared node needs a data_dir, or a socket_dir if it is a cache or is to store nothing");
   if (dir.empty()) return config;
   const absl::StatusOr<std::string> made =
       config.sharing.shared ? MakeSharedDirectory(dir) : MakeDataDir(dir);
@@ -310,12 +334,11 @@ Ack DefaultAckOf(const std::string& lines) {
 absl::StatusOr<std::vector<std::string>> CompareOptions(const std::string& owners_lines,
                                                         const std::string& others_lines) {
   ComparableOptions owners(owners_lines), others(others_lines);
-  if (const bool has_peers = owners.hidden.contains("peers");
-      has_peers != others.hidden.contains("peers"))
-    return OtherNodeError(has_peers ? "the option peers" : "no option peers");
+  if (owners.is_cache_node() != others.is_cache_node())
+    return OtherNodeError(owners.is_cache_node() ? "the option peers or registry"
+                                                 : "no option peers or registry");
   // A private cache would confirm writes that the group never gets. The reverse does no harm.
-  if (owners.hidden["peers"] == "\n" && others.hidden["peers"] != "\n")
-    return OtherNodeError("empty peers");
+  if (owners.is_private_cache() && !others.is_private_cache()) return OtherNodeError("empty peers");
   std::vector<std::string> differences;
   for (const auto& [name, text] : owners.shown) {
     if (others.shown[name] == text) continue;

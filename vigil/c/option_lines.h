@@ -29,6 +29,10 @@ struct NodeConfig {
   static absl::StatusOr<NodeConfig> Of(const std::string& text);
   // Returns the option text for a host that this process starts.
   std::string HostLines() const;
+  // Returns whether the node is a CacheNode that shares its caches with other machines.
+  bool has_cache_group() const {
+    return cache_node && (!cache_node->peers.empty() || cache_node->registry != nullptr);
+  }
   // Writes to the option log_descriptor, or else to standard error.
   void Warn(const std::string& text) const;
 
@@ -40,7 +44,7 @@ struct NodeConfig {
   // version if the package was replaced on disk while the process ran.
   std::string spawner_version;
   Options options;
-  // Set if the option `peers` is given. Of `options`, only the logger is used then.
+  // Set if the option `peers` or `registry` is given. Of `options`, only the logger is used then.
   std::optional<CacheNodeOptions> cache_node;
   // The directory of the node's lock file and Unix socket: data_dir or socket_dir. Empty if neither
   // option is set.
@@ -54,7 +58,8 @@ absl::StatusOr<Options> ParseOptionLines(const std::string& text);
 
 // Returns kInvalidArgument if a line of a file has a comment after its value, quotes around it, or a
 // "=" before it. These would become a part of the value, and so name another directory, for example.
-// Secrets are exempt, because they may have any characters, and a wrong secret gets its own error.
+// Secrets and the registry are exempt, because a secret or a password may have any characters, and a
+// wrong one gets its own error.
 absl::Status CheckOptionFile(const std::string& text);
 
 // Returns the version of the process whose NodeConfig::lines these are.

@@ -63,8 +63,9 @@ class Node:
     and their forked children can use. Keys and values are buffers, or text that is encoded as UTF-8. A call raises
     Error after five seconds, or after its `timeout`. If the host hangs, that takes one second longer.
 
-    With `peers`, even if that is empty, the node holds only caches, and refuses keys, locks and queues.
-    Empty `peers` make the cache private, and cannot be combined with a `group` or a `secret`.
+    With a `registry`, or with `peers` even if that is empty, the node holds only caches, and refuses keys, locks and
+    queues. `registry` is a connection string of PostgreSQL. Without a registry, empty `peers` make the cache private,
+    and cannot be combined with a `group` or a `secret`.
     """
 
     def __init__(
@@ -79,6 +80,8 @@ class Node:
         open_timeout: _Period = _DEFAULT,
         group: str = _DEFAULT,
         peers: list[str] | str = _DEFAULT,
+        registry: str = _DEFAULT,
+        registry_lease: _Period = _DEFAULT,
         advertise: str = _DEFAULT,
         node_id: str = _DEFAULT,
         members: dict[str, str] | str = _DEFAULT,
@@ -158,7 +161,7 @@ class Node:
         self._dir = directory and os.path.realpath(option_text("", directory).strip())
         has_peers = "peers" in options and (peers.strip() if isinstance(peers, str) else peers and any(peers))
         self._journal_options = (self._dir if shared else None,
-                                 "peers" if has_peers else "private" if "peers" in options else "members",
+                                 "peers" if has_peers or "registry" in options else "private" if "peers" in options else "members",
                                  os.fsencode(option_text("", options.get("group", "")).strip()))
         _open_nodes.add(self)
         # Close the node explicitly at the end of a multiprocessing child. Such a child does not

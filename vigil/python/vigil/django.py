@@ -226,8 +226,9 @@ class Cache(_Backend):
         self._fails_open = params.get("FAIL_OPEN", False)
         if not isinstance(self._fails_open, bool):  # A "false" from the environment would count as true.
             raise InvalidArgumentError(f"FAIL_OPEN is {self._fails_open!r}; allowed: True or False")
-        if self._fails_open and self._options.get("peers") and not self._options["shared"]:
-            raise InvalidArgumentError('with peers, FAIL_OPEN needs a shared node; remove "shared" from OPTIONS')
+        has_group = self._options.get("peers") or self._options.get("registry")
+        if self._fails_open and has_group and not self._options["shared"]:
+            raise InvalidArgumentError('with peers or a registry, FAIL_OPEN needs a shared node; remove "shared" from OPTIONS')
 
     def get(self, key, default=None, version=None):
         if (caches := self._reader()) is None:
