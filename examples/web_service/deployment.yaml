@@ -1,22 +1,12 @@
 # Identical replicas of a service with a CacheNode: main.cc. Put in your image, then:
 #
-#   kubectl create secret generic shop --from-literal=secret=$(openssl rand -hex 32)
+#   kubectl create secret generic shop --from-literal=secret=$(openssl rand -hex 32) \
+#     --from-literal=database-password=$(openssl rand -hex 16)
 #   kubectl apply -f deployment.yaml
 #
 # Scale and update it like any Deployment. docs/deploying.md has the details.
 
-# Discovery: the name of a headless service resolves to the addresses of all its pods.
-apiVersion: v1
-kind: Service
-metadata: {name: shop-headless}
-spec:
-  clusterIP: None
-  # If replicas that hang were left out, the others could found a second group beside them.
-  publishNotReadyAddresses: true
-  selector: {app: shop}
-  ports: [{name: vigil, port: 7001}]
----
-# The load balancer for requests. The replicas cannot find each other by this name.
+# The load balancer for requests. The replicas need no service to find each other.
 apiVersion: v1
 kind: Service
 metadata: {name: shop}
@@ -60,10 +50,9 @@ spec:
           command: [web_service, shop]
           env:
             - {name: CATALOG, value: "http://catalog:8080"}
-            - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
-            # Keep the final dot: DNS would look for a shorter name outside the cluster, too.
-            # Change cluster.local if your cluster has another domain.
-            - {name: PEERS, value: "shop-headless.$(NAMESPACE).svc.cluster.local.:7001"}
+            # The replicas find each other through one row in this database.
+            - {name: REGISTRY, value: "postgresql://shop@db/shop"}
+            - {name: PGPASSWORD, valueFrom: {secretKeyRef: {name: shop, key: database-password}}}
             - {name: VIGIL_SECRET, valueFrom: {secretKeyRef: {name: shop, key: secret}}}
             - {name: MAX_MEMORY_MIB, value: "256"}
           # A replica holds the entries twice during a full sync (docs/operations.md, "Memory").
@@ -78,7 +67,36 @@ spec:
           lifecycle: {preStop: {exec: {command: [sleep, "5"]}}}
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
 ---
-# The rest is a stand-in for your database.
+# A stand-in for your database. It loses its data with its pod, which a real registry must not do.
+apiVersion: v1
+kind: Service
+metadata: {name: db}
+spec:
+  selector: {app: db}
+  ports: [{name: postgres, port: 5432}]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: db}
+spec:
+  strategy: {type: Recreate}  # Two databases behind one name would allow two groups.
+  selector: {matchLabels: {app: db}}
+  template:
+    metadata: {labels: {app: db}}
+    spec:
+      securityContext: {runAsNonRoot: true, runAsUser: 999, seccompProfile: {type: RuntimeDefault}}
+      volumes: [{name: data, emptyDir: {}}]
+      containers:
+        - name: db
+          image: postgres:17
+          env:
+            - {name: POSTGRES_USER, value: shop}
+            - {name: POSTGRES_PASSWORD, valueFrom: {secretKeyRef: {name: shop, key: database-password}}}
+            - {name: PGDATA, value: /data/postgres}
+          volumeMounts: [{name: data, mountPath: /data}]
+          securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+---
+# A stand-in for the source of your data.
 apiVersion: v1
 kind: Service
 metadata: {name: catalog}

@@ -95,7 +95,7 @@ class Kubernetes(programs.ProgramTest):
         self.create("api/v1/namespaces", "metadata: {name: test, labels: "
                     "{pod-security.kubernetes.io/enforce: restricted}}")
 
-    def test_the_peers_of_the_deployment_are_a_headless_service_of_its_pods(self):
+    def test_the_registry_of_the_deployment_is_the_service_of_its_database(self):
         made = {}
         for text in (WEB_SERVICE / "deployment.yaml").read_text().split("\n---\n"):
             item = self.create(COLLECTIONS[re.search(r"^kind: (\w+)", text, re.M)[1]], text)
@@ -103,14 +103,14 @@ class Kubernetes(programs.ProgramTest):
         shop = made["Deployment", "shop"]
         self.assertGreater(shop["template"]["spec"]["containers"][0]["readinessProbe"]["initialDelaySeconds"], 0)
         self.assertEqual(made["PodDisruptionBudget", "shop"]["selector"], shop["selector"])
-        self.until(lambda: len(self.items("Pod")) == shop["replicas"] + 1)  # One pod is the catalog.
+        self.until(lambda: len(self.items("Pod")) == shop["replicas"] + 2)  # The catalog and the database.
 
-        [peers] = [each["value"] for each in shop["template"]["spec"]["containers"][0]["env"] if each["name"] == "PEERS"]
-        service = made["Service", peers.removesuffix(".$(NAMESPACE).svc.cluster.local.:7001")]
-        self.assertEqual(service["clusterIP"], "None")
-        listed = [pod["spec"]["containers"][0]["command"] for pod in self.items("Pod")
+        [url] = [each["value"] for each in shop["template"]["spec"]["containers"][0]["env"] if each["name"] == "REGISTRY"]
+        service = made["Service", re.search("@(.*)/", url)[1]]
+        self.assertNotIn("None", [each.get("clusterIP") for each in made.values()])
+        listed = [pod["spec"]["containers"][0]["image"].split(":")[0] for pod in self.items("Pod")
                   if service["selector"].items() <= pod["metadata"]["labels"].items()]
-        self.assertEqual(listed, [["web_service", "shop"]] * shop["replicas"])
+        self.assertEqual(listed, ["postgres"])
 
     def test_it_makes_the_pods_that_the_members_name_under_the_strictest_policy(self):
         made = {}
@@ -188,12 +188,13 @@ class Kubernetes(programs.ProgramTest):
 
 @unittest.skipUnless(shutil.which("new-docker-compose"), "needs .ci/setup slow_tools, with conda")
 class Compose(unittest.TestCase):
-    def test_the_peers_of_the_web_service_are_its_own_containers(self):
+    def test_the_registry_of_the_web_service_is_its_database(self):
         services = json.loads(subprocess.check_output(
             ["new-docker-compose", "config", "--format=json"], cwd=WEB_SERVICE,
-            env=os.environ | {"VIGIL_SECRET": "s" * 32}))["services"]
+            env=os.environ | {"VIGIL_SECRET": "s" * 32, "DATABASE_PASSWORD": "p"}))["services"]
         shop = services["shop"]
-        self.assertIs(services[shop["environment"]["PEERS"].split(":")[0]], shop)
+        database = services[re.search("@(.*)/", shop["environment"]["REGISTRY"])[1]]
+        self.assertEqual(database["environment"]["POSTGRES_PASSWORD"], shop["environment"]["PGPASSWORD"])
         self.assertTrue(os.path.exists(os.path.join(shop["build"]["context"], shop["build"]["dockerfile"])))
         self.assertNotIn("published", shop["ports"][0], "a fixed port would allow only one replica")
 

@@ -1,7 +1,8 @@
 """Runs examples/web_service as an orchestrator does, with the environment that its manifests give it.
 
-Each replica has a network namespace, and one DNS name lists them all. This process is on the same
-bridge, with the name server and the catalog. It must run in the namespaces of SANDBOX.
+Each replica has a network namespace. One DNS name lists them all, and takes the place of the manifests'
+registry until use_registry() is called. This process is on the same bridge, with the name server, the
+catalog and the database. It must run in the namespaces of SANDBOX.
 """
 
 import contextlib
@@ -15,13 +16,18 @@ import signal
 import socket
 import struct
 import subprocess
+import sys
 import threading
 import time
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "postgres"))
+import postgres_server
 
 EXAMPLE = pathlib.Path(__file__).resolve().parents[3] / "examples/web_service"
 # The kernel ends all processes of the sandbox, and removes its network, when the first one ends.
 SANDBOX = ["unshare", "--map-root-user", "--net", "--pid", "--fork", "--mount-proc", "--kill-child"]
 PATIENCE_SECONDS = 45
+PEERS = "shop-headless.test.svc.cluster.local.:7001"
 os.environ["PATH"] += ":/usr/sbin:/sbin"
 
 
@@ -38,8 +44,8 @@ def until(condition, what):
 
 
 def environment_in(manifest):
-    found = re.findall(r'([A-Z_]+)(?:, value)?: "(.*?)"', (EXAMPLE / manifest).read_text().replace("$(NAMESPACE)", "test"))
-    return dict(found, VIGIL_SECRET="s" * 32)
+    found = re.findall(r'([A-Z_]+)(?:, value)?: "(.*?)"', (EXAMPLE / manifest).read_text())
+    return dict(found, VIGIL_SECRET="s" * 32, PGPASSWORD=postgres_server.PASSWORD)
 
 
 class Host:
@@ -88,7 +94,8 @@ class Replica(Host):
         # The kernel learns only 1,024 neighbours in all namespaces together, which is too few for 33 replicas.
         neighbours = "".join(f"neighbour add {each.ip} lladdr {each.link.split()[1]} dev eth0\n"
                              for each in map(Host, range(1, 255)) if fleet.is_large)
-        run(*self.enter, "ip", "-batch", "-", script=self.set_up("eth0") + neighbours)
+        run(*self.enter, "ip", "-batch", "-", script=self.set_up("eth0") + neighbours
+            + (f"route add default via {fleet.catalog.ip}\n" if environment["REGISTRY"] else ""))
         self.enter += ["prlimit", f"--nofile={fleet.descriptors_max}"]
 
     def run(self):
@@ -111,7 +118,7 @@ class Replica(Host):
 class Fleet:
     def __init__(self, program, directory):
         self.program, self.directory = program, pathlib.Path(directory)
-        self.environment = environment_in("deployment.yaml")
+        self.environment = environment_in("deployment.yaml") | {"REGISTRY": "", "PEERS": PEERS}
         self.catalog, self.replicas = Host(1), []
         self.numbers, self.products = itertools.count(2), itertools.count()
         # Returns the hosts that the name lists for the host with this number. None means no answer.
@@ -120,7 +127,7 @@ class Fleet:
         run("ip", "-batch", "-", script=f"link add hub {self.catalog.link} type bridge mcast_snooping 0\n"
             + self.catalog.set_up("hub"))
         for name, text in {"resolv.conf": f"nameserver {self.catalog.ip}", "nsswitch.conf": "hosts: files dns",
-                           "hosts": f"{self.catalog.ip} catalog"}.items():
+                           "hosts": f"{self.catalog.ip} catalog db"}.items():
             (self.directory / name).write_text(text + "\n")
             run("mount", "--bind", self.directory / name, f"/etc/{name}")
         self.dns = socket.socket(type=socket.SOCK_DGRAM)
@@ -129,6 +136,14 @@ class Fleet:
         subprocess.Popen([program, "catalog"])
         until(self.catalog.is_healthy, "the catalog runs")
 
+    def start_database(self):
+        self.database = postgres_server.Postgres(self.directory, self.catalog.ip, 5432)
+
+    def use_registry(self, manifest="deployment.yaml"):
+        """Gives the next replicas exactly the environment of the manifest, and so no peers."""
+        self.start_database()
+        self.environment = environment_in(manifest)
+
     def serve_names(self):
         """Answers as RFC 1035 describes, in random order and with a time to live of zero."""
         while True:
@@ -136,7 +151,7 @@ class Fleet:
             question = query[12:query.index(0, 12) + 5]
             if (hosts := self.listed(int(asker[0].split(".")[3]))) is None:
                 continue
-            labels = self.environment["PEERS"].split(":")[0].rstrip(".").split(".")
+            labels = self.environment.get("PEERS", "").split(":")[0].rstrip(".").split(".")
             if question[:-5] != b"".join(bytes([len(label)]) + label.encode() for label in labels):
                 hosts = []
             kind = 28 if self.lists_ipv6 else 1

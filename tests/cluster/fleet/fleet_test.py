@@ -1,6 +1,6 @@
 """Identical replicas with a CacheNode each must become one cache again, whatever an orchestrator does.
 
-    fleet_test.py WEB_SERVICE VIGIL-CLI FLEET_CLIENT short|long|large|upgrade|CASE...
+    fleet_test.py WEB_SERVICE VIGIL-CLI FLEET_CLIENT short|registry|long|large|upgrade|CASE...
 
 For the suite `upgrade`, the variable OLD_WEB_SERVICE names the program of the previous release.
 The cases mostly wait, so several run at a time, each in a sandbox of its own.
@@ -16,12 +16,12 @@ import tempfile
 import threading
 import time
 
-from fleet import SANDBOX, Fleet, Host, environment_in, until
+from fleet import SANDBOX, Fleet, Host, environment_in, postgres_server, until
 
 WEB_SERVICE, CLI, CLIENT = sys.argv[1:4]
 AT_A_TIME = 4
 SKIPPED = 77
-SUITES = {"short": [], "long": [], "large": [], "upgrade": []}
+SUITES = {"short": [], "registry": [], "long": [], "large": [], "upgrade": []}
 
 
 def case(suite):
@@ -75,7 +75,7 @@ def assert_local(replica, warning):
 
 @case("short")
 def scaling_keeps_the_entries(fleet, counts=(6, 2, 1, 3)):
-    fleet.environment = environment_in("compose.yaml")
+    fleet.environment["PEERS"] = "shop:7001"  # The name of a service in a compose file.
     fleet.scale(3)
     with keeping_entries(fleet):
         for count in counts:
@@ -358,6 +358,118 @@ def replicas_with_another_secret_do_not_disturb_a_group(fleet):
         fleet.stop(strangers, signal.SIGKILL)
 
 
+# --- With a registry
+
+@contextlib.contextmanager
+def within(seconds, what):
+    began = time.monotonic()
+    yield
+    print(f"  {what} after {(took := time.monotonic() - began):.1f} s")
+    assert took < seconds, f"that is more than {seconds} s"
+
+
+@case("registry")
+def the_survivor_of_two_machines_invalidates_again(fleet, loses_master=True):
+    fleet.use_registry()
+    fleet.scale(2)
+    [lost], [survivor] = ([each for each in fleet.replicas if each.metric("master") == is_master]
+                          for is_master in (loses_master, not loses_master))
+    assert is_current(fleet, "product")
+    with within(30, "an invalidation succeeds"):
+        fleet.cut([lost])  # A dead machine closes no connection.
+        fleet.stop([lost], signal.SIGKILL)
+        until(lambda: survivor.change("product"), "the survivor invalidates")
+    assert is_current(fleet, "product")
+    fleet.scale(2)
+
+
+@case("long")
+def the_master_of_two_machines_invalidates_again(fleet):
+    the_survivor_of_two_machines_invalidates_again(fleet, loses_master=False)
+
+
+@case("registry")
+def two_roll_outs_move_from_peers_to_a_registry_and_keep_the_entries(fleet):
+    fleet.start_database()
+    fleet.scale(3)
+    with keeping_entries(fleet), Traffic(fleet) as traffic:
+        for change in {"REGISTRY": environment_in("deployment.yaml")["REGISTRY"]}, {"PEERS": ""}:
+            fleet.environment |= change
+            for _ in range(3):
+                fleet.scale(4)
+                traffic.send_to(fleet.replicas[1:])
+                fleet.stop(fleet.replicas[:1])
+                fleet.await_voters(3)
+                traffic.check()
+    assert not any(each.metric("cache_node_restarts_total") + each.metric("cache_node_merges_total") for each in fleet.replicas)
+
+
+@case("registry")
+def a_first_replica_founds_at_once(fleet):
+    fleet.use_registry("compose.yaml")
+    for _ in range(2):  # The first group releases the registry's value when it closes.
+        [replica] = fleet.start()
+        with within(5, "an invalidation succeeds"):
+            until(lambda: replica.change("product"), "the replica invalidates")
+        fleet.stop([replica])
+
+
+@case("registry")
+def a_settled_group_holds_one_connection(fleet):
+    fleet.use_registry()
+    fleet.scale(5)
+    until(lambda: len(fleet.database.connections()) == 1, "only the master is connected")
+    settled, values = fleet.database.connections(), set()
+
+    def has_renewed_twice():
+        assert fleet.database.connections() == settled
+        values.add(fleet.database.sql("SELECT value FROM vigil_registry"))
+        return len(values) == 3
+    until(has_renewed_twice, "the master has renewed its lease twice")
+
+
+@case("registry")
+def a_hung_database_blocks_no_request_and_no_close(fleet):
+    fleet.use_registry()
+    fleet.scale(2)
+    fleet.database.send_signal(signal.SIGSTOP)
+    [new] = fleet.start()
+    assert new.get("local") == new.get("local"), "a replica without a group must cache"
+    new.await_log("has not answered in time")
+    for replica in fleet.replicas[::-1]:  # The last one tries to release the registry's value.
+        with within(5, "a replica has closed"):
+            fleet.stop([replica])
+
+
+@case("registry")
+def a_wrong_password_is_reported_but_not_shown(fleet):
+    fleet.use_registry()
+    [replica] = fleet.start(REGISTRY="postgresql://shop:tiger%40lily@db/shop")
+    assert_local(replica, "password authentication failed")
+    shown = [replica.request("POST", "/product/any")[0], replica.request("GET", "/metrics")[0], replica.log.read_text()]
+    assert not any(part in text for part in ("tiger", "lily") for text in shown)
+
+
+@case("long")
+def the_cache_is_warm_after_five_minutes_without_the_database(fleet):
+    fleet.use_registry()
+    fleet.scale(3)
+    with keeping_entries(fleet):
+        fleet.database.stop()
+        until(lambda: not any(each.change("product") for each in fleet.replicas), "the lease has ended")
+        time.sleep(300)  # The outage itself. The entry's time to live is ten minutes.
+        fleet.database.start()
+        with within(30, "the group is back"):
+            fleet.await_group()
+
+
+@case("large")
+def sixty_replicas_found_a_group_through_a_registry(fleet):
+    fleet.is_large = True
+    fleet.use_registry()
+    fleet.scale(60)
+
+
 def run_in_sandbox(name):
     began = time.monotonic()
     with tempfile.TemporaryDirectory() as directory:
@@ -376,8 +488,11 @@ def main():
     if not os.path.exists(WEB_SERVICE) or subprocess.run([*SANDBOX, "sh", "-c", can_run], check=False).returncode:
         print("skipped, because the cases need cpp-httplib, namespaces, IPv6, ip and nft")
         return SKIPPED
+    if sys.argv[4:] == ["registry"] and not postgres_server.can_run():
+        print("skipped, because", postgres_server.NEEDS)
+        return SKIPPED
     names = [name for word in sys.argv[4:] for name in SUITES.get(word, [word])]
-    with concurrent.futures.ThreadPoolExecutor(AT_A_TIME) as pool:
+    with concurrent.futures.ThreadPoolExecutor(1 if sys.argv[4:] == ["large"] else AT_A_TIME) as pool:
         return 0 if all(list(pool.map(run_in_sandbox, names))) else 1
 
 
