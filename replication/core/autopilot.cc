@@ -34,18 +34,26 @@ std::pair<int, int> CrowdAt(const Site& site, const std::vector<Site>& voters, N
 }  // namespace
 
 bool AwaitsRemoval(NodeId self, const Configuration& members, const AutopilotOptions& options,
-                   absl::FunctionRef<bool(const Member&)> is_up) {
+                   bool has_replica, absl::FunctionRef<bool(const Member&)> is_up) {
+  const bool has_heir = KeepsOddVoters(options) && has_replica;
   // A change in progress may need this node for its quorum, even if that change removes the node.
   return members.Find(self) != nullptr &&
-         (members.joint() || members.size() > options.min_members) && members.IsCommitQuorum(is_up);
+         (members.joint() || members.size() > options.min_members || has_heir) &&
+         members.IsCommitQuorum(is_up);
 }
 
 std::vector<ConfigurationChange> Autopilot::Propose(const Configuration& members, MonoTime now) {
   assert(!members.joint());
   std::vector<ConfigurationChange> changes;
   const auto propose = [&](const ChangeRequest& request, const Member& node) {
-    if (auto change = Decide(request, members, {node}); change.ok())
-      changes.push_back(*std::move(change));
+    auto change = Decide(request, members, {node});
+    if (!change.ok()) return;
+    // A replacement would otherwise take over the seniority of the member that it replaces.
+    if (options_.autopilot && KeepsOddVoters(*options_.autopilot)) {
+      std::ranges::stable_partition(
+          change->target.members, [&](const Member& each) { return each.id != change->newcomer; });
+    }
+    changes.push_back(*std::move(change));
   };
   for (const auto& [link, node] : links_) {
     if (const auto request = Reinstatement(members, node)) propose(*request, node);
@@ -65,19 +73,23 @@ std::vector<ConfigurationChange> Autopilot::Propose(const Configuration& members
         return !IsConnected(member) && DownFor(member, now) <= options_.link_timeout;
       });
   const bool gives_votes = (!awaits || watched_ || members.size() > 1) && !may_be_replaced;
+  const std::vector<const Follower*> candidates = Candidates(members, now);
+  const bool has_vacancy = HasVacancy(members, candidates.size());
+  for (const Follower* node : candidates) {
+    const auto request = Promotion(members, *node, has_vacancy, now);
+    if (request && gives_votes) propose(*request, *node);
+  }
   bool has_spare = false;
   for (const auto& [link, node] : links_) {
     if (!node.opened.autopilot || node.leaving || members.Find(node.id) != nullptr) continue;
     has_spare |= options_.leaving || master_.replicas().at(node.id).formed;
-    if (KeepsUp(link, now) && gives_votes) {
-      if (const auto request = Promotion(members, node, now)) propose(*request, node);
-    }
     if (awaits) propose({.kind = ChangeRequest::Kind::kAddReader, .name = node.name}, node);
   }
   if (const Member* dead = awaits ? DeadReader(members, now) : nullptr)
     propose({.kind = ChangeRequest::Kind::kRemove, .name = dead->name}, *dead);
   if (members.size() <= options_.autopilot->min_members) return changes;
-  if (const Member* surplus = Surplus(members, now))
+  const bool is_odd = KeepsOddVoters(*options_.autopilot);
+  if (const Member* surplus = is_odd ? EvenVoter(members, has_vacancy, now) : Surplus(members, now))
     propose({.kind = ChangeRequest::Kind::kRemove, .name = surplus->name}, *surplus);
   for (const Member& member : members.members) {
     if (DownFor(member, now) >= options_.autopilot->remove_after)
@@ -90,10 +102,7 @@ std::vector<ConfigurationChange> Autopilot::Propose(const Configuration& members
   const bool is_last = members.size() == options_.autopilot->min_members + 1;
   for (const auto& [link, node] : links_) {
     if (!node.leaving || members.Find(node.id) == nullptr) continue;
-    // A spare pings the members in turn, so it can need more than link_timeout to find a new master.
-    const bool is_new_link =
-        now - master_.replicas().at(node.id).linked_at < 2 * options_.link_timeout;
-    if (is_last && (is_new_link || (has_spare && members.size() < VotersMax()))) continue;
+    if (is_last && (HasNewLink(node.id, now) || (has_spare && has_vacancy))) continue;
     propose({.kind = ChangeRequest::Kind::kRemove, .name = node.name}, node);
   }
   return changes;
@@ -142,17 +151,50 @@ int Autopilot::VotersMax() const {
   return std::min(most, kMembersMax);
 }
 
+// Returns the spares that keep up with the log. CacheNodes are in the order in which they connected.
+std::vector<const Follower*> Autopilot::Candidates(const Configuration& members, MonoTime now) {
+  std::vector<const Follower*> candidates;
+  for (const auto& [link, node] : links_) {
+    if (!node.opened.autopilot || node.leaving || members.Find(node.id) != nullptr) continue;
+    if (KeepsUp(link, now)) candidates.push_back(&node);
+  }
+  if (KeepsOddVoters(*options_.autopilot)) {
+    std::ranges::stable_sort(candidates, {}, [&](const Follower* node) {
+      return master_.replicas().at(node->id).linked_at;
+    });
+  }
+  return candidates;
+}
+
+// Returns true if the group should get a further voter, given so many Candidates().
+bool Autopilot::HasVacancy(const Configuration& members, size_t candidates) const {
+  if (members.size() >= VotersMax()) return false;
+  if (!KeepsOddVoters(*options_.autopilot)) return true;
+  const int staying = CountStaying(members);
+  return staying < OddVotersAmong(staying + static_cast<int>(candidates));
+}
+
+// Returns the number of voters that are not leaving.
+int Autopilot::CountStaying(const Configuration& members) const {
+  int staying = members.size() - static_cast<int>(options_.leaving);
+  for (const auto& [link, node] : links_) {
+    if (node.leaving && members.Find(node.id) != nullptr) --staying;
+  }
+  return staying;
+}
+
 // Returns a request that makes `node` a voter, or nullopt if it stays a spare. Names are unique, so
 // if a member has the same name, `node` can replace only that member.
 std::optional<ChangeRequest> Autopilot::Promotion(const Configuration& members,
-                                                  const Follower& node, MonoTime now) const {
+                                                  const Follower& node, bool has_vacancy,
+                                                  MonoTime now) const {
   const auto down_for = [&](const Member& member) { return DownFor(member, now); };
   const Member* replaced = members.Find(node.name);
   if (replaced == nullptr) replaced = &*std::ranges::max_element(members.members, {}, down_for);
   if (down_for(*replaced) > options_.link_timeout)
     return ChangeRequest{ChangeRequest::Kind::kReplace, replaced->name, node.name};
-  if (members.size() < VotersMax())
-    return ChangeRequest{.kind = ChangeRequest::Kind::kAddMember, .name = node.name};
+  if (has_vacancy) return ChangeRequest{.kind = ChangeRequest::Kind::kAddMember, .name = node.name};
+  if (members.size() < VotersMax()) return std::nullopt;
   if (const Member* crowded = Crowded(members, &node))
     return ChangeRequest{ChangeRequest::Kind::kReplace, crowded->name, node.name};
   return std::nullopt;
@@ -165,6 +207,37 @@ const Member* Autopilot::Surplus(const Configuration& members, MonoTime now) con
     if (DownFor(member, now) > options_.link_timeout) return &member;
   }
   return Crowded(members, /*spare=*/nullptr);
+}
+
+// Returns the CacheNode that should lose its vote because the voters that stay are an even number, or
+// else nullptr. It is the newest voter besides the master. That voter goes before a leaving one, which
+// meanwhile keeps the older voters in the majority. A voter that is down goes before either.
+const Member* Autopilot::EvenVoter(const Configuration& members, bool has_vacancy,
+                                   MonoTime now) const {
+  const int staying = CountStaying(members);
+  if (staying == members.size() && staying % 2 != 0) return nullptr;
+  const Member* newest = nullptr;
+  for (const Member& member : members.members) {
+    if (DownFor(member, now) > options_.link_timeout) return &member;
+    if (!IsConnected(member)) return nullptr;
+    const auto stays = [&](const auto& link) {
+      return link.second.id == member.id && !link.second.leaving;
+    };
+    if (std::ranges::any_of(links_, stays)) newest = &member;
+  }
+  if (staying % 2 != 0 || newest == nullptr) return nullptr;
+  // A spare makes the number odd instead. In a full group it must wait until a voter has left.
+  if (has_vacancy || members.size() == VotersMax()) return nullptr;
+  // A change of the members would delay the handover of a leaving master.
+  if (options_.leaving) return nullptr;
+  // The only voter must know its spares, because it would otherwise close without an heir.
+  return members.size() == 2 && HasNewLink(newest->id, now) ? nullptr : newest;
+}
+
+// Returns true if `node` has connected so recently that the spares may still be looking for this
+// master. A spare pings the members in turn, so it can need more than link_timeout for that.
+bool Autopilot::HasNewLink(NodeId node, MonoTime now) const {
+  return now - master_.replicas().at(node).linked_at < 2 * options_.link_timeout;
 }
 
 // Returns the worst placed member. If `spare` is given, considers only members that are placed worse

@@ -15,6 +15,13 @@
 //   - A member that is leaving (Options::leaving) is removed at once, as long as min_members remain.
 // With Options::await_witness as well:
 //   - A connected node that gets no vote is recorded as a read replica for as long as it is up.
+// In a group of CacheNodes (KeepsOddVoters):
+//   - The number of voters is odd, and the votes go to the nodes that have followed for longest. So
+//     new nodes that keep crashing hold a minority of the votes, unless they outnumber the old ones.
+//     Two voters would tolerate no more failures than one, and four no more than three.
+//   - A leaving node does not count, so a spare inherits its vote, even from the only voter.
+//   - Configuration::members lists the voters in the order in which they got their votes. A new
+//     master thereby knows the newest voter.
 //
 // MembershipChange decides whether a proposal is safe now, as it does for an operator's request.
 //
@@ -26,6 +33,7 @@
 #ifndef VIGIL_REPLICATION_CORE_AUTOPILOT_H_
 #define VIGIL_REPLICATION_CORE_AUTOPILOT_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -40,10 +48,17 @@
 
 namespace vigil::replication {
 
+// Only a group of CacheNodes may shrink to one member.
+inline bool KeepsOddVoters(const AutopilotOptions& options) { return options.min_members == 1; }
+
+// Returns how many of so many CacheNodes vote.
+inline int OddVotersAmong(int nodes) { return std::min((std::max(nodes, 1) - 1) | 1, kMembersMax); }
+
 // Returns true if the closing node `self` should go on waiting for the autopilot to take its vote.
-// That is pointless if the group is at min_members, or if the members that are up are no quorum.
+// That is pointless if the members that are up are no quorum. It is also pointless if the group is
+// at min_members, unless `self` is a CacheNode and `has_replica`, which can inherit the vote.
 bool AwaitsRemoval(NodeId self, const Configuration& members, const AutopilotOptions& options,
-                   absl::FunctionRef<bool(const Member&)> is_up);
+                   bool has_replica, absl::FunctionRef<bool(const Member&)> is_up);
 
 class Autopilot {
  public:
@@ -70,9 +85,14 @@ class Autopilot {
   std::optional<ChangeRequest> Reinstatement(const Configuration& members,
                                              const Follower& node) const;
   int VotersMax() const;
+  std::vector<const Follower*> Candidates(const Configuration& members, MonoTime now);
+  bool HasVacancy(const Configuration& members, size_t candidates) const;
+  int CountStaying(const Configuration& members) const;
   std::optional<ChangeRequest> Promotion(const Configuration& members, const Follower& node,
-                                         MonoTime now) const;
+                                         bool has_vacancy, MonoTime now) const;
   const Member* Surplus(const Configuration& members, MonoTime now) const;
+  const Member* EvenVoter(const Configuration& members, bool has_vacancy, MonoTime now) const;
+  bool HasNewLink(NodeId node, MonoTime now) const;
   const Member* Crowded(const Configuration& members, const Follower* spare) const;
   const Member* DeadReader(const Configuration& members, MonoTime now);
   bool KeepsUp(LinkId link, MonoTime now);

@@ -373,6 +373,7 @@ TEST_F(OnAutopilot, ALeavingMemberDoesNotWaitForTheFullSyncOfASpare) {
 TEST_F(OnAutopilot, AClosingNodeWaitsOnlyIfItsRemovalIsPossible) {
   const auto waits = [&](const std::string& name, int min_members, const std::string& up) {
     return AwaitsRemoval(IdOf(name), a->configuration(), {.min_members = min_members},
+                         /*has_replica=*/true,
                          [&](const Member& member) { return up.find(member.name) != up.npos; });
   };
   EXPECT_TRUE(waits("b", 2, "abc"));
@@ -429,6 +430,51 @@ TEST_F(WithThreeVoters, TheLimitHoldsOnlyWhileAllNodesAskForIt) {
     Follow(name);
   }
   EXPECT_EQ(RunUntil(3'000, up), "abc");
+}
+
+class AmongCacheNodes : public OnAutopilot {
+ protected:
+  AmongCacheNodes() {
+    Options options = a->options();
+    options.autopilot = {absl::ZeroDuration(), absl::Seconds(10), /*min_members=*/1};
+    Step(OptionsChanged{options});
+  }
+};
+
+TEST_F(AmongCacheNodes, NewNodesThatAreNoMoreThanTheOldOnesHoldAMinorityOfTheVotes) {
+  Follow("f");
+  EXPECT_EQ(RunUntil(3'000, {"b", "c", "f"}), "abc");
+  Follow("e");
+  Follow("d");
+  EXPECT_EQ(RunUntil(6'000, {"b", "c", "d", "e", "f"}), "abcfd");
+}
+
+TEST_F(AmongCacheNodes, TheNewestOfAnEvenNumberOfVotersBecomesASpare) {
+  Follow("d");
+  ASSERT_EQ(RunUntil(3'000, {"c", "d"}), "acd") << "d has replaced b";
+  Follow("e");
+  Follow("f");
+  ASSERT_EQ(RunUntil(6'000, {"c", "d", "e", "f"}), "acdef");
+  leaving_ = "ef";
+  ASSERT_EQ(RunUntil(7'000, {"c", "d", "e", "f"}), "acd");
+  Follow("g");
+  leaving_ = "cg";
+  EXPECT_EQ(RunUntil(9'000, {"c", "d", "g"}), "a");
+  EXPECT_EQ(appended_.rbegin()[1].before.back().name, "c") << "d has gone before c";
+}
+
+TEST_F(AmongCacheNodes, TheOnlyVoterAwaitsAnHeirWhenItCloses) {
+  leaving_ = "b";
+  ASSERT_EQ(RunUntil(3'000, {"b", "c"}), "a");
+  for (const bool has_replica : {false, true}) {
+    EXPECT_EQ(AwaitsRemoval(IdOf("a"), a->configuration(), *a->options().autopilot, has_replica,
+                            [](const Member&) { return true; }),
+              has_replica);
+  }
+  Options options = a->options();
+  options.leaving = true;
+  Step(OptionsChanged{options});
+  EXPECT_EQ(RunUntil(4'000, {"c"}), "ac");
 }
 
 TEST_F(OnAutopilot, ANodeWithoutTheOptionGetsNoVote) {
