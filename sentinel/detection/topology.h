@@ -114,6 +114,7 @@ class Topology {
  public:
   Topology(const Options& options, MonoTime now);
   void SetOptions(const Options& options, MonoTime now);
+  bool caches_only() const { return options_.caches_only; }
 
   // What has changed between a node's previous view and its new view.
   struct News {

@@ -1,6 +1,7 @@
 #include "sentinel/failover/successor.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <tuple>
 
 #include "absl/strings/str_cat.h"
@@ -82,9 +83,19 @@ HandoverObstacle CheckGroup(const Topology& topology, MonoTime now) {
   return {absl::UnavailableError("too few members have caught up"), true};
 }
 
-bool IsBetterSuccessor(const MemberView& a, const MemberView& b) {
-  return std::tuple(ReluctanceOf(a), a.priority, b.position, a.id) <
-         std::tuple(ReluctanceOf(b), b.priority, a.position, b.id);
+// Among CacheNodes, prefer the member that has voted for longest, which is the first in the list. The
+// master always keeps its vote, so a new node that crashes as master could be the only voter.
+ptrdiff_t JuniorityOf(const Topology& topology, const MemberView& view) {
+  if (!topology.caches_only()) return 0;
+  const auto& members = topology.configuration().members;
+  if (!view.caught_up) return std::ssize(members);
+  return std::ranges::find(members, view.id, &Member::id) - members.begin();
+}
+
+// `junior_by` is the JuniorityOf() `a` minus that of `b`.
+bool IsBetterSuccessor(const MemberView& a, const MemberView& b, ptrdiff_t junior_by = 0) {
+  return std::tuple(ReluctanceOf(a), a.priority, junior_by, b.position, a.id) <
+         std::tuple(ReluctanceOf(b), b.priority, ptrdiff_t{0}, a.position, b.id);
 }
 
 Succession ChooseBest(const Topology& topology, const Instance& master, MonoTime now) {
@@ -96,7 +107,10 @@ Succession ChooseBest(const Topology& topology, const Instance& master, MonoTime
     if (&each == &master || !topology.IsNamed(each)) continue;
     const HandoverObstacle obstacle = CheckCandidate(topology, *master.view, each, now);
     if (obstacle.status.ok()) {
-      if (best == nullptr || IsBetterSuccessor(*each.view, *best->view)) best = &each;
+      if (best == nullptr ||
+          IsBetterSuccessor(*each.view, *best->view,
+                            JuniorityOf(topology, *each.view) - JuniorityOf(topology, *best->view)))
+        best = &each;
       continue;
     }
     absl::StrAppend(&reasons, "; ", obstacle.status.message());
