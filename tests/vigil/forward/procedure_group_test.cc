@@ -318,7 +318,7 @@ TEST_F(Pops, WithTheDefaultAckAreConfirmedByTheNextMaster) {
   Push("job");
   group_.network().Refuse("a:1", "c:1", true);
   group_.network().Cut("a:1", "c:1");
-  BeginPop(0, Ack::kDefault, absl::Nanoseconds(1)).Cancel();
+  BeginPop(0, internal::kOfferedAck, absl::Nanoseconds(1)).Cancel();
   ASSERT_TRUE(group_.AreLevel(group_[0], group_[1]));
   group_.Fence(group_[0], kNext);
   nodes_[1]->commands.writer().admission().SetOffer(Ack::kQuorum);

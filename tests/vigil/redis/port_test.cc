@@ -330,6 +330,20 @@ TEST(RedisGroup, ThePortOfAMasterThatIsCutOffObeysTheDefaultsOfItsNode) {
   EXPECT_THAT(popper.Next(), testing::AllOf(StartsWith("-"), HasSubstr("nothing was applied")));
 }
 
+TEST(RedisGroup, APortThatClosesDeliversTheElementOfAPopThatAwaitsItsFate) {
+  testing::Group group(3,
+                       {.configure = [](Options& o) { o.sentinel.down_after = absl::Minutes(1); }});
+  Node& master = test::Master(group);
+  auto server = RedisServer::Start(master, {.port = 0}).value();
+  ASSERT_TRUE(master.List("jobs").PushBack("only").ok());
+  for (const int replica : group.replicas()) group.Delay(group.master(), replica, absl::Seconds(2));
+  SocketClient popper(server->port());
+  popper.Send("lpop jobs\r\n");
+  ASSERT_TRUE(test::Eventually([&] { return master.List("jobs").Size().value_or(1) == 0; }));
+  server.reset();
+  EXPECT_EQ(popper.Next(), "$4\r\nonly\r\n");
+}
+
 TEST(RedisPortAndNode, APortThatOutlivesItsNodeAnswersWithErrors) {
   for (const bool destroyed : {false, true}) {
     auto node = Node::Open({}).value();

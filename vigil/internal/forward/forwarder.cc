@@ -108,7 +108,8 @@ void Forwarder::BeginAwaitingFate(const Command& pop, const Outcome& popped,
 uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
                           std::optional<uint32_t> slot) {
   const size_t bytes = BytesOf(command);
-  const WriteTraits traits = WriteTraits::Of(command);
+  WriteTraits traits = WriteTraits::Of(command);
+  traits.may_go_unseen |= replica_ == nullptr;  // A client has no data that could lack the write.
   // A write with a given slot is the forwarder's own, and belongs to no thread.
   const WriteOrder order = slot ? WriteOrder{} : WriteOrder{ThisThread(), MayBeOvertaken(command)};
   if (const size_t most = options_.command_bytes_max(); bytes > most) {

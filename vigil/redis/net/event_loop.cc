@@ -66,6 +66,18 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
                        session_->HandOff()};
   }
 
+  // Nobody will learn the fate of a pop whose reply is held, so its element is sent now or lost. Asio
+  // tries a write at once.
+  void CloseForGood() {
+    IfOpen([this] {
+      OutputBuffer& output = session_->output();
+      if (writing_ || !output.held() || !output.last().awaits_fate()) return;
+      output.Release(absl::CancelledError());
+      Write();
+    });
+    Close();
+  }
+
   void Close() {
     asio::error_code ignored;
     socket_.close(ignored);
@@ -254,7 +266,7 @@ std::vector<MovedClient> EventLoop::Stop() {
       if (connection->Detach()) {
         detached.push_back(connection);
       } else {
-        connection->Close();
+        connection->CloseForGood();
       }
     }
     work_.reset();
