@@ -111,13 +111,15 @@ void vigil_options_destroy(vigil_options* options);
  *                       "warning ". Keep it open until vigil_close has returned. Without it,
  *                       warnings go to standard error.
  *
- * The option `peers` selects a CacheNode (vigil/cache_node.h), which holds only caches. Use the CACHE
- * commands through vigil_connect; vigil_get, vigil_set and vigil_delete are refused. Such a node
- * takes the options of CacheNodeOptions, and so neither data_dir nor members. Like the CACHE
- * commands, `peers` is a preview (docs/compatibility.md).
+ * The option `registry` or `peers` selects a CacheNode (vigil/cache_node.h), which holds only caches.
+ * Use the CACHE commands through vigil_connect; vigil_get, vigil_set and vigil_delete are refused. Such
+ * a node takes the options of CacheNodeOptions, and so neither data_dir nor members. Like the CACHE
+ * commands, these options are a preview (docs/compatibility.md).
  *
- *   peers shop-headless:7001    with commas between addresses. Without a value, the cache is
- *                               private, and `group` and `secret` are refused
+ *   registry postgresql://shop@db/shop    a connection string (vigil/postgres_registry.h)
+ *   registry_lease 20s
+ *   peers shop-headless:7001    with commas between addresses. Without a value and without a registry,
+ *                               the cache is private, and `group` and `secret` are refused
  *
  * The following options say where the node runs. The last two apply only to a shared node, which
  * logs to the file `host-log.txt` in its directory.

@@ -35,7 +35,7 @@ namespace {
 // reading takes this long.
 constexpr absl::Duration kLastRepliesTime = absl::Seconds(1);
 constexpr absl::Duration kJournalPeriod = absl::Milliseconds(20);
-// A host with peers has this file from before it listens until its node is first in a group. Such a
+// A host with peers or a registry has this file from before it listens until its node is first in a group. Such a
 // host may be that of a job, whose container takes the journal with it. So a Python job that
 // has written meanwhile waits for the journal's delivery before it ends.
 constexpr char kJoiningFile[] = "/JOINING";
@@ -126,7 +126,7 @@ absl::StatusOr<std::unique_ptr<Owner>> Owner::TryListen(const NodeConfig& config
       return absl::FailedPreconditionError(
           absl::StrCat(config.dir, "/", kOwnerSocketFile, " is not a socket; move that file away"));
   }
-  if (kind != OwnerKind::kApplication && config.cache_node && !config.cache_node->peers.empty()) {
+  if (kind != OwnerKind::kApplication && config.has_cache_group()) {
     const std::string path = config.dir + kJoiningFile;
     constexpr int kFlags = O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC;
     owner->is_joining_ = Descriptor(open(path.c_str(), kFlags, 0600)).get() >= 0;
@@ -139,12 +139,12 @@ absl::StatusOr<std::unique_ptr<Owner>> Owner::TryListen(const NodeConfig& config
 }
 
 absl::Status Owner::Open(const TaskOptions& task) {
-  if (config_.cache_node ? !config_.cache_node->peers.empty() : !config_.options.is_private()) {
+  if (config_.cache_node ? config_.has_cache_group() : !config_.options.is_private()) {
     if (absl::Status s = CheckOneGrpc(LoadedLibraries()); !s.ok()) return s;
   }
   if (absl::Status s = OpenNode(task); !s.ok()) return s;
   using enum Journal::Kind;
-  const auto kind = node_ ? kMembers : config_.cache_node->peers.empty() ? kPrivate : kPeers;
+  const auto kind = node_ ? kMembers : config_.has_cache_group() ? kPeers : kPrivate;
   if (!config_.dir.empty())
     journal_ = Journal::Open(node_ ? Hooks(node_->async()).caches() : CachesOf(*cache_node_),
                              config_.dir, config_.options.group, kind, config_.options.logger);
@@ -184,7 +184,6 @@ RedisServerOptions Owner::PortOptions() const {
 // run the Redis commands that replicas forward.
 absl::Status Owner::OpenPort() {
   auto service = std::make_unique<redis::Service>(node_.get(), PortOptions(), cache_node_.get());
-  service->obeys_max_staleness = true;
   (node_ ? redis::AddAllCommands : redis::AddCacheNodeCommands)(service->commands());
   const auto attach = [this](redis::Call& call) {
     // Refuse new attachments while closing. Close waits only until no client is connected, so a

@@ -52,7 +52,8 @@ TEST_F(CacheNodesWithARegistry, PassTheirEntriesOnAndTheLastOneReleasesTheValue)
   EXPECT_EQ(Cache<int>(*node, "c").Invalidate("other").status(), absl::OkStatus());
   EXPECT_EQ(node->status().foundings, 0u);
   node.reset();
-  EXPECT_EQ(Open(2)->WaitUntilReady(absl::Seconds(10)), absl::OkStatus());
+  for (const size_t index : {2, 0})
+    EXPECT_EQ(Open(index)->WaitUntilReady(absl::Seconds(10)), absl::OkStatus());
 }
 
 TEST_F(CacheNodesWithARegistry, SayNoOkInAnOutageButKeepTheirEntries) {

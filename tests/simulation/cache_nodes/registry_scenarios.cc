@@ -120,10 +120,16 @@ void Orchestrator::OutlastRegistryOutage() {
 
 void Orchestrator::CutMasterFromRegistry() {
   StoreEntries();
-  if (!ok() || Master()->node().member().core().configuration().size() < 2) return;
-  world_.Fault("master_lacks_registry", Master()->node().name());
-  fleet_.registry.faults.away_for.insert(Master()->machine());
-  for (int seconds = 0; seconds < 30 && ok(); ++seconds) {
+  if (!ok() || fleet_.living().size() < 2) return;
+  const Pod& master = *Master();
+  world_.Fault("master_lacks_registry", master.node().name());
+  fleet_.registry.faults.away_for.insert(master.machine());
+  // The only voter cannot hand over, so the other replica founds a new group.
+  const bool has_successor = master.node().member().core().configuration().size() > 1;
+  RunFor(has_successor ? absl::ZeroDuration() : absl::Seconds(45));
+  if (!has_successor && std::ranges::none_of(fleet_.living(), &Pod::ready))
+    fleet_.Fail("no group has a lease, although a replica reaches the registry");
+  for (int seconds = 0; seconds < 30 && has_successor && ok(); ++seconds) {
     RunFor(absl::Seconds(1));
     if (!std::ranges::all_of(fleet_.living(), &Pod::has_lease))
       fleet_.Fail("the group loses its lease, although only its master lacks the registry");

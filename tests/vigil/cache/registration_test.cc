@@ -45,6 +45,18 @@ TEST(Registration, AFounderWaitsForTheLeaseOfTheValueAndNotForItsOwn) {
   EXPECT_LE(waited, absl::Seconds(24));
 }
 
+TEST(Registration, ARegistryThatRefusesEverySwapIsNamed) {
+  MonoTime now = MonoTime{} + absl::Hours(1);
+  Registration node({.lease = absl::Seconds(5)}, 1, now);
+  for (int calls = 0; calls < 3; now = now + absl::Milliseconds(100)) {
+    const Registration::Step step = node.Tick({}, now);
+    if (!step.call) continue;
+    node.OnAnswered(step.call->request, RegistryCall::Answer{}, now);
+    ++calls;
+  }
+  EXPECT_THAT(node.WhyWithoutGroup(now), HasSubstr("refuses to replace"));
+}
+
 TEST(Registration, AValueThatIsNotVigilsIsNeverReplaced) {
   const MonoTime start = MonoTime{} + absl::Hours(1);
   Registration node({.lease = absl::Seconds(5)}, 1, start);

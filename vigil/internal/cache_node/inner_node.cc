@@ -64,7 +64,7 @@ InnerNodeFacts InnerNode::facts() const {
   // The confirmation is read first, so that the lineage is at least as new.
   const MonoTime confirmed_at = parts_->replicator->confirmed_at();
   return InnerNodeFacts::Of(parts_->replicator->status(), confirmed_at,
-                            !parts_->monitor->no_quorum_since());
+                            !parts_->monitor || !parts_->monitor->no_quorum_since());
 }
 
 NodeStatus InnerNode::status() const {

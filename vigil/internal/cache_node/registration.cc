@@ -131,6 +131,12 @@ void Registration::Serve(const Facts& node, MonoTime now, Step& step) {
   if (node.confirmed_at == MonoTime{} || unconfirmed >= kLongUnconfirmed) return Read(now, step);
   if (is_writer)
     return unconfirmed < kJustConfirmed && node.lineage ? Renew(node, now, step) : void();
+  if (!options_.has_peers && member_.lease.end - now < options_.lease / 4) {
+    // No master may be able to reach the registry, although this node can.
+    if (!seen_ || seen_->read_at < VacantAt(*seen_, {})) return Read(now, step);
+    step.start_over = "the master of its group does not renew the lease in the registry";
+    return;
+  }
   seen_.reset();
   calls_.error.clear();
   if (std::exchange(calls_.is_connected, false))
@@ -217,7 +223,7 @@ void Registration::Swap(const Facts& node, const Seen& seen, MonoTime now, Step&
                             .lease = std::max(options_.lease, rest * 8 / 9),
                             .addresses = node.has_group ? WithSomeVoters(node.address, node)
                                                         : std::vector<std::string>()};
-  write_ = {value.Encode(), value, now};
+  write_ = {value.Encode(), value, now, seen.text};
   calls_.in_flight = RegistryCall::Kind::kSwap;
   calls_.began = now;
   step.call =
@@ -232,6 +238,7 @@ void Registration::OnAnswered(uint64_t request, const absl::StatusOr<RegistryCal
   if (is_read) return OnSeen(answer->text, calls_.began, now);
   calls_.error.clear();
   if (!answer->has_swapped || !write_) {
+    if (write_) write_->was_refused = true;
     seen_.reset();
     calls_.read_due = now;
     return;
@@ -250,6 +257,9 @@ void Registration::OnSeen(const std::optional<std::string>& text, MonoTime began
     return OnFailed("the value of this group is not one of Vigil. Stop all replicas, and delete it",
                     now);
   }
+  if (write_ && std::exchange(write_->was_refused, false) && write_->expected == text)
+    return OnFailed("it refuses to replace the value that it returns. Does it read from a replica?",
+                    now);
   // A read does not end the failure of a swap, or a master that may only read would never hand over.
   if (!write_) calls_.error.clear();
   if (!seen_ || seen_->text != text) seen_ = Seen{text, *value, now, began, seen_.has_value()};

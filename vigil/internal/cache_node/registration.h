@@ -3,9 +3,9 @@
 //
 //   1. Renew.    A master that its quorum has just confirmed swaps the value for a new one, five times
 //                in a lease. The lease counts from before that call, and the replicas copy it. A master
-//                that has failed for half a lease hands over, in case only its own connection is broken.
+//                that has failed for half a lease hands over to another voter, in case only its own connection is broken.
 //   2. Trust.    Without a lease a node says no OK, but keeps its entries and its vote. It starts over
-//                only if it finds that the value is no longer its group's.
+//                only if it finds that the value is no longer its group's, or that rule 4 lets it found a new group.
 //   3. Join.     A node without a group reads the value, asks the named addresses, and reads the value
 //                again. It joins unless the group has written a later value. So a node on a copy of the
 //                database stays out.
@@ -123,6 +123,8 @@ class Registration {
     std::string text;
     RegistryValue value;
     MonoTime began;
+    std::optional<std::string> expected;
+    bool was_refused = false;  // True until the next read.
   };
 
   void Search(const Facts& node, MonoTime now, Step& step);

@@ -45,6 +45,7 @@ class RegistryCaller {
   const std::shared_ptr<Registry> registry_;
   const std::string group_;
   std::optional<RegistryCall> next_;
+  std::string claim_;  // The last value with which this node has tried to found a group.
   std::shared_ptr<BlockingTask> task_;
   std::shared_ptr<Answered> answered_;  // The thread of `task_` writes this, until that has ended.
 };
