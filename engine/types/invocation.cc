@@ -121,8 +121,9 @@ bool Invocation::Require(bool condition) {
 [[gnu::noinline, gnu::flatten]] Collection* Invocation::Open(ValueType type, const KeyName& name,
                                                              bool replaces) {
   std::optional<Collection>* slot = &first_;
-  KeyName lasting = key(0);
-  if (replaces || (&name != &key(0) &&
+  const KeyName& first = call_.keys.front();
+  KeyName lasting = first;
+  if (replaces || (&name != &first &&
                    (name.database != lasting.database || !BytesEqual(name.name, lasting.name)))) {
     auto& [owned, other] = OtherNamed(name, replaces);
     slot = &other;
@@ -137,11 +138,12 @@ bool Invocation::Require(bool condition) {
     slot->emplace(*this, at, state,
                   Collection::Origin{state.exists ? state.type : type, replaces, first_report_});
   }
-  if (!(*slot)->has_known_format()) [[unlikely]] {
+  Collection& opened = **slot;
+  if (!opened.has_known_format()) [[unlikely]] {
     FailAsUnknownHead();
     return nullptr;
   }
-  if ((*slot)->type() == type || !(*slot)->existed()) return &**slot;
+  if (opened.type() == type || !opened.existed()) return &opened;
   Fail(WrongTypeError());
   return nullptr;
 }
