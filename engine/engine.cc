@@ -32,15 +32,16 @@ namespace {
 void AddCaches(const Shard& shard, std::map<std::string, StoredCache>& sums) {
   for (const auto& [name, totals] : shard.caches().totals()) {
     StoredCache& sum = sums[name];
-    sum.name = name;
     sum.entries += totals.entries;
     sum.bytes += totals.bytes;
     sum.evictions += totals.evictions;
   }
+  for (const std::string& key : shard.recipe_keys().intents)
+    ++sums[std::string(CacheNameIn(Intent::TargetOf(key)))].open_intents;
 }
 
 // Sets the keys, keyspaces, caches and bytes of `status`.
-void SumShards(DataSet& data, int databases, EngineStatus& status) {
+void SumShards(DataSet& data, const IntentKeeper& intents, int databases, EngineStatus& status) {
   const std::string map = data.MapBytes();
   std::map<std::string, StoredCache> caches;
   for (int i = 0; i < databases; ++i) status.keyspaces.push_back({.database = i});
@@ -61,7 +62,9 @@ void SumShards(DataSet& data, int databases, EngineStatus& status) {
     });
   }
   std::erase_if(status.keyspaces, [](const KeyspaceStatus& sum) { return sum.keys == 0; });
-  for (auto& [name, cache] : caches) status.stored_caches.push_back(std::move(cache));
+  for (const auto& [name, count] : intents.unfinished()) caches[name].unfinished_intents = count;
+  for (auto& [name, cache] : caches)
+    status.stored_caches.emplace_back(std::move(cache)).name = name;
 }
 
 // Fills in the fields of `memory` that describe the shards, and computes the total.
@@ -110,21 +113,22 @@ struct Engine::Parts {
                    bodies,
                    stats,
                    clock};
-  Housekeeper housekeeper{data,
-                          log,
-                          *pool,
-                          *reclaimer,
-                          *tasks,
-                          clock,
-                          options.housekeeping_period,
-                          std::bind_front(&MemoryLimit::EvictSurplus, &memory),
-                          std::bind_front(&WritePath::ExpireFields, &writes),
-                          [this](const internal::Command& command, uint64_t gate) {
-                            internal::Outcome outcome;
-                            if (!writes.Execute(command, outcome, {.gate = gate}).ok())
-                              outcome.tuple.clear();
-                            return outcome;
-                          }};
+  Housekeeper housekeeper{
+      data,
+      log,
+      *pool,
+      *reclaimer,
+      *tasks,
+      clock,
+      options.housekeeping_period,
+      std::bind_front(&MemoryLimit::EvictSurplus, &memory),
+      std::bind_front(&WritePath::ExpireFields, &writes),
+      [this](const internal::Command& command, uint64_t gate) -> absl::StatusOr<internal::Outcome> {
+        internal::Outcome outcome;
+        const absl::Status status = writes.Execute(command, outcome, {.gate = gate}).status();
+        if (!status.ok()) return status;
+        return outcome;
+      }};
   Applier applier{data, log, persistence, *reclaimer, housekeeper.digester(), clock};
   Resyncer resyncer{options, data, log, persistence, *pool, snapshots, *tasks, memory};
 };
@@ -235,7 +239,7 @@ void Engine::SetLimits(int databases, size_t max_key_bytes, size_t max_value_byt
 
 int Engine::DatabasesInUse() const {
   EngineStatus all;
-  SumShards(parts_->data, kProtectedDatabase, all);
+  SumShards(parts_->data, parts_->housekeeper.intents(), kProtectedDatabase, all);
   return all.keyspaces.empty() ? 0 : all.keyspaces.back().database + 1;
 }
 
@@ -442,7 +446,7 @@ std::set<std::string> Engine::RecipeNames(std::string_view prefix, size_t count)
 
 EngineStatus Engine::status() const {
   EngineStatus status;
-  SumShards(parts_->data, limits().databases, status);
+  SumShards(parts_->data, parts_->housekeeper.intents(), limits().databases, status);
   // Read the indexes from the lowest to the highest (checkpoint, durable, persisted, last).
   // Concurrent writes then cannot make a lower index appear to be ahead of a higher index.
   const StoredSnapshot snapshot = memory_only() ? StoredSnapshot{} : parts_->storage->snapshot();

@@ -118,7 +118,8 @@ bool StatusPublisher::UpdateStatus(const ReplicationCore& core, const DroppedCou
       .change_waits_for = core.change_waits_for(),
       .strict = core.is_strict(),
       .check = replica.self_check().report(),
-      .upgrade_holds = core.upgrade_holds()};
+      .upgrade_holds = core.upgrade_holds(),
+      .all_keep_intents = core.all_keep_intents()};
   // Report a hanging disk like a failed disk, so that the sentinels promote another member.
   if (core.is_master() && disk_hangs_) status.view.healthy = false;
   // Report a full disk as an unhealthy application, which makes this member the last choice for

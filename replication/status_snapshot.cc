@@ -78,7 +78,8 @@ void StatusSnapshot::StoreTerms() {
                 .good_replicas = status_.good_replicas,
                 .replicas_needed = replicas_needed_,
                 .lacks_replicas = status_.good_replicas < replicas_needed_,
-                .strict = status_.strict});
+                .strict = status_.strict,
+                .all_keep_intents = status_.all_keep_intents});
 }
 
 void StatusSnapshot::SetReplicasNeeded(int replicas) {

@@ -50,6 +50,7 @@ struct ReplicatorStatus {
   bool strict = true;            // True if the group guarantees that quorum writes survive.
   CheckReport check = {};
   std::vector<UpgradeHold> upgrade_holds = {};
+  bool all_keep_intents = true;  // See MasterRole.
 };
 
 // The values that decide whether a write is admitted. They are read together, so that they are
@@ -61,6 +62,7 @@ struct WriteTerms {
   int replicas_needed = 0;      // min_replicas_to_write
   bool lacks_replicas = false;  // True if there are too few good replicas.
   bool strict = true;           // True if the group guarantees that quorum writes survive.
+  bool all_keep_intents = true;
 };
 
 class StatusSnapshot {

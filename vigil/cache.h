@@ -4,8 +4,9 @@
 //
 //   absl::StatusOr<Product> product = products.Get("42", [&] { return db.ReadProduct(42); });
 //
-//   db.UpdateProduct(42, ...);
-//   products.Invalidate("42");  // after the source has changed
+//   auto guard = products.GuardChange("42");  // See change_guard.h.
+//   if (!guard.ok()) return guard.status();
+//   if (db.UpdateProduct(42, ...).ok()) guard->Finish().IgnoreError();
 //
 // On a node, a hit is a read of local memory. A miss runs the loader and returns its value at once.
 // The value reaches the other nodes in the background. While the master is unreachable, the node
@@ -63,6 +64,7 @@
 #include "vigil/cache_codec.h"
 #include "vigil/cache_node.h"
 #include "vigil/cache_options.h"
+#include "vigil/change_guard.h"
 #include "vigil/codec.h"
 #include "vigil/items.h"
 #include "vigil/status.h"
@@ -88,8 +90,9 @@ class CacheInTransaction {
  public:
   // Use this constructor where no Cache object is available, such as in a procedure. The
   // transaction waits for `ack`, by default a quorum. A quorum Ack includes every node in sync.
-  CacheInTransaction(Transaction& transaction, OneString name, Ack ack = Ack::kDefault)
-      : transaction_(transaction), name_(name), ack_(ack) {}
+  CacheInTransaction(Transaction& transaction, OneString name, Ack ack = Ack::kDefault,
+                     Duration source_lag = absl::ZeroDuration())
+      : transaction_(transaction), name_(name), ack_(ack), source_lag_(source_lag) {}
 
   absl::Status Invalidate(OneString key) const;
   absl::Status InvalidateTag(OneString tag) const;
@@ -99,6 +102,7 @@ class CacheInTransaction {
   Transaction& transaction_;
   std::string name_;
   Ack ack_;
+  Duration source_lag_;
 };
 
 template <typename T, typename Codec = DefaultCodec<typename internal::Pointee<T>::type>>
@@ -195,6 +199,25 @@ class Cache {
     return values;
   }
 
+  // --- Guarded changes (change_guard.h). Call these before the source changes, and make the change
+  // only if they return OK. It must take effect within `limit`, which may be up to an hour. The call
+  // waits for a quorum, even with a weaker CacheOptions::ack.
+  //   kUnavailable        there is no group, or no quorum. The call does not wait if the store knows that
+  //   kResourceExhausted  too many intents are open (docs/caching.md)
+  //   kUnimplemented      a node of the group still runs version 0.8
+  //   kInvalidArgument    the limit is out of range, or the items are too long or too many for one write
+  //   others              those of a write
+  absl::StatusOr<ChangeGuard> GuardChange(OneString key,
+                                          Duration limit = ChangeGuard::kDefaultLimit) const {
+    return cache_.GuardChanges({this->key(key)}, limit);
+  }
+  // Guards what key(), tag() and all() name, for any caches of this store:
+  //   products.GuardChanges({products.key("42"), pages.tag("shop")})
+  absl::StatusOr<ChangeGuard> GuardChanges(const std::vector<CacheKey>& items,
+                                           Duration limit = ChangeGuard::kDefaultLimit) const {
+    return cache_.GuardChanges(items, limit);
+  }
+
   // --- Writes. Call them after the source has changed. Each takes effect in this process at once,
   // whatever it returns, and then waits for CacheOptions::ack.
   //
@@ -238,7 +261,7 @@ class Cache {
 
   // --- Transactions. Declare key() for Invalidate, tag() for InvalidateTag and all() for Clear.
   CacheInTransaction In(Transaction& transaction) const {
-    return {transaction, name(), cache_.ack()};
+    return {transaction, name(), cache_.ack(), cache_.source_lag()};
   }
   CacheKey key(OneString key) const { return CacheKey::OfEntry(name(), key); }
   CacheKey tag(OneString tag) const { return CacheKey::OfTag(name(), tag); }
@@ -330,6 +353,15 @@ class AsyncCache {
       }
     };
     return Defer<Values>({keys, ReadKind::kGetMany, timeout}, std::move(load));
+  }
+
+  Deferred<ChangeGuard> GuardChange(OneString key,
+                                    Duration limit = ChangeGuard::kDefaultLimit) const {
+    return cache_.DeferGuardChanges({CacheKey::OfEntry(cache_.name(), key)}, limit);
+  }
+  Deferred<ChangeGuard> GuardChanges(std::vector<CacheKey> items,
+                                     Duration limit = ChangeGuard::kDefaultLimit) const {
+    return cache_.DeferGuardChanges(std::move(items), limit);
   }
 
   Deferred<Receipt> Set(OneString key, const Object& value,

@@ -1,5 +1,5 @@
 // The options of a Cache (cache.h) and of its entries, and CacheKey, which names what a transaction
-// invalidates. All are plain values.
+// or a guard invalidates. All are plain values.
 //
 //   the load ends          ttl               ttl + stale_while_revalidate   ttl + stale_if_error
 //        │────── fresh ─────│── served while one caller reloads ──│                  │
@@ -82,6 +82,12 @@ struct CacheOptions {
   // process may load a key once for itself, or more often if its copies exceed a sixteenth of
   // max_memory. Range: any. The numbers have no order.
   uint32_t version = 0;
+
+  // How far the replicas from which the loaders read may lag behind the source's primary. The group
+  // repeats each invalidation for this long, as for a guard (change_guard.h), so that a value from
+  // a lagging replica does not stay. A Set is not repeated. The greatest value among a store's Caches
+  // of one name counts. It has no effect while the master runs version 0.8. Range: 0 to 1 h.
+  Duration source_lag = absl::ZeroDuration();
 };
 
 // The options of one entry, which a loader or a Set can provide. If they are out of range, a Set is
@@ -97,7 +103,7 @@ struct CacheEntryOptions {
   Owned<std::vector<std::string>> tags = {};
 };
 
-// Names an entry, a tag or a whole cache, for a transaction that invalidates it.
+// Names an entry, a tag or a whole cache, for a transaction or a guard that invalidates it.
 class CacheKey {
  public:
   static CacheKey OfEntry(OneString cache, OneString key);

@@ -360,6 +360,10 @@ struct StoredCache {
   uint64_t entries = 0;
   uint64_t bytes = 0;      // The part of MemoryStatus::entries_bytes that these entries take.
   uint64_t evictions = 0;  // Since this node has loaded or copied its data.
+  // The keys and tags whose invalidation the master repeats, for a guard or for source_lag.
+  uint64_t open_intents = 0;
+  // The intents of guards that have reached their limit without a Finish, while this node was master.
+  uint64_t unfinished_intents = 0;
 };
 
 // One of the largest entries found by the last background scan of all keys.

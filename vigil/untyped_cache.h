@@ -22,6 +22,7 @@
 #include "vigil/async.h"
 #include "vigil/cache_node.h"
 #include "vigil/cache_options.h"
+#include "vigil/change_guard.h"
 #include "vigil/duration.h"
 #include "vigil/items.h"
 #include "vigil/status.h"
@@ -132,6 +133,8 @@ class UntypedCache {
   Deferred<Receipt> DeferInvalidate(const CacheKey& key) const;
   absl::StatusOr<Receipt> InvalidateMany(const std::vector<CacheKey>& keys) const;
   Deferred<Receipt> DeferInvalidateMany(std::vector<CacheKey> keys) const;
+  absl::StatusOr<ChangeGuard> GuardChanges(const std::vector<CacheKey>& keys, Duration limit) const;
+  Deferred<ChangeGuard> DeferGuardChanges(std::vector<CacheKey> keys, Duration limit) const;
   // `key_of` is CacheKey::OfEntry or CacheKey::OfTag.
   std::vector<CacheKey> KeysOf(absl::Span<const std::string_view> items,
                                CacheKey (*key_of)(OneString, OneString)) const {
@@ -167,6 +170,7 @@ class UntypedCache {
   const std::string& name() const;
   // Returns the Ack that an invalidation currently waits for.
   Ack ack() const;
+  Duration source_lag() const;
   CacheStatus status() const;
 
  private:

@@ -11,6 +11,7 @@
 #include "vigil/cache.h"                 // IWYU pragma: export
 #include "vigil/cache_node.h"            // IWYU pragma: export
 #include "vigil/change.h"                // IWYU pragma: export
+#include "vigil/change_guard.h"          // IWYU pragma: export
 #include "vigil/client.h"                // IWYU pragma: export
 #include "vigil/coroutine.h"             // IWYU pragma: export
 #include "vigil/diagnostics.h"           // IWYU pragma: export

@@ -261,6 +261,11 @@ void Draft::PutOwn(std::string_view key, std::string_view value) {
   Put(locks_.Find(kOwnDatabase, key), value);
 }
 
+void Draft::DeleteOwn(std::string_view key) {
+  rare().changes_databases = true;
+  Delete(locks_.Find(kOwnDatabase, key));
+}
+
 void Draft::Publish(std::string_view channel, std::string_view message) {
   ++revision_;
   AppendEffect({.type = RecordType::kPublish, .key = channel, .value = message}, rare().messages);

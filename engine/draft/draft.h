@@ -130,6 +130,7 @@ class Draft {
   // Sets an internal key that describes whole databases, such as their mapping or a flush
   // (record/databases.h).
   void PutOwn(std::string_view key, std::string_view value);
+  void DeleteOwn(std::string_view key);
   void Publish(std::string_view channel, std::string_view message);
 
   // --- Tracking the edits of a string, for a reader that already has the string.

@@ -115,6 +115,7 @@ bool Housekeeper::Round(MonoTime deadline) {
 bool Housekeeper::RunJob(Job job, MonoTime deadline) {
   if (job == kSweep) return sweeper_.RunUntil(deadline);
   if (job == kReap) return reaper_.RunUntil(deadline);
+  if (job == kRepeat) return intents_.RunUntil(deadline);
   // Only a master expires and evicts keys. A replica still sweeps (above), because the deletions
   // that it applies also leave unused memory.
   if (job == kEvict) {

@@ -1,5 +1,5 @@
 // Housekeeper is the thread for background work that no caller waits for. In each round it deletes
-// expired keys and the locks of dead holders, evicts data that exceeded max_memory when this node
+// expired keys and the locks of dead holders, repeats the caches' guarded invalidations, evicts data that exceeded max_memory when this node
 // became the master, and releases the memory of flushed keys and sparse pages. Between rounds it
 // frees large values, prepares memory for new keys, computes digests, and advances the clock of the
 // eviction policy.
@@ -29,6 +29,7 @@
 #include "engine/housekeeping/digester.h"
 #include "engine/housekeeping/expirer.h"
 #include "engine/housekeeping/flush_task.h"
+#include "engine/housekeeping/intent_keeper.h"
 #include "engine/housekeeping/lock_reaper.h"
 #include "engine/housekeeping/log_shrinker.h"
 #include "engine/housekeeping/sweeper.h"
@@ -57,7 +58,8 @@ class Housekeeper {
         period_(period),
         evict_(std::move(evict)),
         expirer_(data, log, clock, std::move(expire_fields)),
-        reaper_(data, log, clock, std::move(execute)),
+        reaper_(data, log, clock, execute),
+        intents_(data, log, clock, std::move(execute)),
         sweeper_(data),
         big_key_scanner_(data),
         flush_task_(data, tasks),
@@ -77,6 +79,7 @@ class Housekeeper {
   static absl::Duration PauseAfter(absl::Duration worked, bool done, absl::Duration period);
 
   uint64_t expired() const { return expirer_.expired(); }
+  const IntentKeeper& intents() const { return intents_; }
   BigKeys big_keys() const { return big_key_scanner_.big_keys(); }
   RecordAge AgeOf(uint64_t index) const { return ages_.AgeOf(index, stopwatch_.Mono()); }
   Digester& digester() { return digester_; }
@@ -89,7 +92,7 @@ class Housekeeper {
   // Continues the current round until `deadline`. Returns true if the round is complete.
   bool Round(MonoTime deadline);
   // The jobs of a round take turns, so that a long one does not starve the others.
-  enum Job { kExpire, kReap, kEvict, kSweep, kJobs };
+  enum Job { kExpire, kReap, kRepeat, kEvict, kSweep, kJobs };
   // Runs `job` until `deadline`. Returns true if the job has no work left.
   bool RunJob(Job job, MonoTime deadline) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
@@ -107,6 +110,7 @@ class Housekeeper {
   Mutex mu_;  // Held during a round, so that each component below has one caller at a time.
   Expirer expirer_;
   LockReaper reaper_ ABSL_GUARDED_BY(mu_);
+  IntentKeeper intents_;
   Sweeper sweeper_ ABSL_GUARDED_BY(mu_);
   LogShrinker log_shrinker_ ABSL_GUARDED_BY(mu_);
   // The jobs that have finished in the current round. Tick() also clears this set.

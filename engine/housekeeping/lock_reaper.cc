@@ -44,7 +44,9 @@ LockReaper::HeartbeatObservation LockReaper::Visit(HeartbeatObservation last) co
   const std::string owner =
       internal::kOwnerPrefix + key_.substr(std::string_view(internal::kLockPrefix).size());
   reap.AddKey({owner, {kProtectedDatabase}});
-  const auto [beat, ttl] = execute_(reap.command(), gate).As<std::pair<uint64_t, absl::Duration>>();
+  const auto [beat, ttl] = execute_(reap.command(), gate)
+                               .value_or(internal::Outcome{})
+                               .As<std::pair<uint64_t, absl::Duration>>();
   return {gate, beat, clock_.Mono() + ttl};
 }
 

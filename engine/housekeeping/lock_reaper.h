@@ -18,6 +18,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/status/statusor.h"
 #include "engine/command/command.h"
 #include "engine/concurrency/clock.h"
 #include "engine/keyspace/data_set.h"
@@ -28,8 +29,9 @@ namespace vigil::engine {
 class LockReaper {
  public:
   // Executes a write, unless this node has stopped accepting writes since Log::gate() returned
-  // `gate`. Returns an empty outcome on error.
-  using Execute = std::function<internal::Outcome(const internal::Command&, uint64_t gate)>;
+  // `gate`.
+  using Execute =
+      std::function<absl::StatusOr<internal::Outcome>(const internal::Command&, uint64_t gate)>;
 
   LockReaper(DataSet& data, Log& log, const Clock& clock, Execute execute)
       : data_(data), log_(log), clock_(clock), execute_(std::move(execute)) {}

@@ -1,17 +1,19 @@
-// RecipeKeys tracks the keys of queues, locks and rate limiters in one shard, so that they can be
-// listed and measured without a scan.
+// RecipeKeys tracks the keys of queues, locks, rate limiters and the caches' intents in one shard, so
+// that they can be listed and measured without a scan.
 //
 // Pure. Thread-safety: thread-compatible.
 #ifndef VIGIL_ENGINE_KEYSPACE_RECIPE_KEYS_H_
 #define VIGIL_ENGINE_KEYSPACE_RECIPE_KEYS_H_
 
 #include <cstddef>
+#include <functional>
 #include <set>
 #include <string>
 #include <string_view>
 
 #include "engine/command/command.h"
 #include "engine/keyspace/cell_heap.h"
+#include "engine/record/cache_intents.h"
 #include "engine/record/databases.h"
 
 namespace vigil::engine {
@@ -43,7 +45,18 @@ struct RecipeKeys {
       }
     }
   }
+  // The same for a cell of kOwnDatabase for which Intent::IsKey() is true.
+  [[gnu::noinline]] void CountIntent(std::string_view key, bool added) {
+    if (added) {
+      if (intents.emplace(key).second) intent_weight += Intent::WeightOf(key);
+    } else if (const auto found = intents.find(key); found != intents.end()) {
+      intents.erase(found);
+      intent_weight -= Intent::WeightOf(key);
+    }
+  }
 
+  std::set<std::string, std::less<>> intents;
+  size_t intent_weight = 0;
   std::set<std::string> names;  // The keys of queues and locks.
   size_t counter_bytes = 0;     // The approximate memory of the rate limiters' counters.
   size_t history_bytes = 0;     // The same for the counts of their previous windows.

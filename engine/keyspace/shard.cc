@@ -92,6 +92,8 @@ void Shard::Count(const Cell& cell, bool added) {
     unevictable_ += one;
     if (PageDatabaseOf(cell.database()) == PageDatabaseOf(kProtectedDatabase))
       recipe_keys_.Count(cell, added);
+    if (cell.database() == kOwnDatabase && Intent::IsKey(cell.key()))
+      recipe_keys_.CountIntent(cell.key(), added);
   }
   if (cell.database() == kCacheDatabase) caches_.Count(cell, added);
   if (IsPageDatabase(cell.database()) && !cell.expires()) {

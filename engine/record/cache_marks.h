@@ -73,7 +73,8 @@ class BucketKey {
 inline constexpr std::string_view kMarkPrefix = "mark/";
 // Whether `own_key` is a bucket with the marks of tags or of whole caches.
 inline bool IsBucketOfManyEntries(std::string_view own_key) {
-  return own_key.starts_with(kMarkPrefix) && own_key.size() > kMarkPrefix.size() &&
+  return own_key.starts_with(kMarkPrefix) && own_key.size() >= BucketKey::kBytes &&
+         own_key.size() <= BucketKey::kBytes + 1 &&
          own_key[kMarkPrefix.size()] != static_cast<char>(CacheScope::kEntry);
 }
 // The number of buckets for CacheScope::kCache. A mark's bucket is its hash modulo this number.

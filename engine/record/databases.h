@@ -13,7 +13,8 @@
 //   "mirror"                                    an ExternalReplicaPhase, one byte
 //   "mirror/position"                           how far the source is copied
 //
-//   "mark/..."                                  invalidations of caches (cache_marks.h)
+//   "mark/..."                                  invalidations of caches (cache_marks.h),
+//                                               and their intents (cache_intents.h)
 //
 // All other keys of kOwnDatabase are dedup entries (dedup_entry.h). They concern no database, and
 // expire.

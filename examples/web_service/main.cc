@@ -2,7 +2,7 @@
 // docs/deploying.md explains it. It listens on port 8080.
 //
 //   web_service shop      a replica, which caches the answers of the catalog
-//   web_service catalog   a stand-in for your database
+//   web_service catalog   a stand-in for the source of your data
 //
 //   GET /product/ID    returns the product's price
 //   POST /product/ID   raises the price
@@ -10,12 +10,14 @@
 // All replicas have the same environment:
 //
 //   CATALOG               the catalog's URL
-//   PEERS                 the name that lists the replicas, with Vigil's port
+//   REGISTRY              the connection string of the database in which the replicas find each other
+//   PEERS                 without a database: the name that lists the replicas, with Vigil's port
 //   VIGIL_SECRET          the replicas' secret
 //   VIGIL_SECOND_SECRET   a further secret, while one replaces another
 //   MAX_MEMORY_MIB        the memory limit for the entries
 #include <httplib.h>
 #include <signal.h>
+#include <vigil/postgres_registry.h>
 #include <vigil/vigil.h>
 
 #include <atomic>
@@ -76,14 +78,19 @@ absl::StatusOr<std::string> AskCatalog(const Request& request) {
 }
 
 absl::Status RunShop(const sigset_t& stop) {
-  const auto opened = vigil::CacheNode::Open({
+  vigil::CacheNodeOptions options = {
       .group = "shop",
-      .peers = {Environment("PEERS")},
       .secret = Environment("VIGIL_SECRET"),
       .second_secret = Environment("VIGIL_SECOND_SECRET"),
       .max_memory = std::strtoull(Environment("MAX_MEMORY_MIB").c_str(), nullptr, 10) << 20,
       .logger = [](vigil::LogSeverity, std::string_view line) { std::cerr << line << "\n"; },
-  });
+  };
+  if (const std::string registry = Environment("REGISTRY"); !registry.empty()) {
+    options.registry = vigil::PostgresRegistry(registry);
+    options.listen = "[::]:7001";
+  }
+  if (const std::string peers = Environment("PEERS"); !peers.empty()) options.peers = {peers};
+  const auto opened = vigil::CacheNode::Open(options);
   if (!opened.ok()) return opened.status();
   vigil::CacheNode& node = **opened;
   const vigil::Cache<std::string> products(node, "products", {.ttl = 10min});
@@ -93,10 +100,16 @@ absl::Status RunShop(const sigset_t& stop) {
     Reply(response, products.Get(request.matches.str(1), [&] { return AskCatalog(request); }));
   });
   server.Post(kProductPath, [&](const Request& request, Response& response) {
+    // With a guard, the group invalidates even if this process dies after the change. This service
+    // makes the change without one, too. If an old price is worse than an error, refuse the request.
+    const std::string id = request.matches.str(1);
+    const absl::StatusOr<vigil::ChangeGuard> guard = products.GuardChange(id);
     const absl::StatusOr<std::string> changed = AskCatalog(request);
-    // Invalidate even after an error, because the catalog may have made the change.
+    // After an error the catalog may still make the change, so the guard stays open.
+    if (guard.ok() && !changed.ok()) return Reply(response, changed);
     const auto began = std::chrono::steady_clock::now();
-    const absl::Status invalidated = products.Invalidate(request.matches.str(1)).status();
+    const absl::Status invalidated =
+        (guard.ok() ? guard->Finish() : products.Invalidate(id)).status();
     const double ms = (std::chrono::steady_clock::now() - began) / 1.0ms;
     response.set_header("Server-Timing", "invalidate;dur=" + std::to_string(ms));
     if (!changed.ok() || invalidated.ok()) return Reply(response, changed);

@@ -98,6 +98,12 @@ bool MasterRole::MayHaveMoved(const Hello& hello) const {
   return options_.autopilot && hello.opened.autopilot && std::ranges::none_of(links_, is_elsewhere);
 }
 
+bool MasterRole::all_keep_intents(const Configuration& group) const {
+  return std::ranges::none_of(ignore_intents_, [&](NodeId id) {
+    return CountFollowersExcept(id) < links_.size() || group.Find(id) != nullptr;
+  });
+}
+
 size_t MasterRole::CountFollowersExcept(NodeId id) const {
   return static_cast<size_t>(
       std::ranges::count_if(links_, [&](const auto& each) { return each.second.id != id; }));
@@ -114,6 +120,8 @@ void MasterRole::Link(LinkId link, const Hello& hello, const Welcome& welcome, M
                   hello.opened,
                   hello.protocol,
                   now + absl::Milliseconds(hello.rollback_ms)};
+  ignore_intents_.erase(hello.id);
+  if (!hello.keeps_intents) ignore_intents_.insert(hello.id);
   const bool continues = !welcome.full && !welcome.rewind;
   core_.OnLinked(hello.id, now, continues);
   if (hello.opened.memory_only) core_.SetMemoryOnly(hello.id);

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string_view>
 
 #include "engine/concurrency/clock.h"
@@ -79,6 +80,8 @@ class MasterRole {
   bool witnessed() const { return witnessed_; }
   // Returns the replica on each stream, including non-members.
   const std::map<LinkId, Follower>& links() const { return links_; }
+  // Returns false if a connected node, or a member at its last connection, lacks Hello::keeps_intents.
+  bool all_keep_intents(const Configuration& group) const;
   bool isolated() const { return isolated_; }
   int good_replicas() const { return good_replicas_; }
   bool lacks_replicas() const { return lacks_replicas_; }
@@ -87,6 +90,7 @@ class MasterRole {
   const Options& options_;
   MasterCore core_;
   std::map<LinkId, Follower> links_;
+  std::set<NodeId> ignore_intents_;
   MembershipChange membership_;
   Drain drain_{core_};
   ConsistencyCheck check_;

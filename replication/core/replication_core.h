@@ -96,6 +96,7 @@ class ReplicationCore {
   const Configuration& configuration() const;
   // On a master, returns MembershipChange::waits_for().
   std::string change_waits_for() const { return master_ ? master_->membership().waits_for() : ""; }
+  bool all_keep_intents() const { return !master_ || master_->all_keep_intents(configuration()); }
   std::vector<UpgradeHold> upgrade_holds() const {
     if (!master_) return {};
     return master_->membership().upgrade_holds();

@@ -55,7 +55,8 @@ struct Hello {
   bool damaged = false;  // The replica's data are corrupt, so it always needs a full sync.
   // The replica has resynced data that no consistency check has covered yet.
   bool unverified = false;
-  int64_t rollback_ms = 0;  // The time remaining until the replica's Options::rollback_until.
+  int64_t rollback_ms = 0;    // The time remaining until the replica's Options::rollback_until.
+  bool keeps_intents = true;  // False in version 0.8. See engine/record/cache_intents.h.
 };
 
 struct ReplicaAck {

@@ -24,7 +24,7 @@ VIGIL_PROTO_FIELDS(v1::Hello, F(protocol), F(group, ReadWord), F(name, ReadWord)
                    AS(listed, opened.listed), AS(memory_only, opened.memory_only),
                    AS(autopilot, opened.autopilot), AS(policy, opened.policy), F(damaged),
                    F(unverified), F(rollback_ms), AS(zone, opened.zone, ReadSentence),
-                   AS(max_voters, opened.max_voters))
+                   AS(max_voters, opened.max_voters), F(keeps_intents))
 VIGIL_PROTO_FIELDS(v1::Ack, F(epoch), F(held), F(durable), F(formed), F(round), F(read), F(seen),
                    F(leaving), F(starved))
 VIGIL_PROTO_FIELDS(v1::RewindKeys, F(records), F(more))

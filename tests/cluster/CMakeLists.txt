@@ -39,6 +39,8 @@ set_tests_properties(node_memory_test network_test PROPERTIES RUN_SERIAL TRUE)
 # guest/: a node in somebody else's process, on their disk and in their network.
 vigil_test(guest_test integration SOURCES guest/*.cc
   LINK vigil_live vigil_recipes vigil_test_group vigil_fakes SLOW *Slow.*)
+# Its vigil::testing would hide GoogleTest's namespace from the other files.
+set_source_files_properties(guest/registry_test.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 # Nodes in processes of their own, which are killed, paused, cut off and upgraded.
 set(operator_files "/(bad_input|cli|recipes)_test.cc$")
@@ -65,6 +67,28 @@ target_compile_definitions(operator_test PRIVATE
   VIGIL_CLI_BINARY="$<TARGET_FILE:vigil-cli>"
   VIGIL_LONE_WRITER="$<TARGET_FILE:lone_writer>")
 
+# postgres/: the registry and guarded changes against a real PostgreSQL and PgBouncer.
+if(VIGIL_BUILD_POSTGRES)
+  vigil_program(postgres_driver SOURCES postgres/driver_main.cc LINK vigil_postgres_parts)
+  add_test(NAME postgres_registry_test COMMAND ${Python3_EXECUTABLE} -B
+    ${CMAKE_CURRENT_SOURCE_DIR}/postgres/registry_test.py $<TARGET_FILE:postgres_driver>)
+  set_tests_properties(postgres_registry_test PROPERTIES LABELS integration TIMEOUT 900)
+  add_dependencies(integration_tests postgres_driver)
+  if(NOT VIGIL_SANITIZE)
+    find_package(PostgreSQL REQUIRED)
+    vigil_program(guard_service SOURCES postgres/guard_service_main.cc
+      LINK vigil::postgres PostgreSQL::PostgreSQL)
+    function(guard_test name label kills)
+      add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -B
+        ${CMAKE_CURRENT_SOURCE_DIR}/postgres/guard_test.py $<TARGET_FILE:guard_service> ${kills} ${ARGN})
+      set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT 1800)
+      add_dependencies(${label}_tests guard_service)
+    endfunction()
+    guard_test(postgres_guard_test integration 60)
+    guard_test(postgres_guard_test.slow slow 1000 -k killed_writer)
+  endif()
+endif()
+
 # fleet/: replicas of examples/web_service under an orchestrator. The script runs several cases at a time.
 if(VIGIL_BUILD_EXAMPLES AND NOT VIGIL_SANITIZE)
   vigil_program(fleet_client SOURCES fleet/client_main.cc LINK vigil::vigil)
@@ -75,6 +99,7 @@ if(VIGIL_BUILD_EXAMPLES AND NOT VIGIL_SANITIZE)
     add_dependencies(${label}_tests fleet_client vigil-cli)
   endfunction()
   fleet_test(fleet_test integration short)
+  fleet_test(fleet_test.registry integration registry)
   fleet_test(fleet_test.slow slow long)
   fleet_test(fleet_test.large slow large)
   set_tests_properties(fleet_test.large PROPERTIES RUN_SERIAL TRUE)

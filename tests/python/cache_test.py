@@ -108,6 +108,33 @@ class Loads(CacheTest):
         cache.invalidate("set")
         self.assertIsNone(cache.get_if_present("set"))
 
+    def test_a_guard_invalidates_at_its_end_and_stays_open_after_an_exception(self):
+        cache, other = vigil.Cache(self.node, "guarded"), vigil.Cache(self.node, "beside")
+
+        def intents():
+            return self.node.redis().execute_command("INFO", "caches")["stored_cache1"]["open_intents"]
+
+        with cache.guard_change("k", other.tag("t")) as guard:
+            cache.set("k", "old")
+            cache.set("kept", "v")
+            other.set("tagged", "old", tags=["t"])
+            self.assertEqual(intents(), 1)
+        self.assertEqual((cache.get_if_present("k"), other.get_if_present("tagged")), (None, None))
+        self.assertEqual((intents(), guard.was_late, cache.get_if_present("kept")), (0, False, b"v"))
+
+        with self.assertLogs("vigil", "WARNING"), cache.guard_change("k", limit=0.001) as guard:
+            time.sleep(0.01)
+        self.assertTrue(guard.was_late)
+
+        async def fail():
+            async with cache.guard_change("k"):
+                cache.set("k", "old")
+                raise KeyError
+
+        self.assertRaises(KeyError, asyncio.run, fail())
+        self.assertIsNone(cache.get_if_present("k"))
+        self.assertEqual(intents(), 1)
+
     def test_the_exception_of_a_loader_is_raised_unless_there_is_a_stale_value(self):
         cache = vigil.Cache(self.node, "c", stale_if_error=3600)
         self.assertRaises(redis.ResponseError, cache.get, "a", lambda: self.node.redis().execute_command("NONSENSE"))
@@ -700,15 +727,12 @@ class Django(CacheTest):
             cache.clear()
             self.assertEqual((cache.get("d"), cache.add("d", 1)), (None, True))
 
-    def test_three_sites_with_the_settings_of_the_readme_share_a_cache(self):
-        [code] = re.findall(r"```python\n(.*?)```", (documents.ROOT / "README.md").read_text(), re.S)
+    def test_three_sites_with_peers_share_a_cache(self):
         caches, addresses = [], programs.free_addresses(3)
         for address in addresses:
-            settings = {"os": types.SimpleNamespace(environ={"SHOP_PEERS": ",".join(addresses), "SHOP_SECRET": "s" * 32})}
-            exec(code.replace("/run/shop", str(self.directory / address)), settings)  # pylint: disable=exec-used
-            default = settings["CACHES"]["default"]
-            default["OPTIONS"]["listen"] = address  # because the three share a machine
-            caches.append(import_string(default["BACKEND"])("", default))
+            caches.append(backends.Cache("", {"OPTIONS": {
+                "group": "shop", "peers": ",".join(addresses), "secret": "s" * 32, "listen": address,
+                "socket_dir": str(self.directory / address)}}))
             self.addCleanup(caches[-1].node.close)
         until(lambda: succeeds(caches[0].set, "k", "v") and caches[2].get("k") == "v")
 

@@ -402,8 +402,17 @@ class Application(Test):
                 self.kill_master()
             until(lambda: self.master() is node or cli(node, "failover", name).returncode == 0)
             self.stage(f"{name} is master")
+            self.check_guards()
             if node is self.nodes[0]:
                 self.kill_master()
+
+    def check_guards(self):
+        """Guards work as soon as the last old node has gone, and no sooner."""
+        new = [node for node in self.nodes if node.command[0] == NEW_APPLICATION]
+        right, wrong = ("guarded", "unguarded") if new == self.nodes else ("unguarded", "guarded")
+        before = {kind: len(self.lines(kind)) for kind in (right, wrong)}
+        until(lambda: len(self.lines(right)) >= before[right] + 2 * len(new))
+        self.assertEqual(len(self.lines(wrong)), before[wrong])
 
     def master(self):
         return self.nodes[int(until(lambda: status_of(self.nodes[0]).get("master"))[1])]

@@ -79,6 +79,7 @@ Outcome Simulation::Run() {
   if (world_.profile.collections) collection_clients_.Start();
   if (world_.profile.collections) recipe_clients_.Start();
   if (world_.profile.caches) cache_clients_.Start();
+  if (world_.profile.guards) guard_clients_.Start(processes_);
   subscribers_.Start(4);
   if (world_.profile.script != Script::kNone) {
     Scripts(world_, processes_, clients_, witnesses_).Play();
@@ -92,6 +93,7 @@ Outcome Simulation::Run() {
   }
   if (!Violated()) Heal();
   if (!Violated() && world_.profile.caches) cache_clients_.CheckAtEnd();
+  if (!Violated() && world_.profile.guards) guard_clients_.CheckAtEnd();
   if (!Violated()) CheckAtEnd();
   Outcome outcome{.violation = world_.checks.violation(),
                   .operations = world_.checks.operations.size() + world_.checks.reads,

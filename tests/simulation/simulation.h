@@ -21,6 +21,7 @@
 #include "tests/simulation/world/clients.h"
 #include "tests/simulation/world/collection_clients.h"
 #include "tests/simulation/world/forward_calls.h"
+#include "tests/simulation/world/guard_clients.h"
 #include "tests/simulation/world/plain_reads.h"
 #include "tests/simulation/world/recipe_clients.h"
 #include "tests/simulation/world/rogue_leaders.h"
@@ -112,6 +113,8 @@ class Simulation {
   CollectionClients collection_clients_{world_, processes_};
   RecipeClients recipe_clients_{world_, processes_, collection_clients_};
   CacheClients cache_clients_{world_, processes_, clients_};
+  GuardClients guard_clients_{world_,
+                              [this](const std::string& what) { world_.checks.Fail(what); }};
   Subscribers subscribers_{world_, processes_};
   RogueLeaders rogue_leaders_{world_, processes_};
   int storm_ = 0;  // faults of this storm that are still to come

@@ -35,6 +35,8 @@ Row RowOf(const dashboard::GroupCache& sum) {
           absl::StrCat(sum.dropped_fills),
           absl::StrCat(sum.pending_fills),
           absl::StrCat(sum.undelivered_invalidations),
+          absl::StrCat(sum.stored.open_intents),
+          absl::StrCat(sum.stored.unfinished_intents),
           dashboard::MissCausesOf(sum)};
 }
 
@@ -116,7 +118,7 @@ Answer ListCaches(Client& client, const Arguments&) {
   }
   std::vector<Row> rows = {{"CACHE", "ENTRIES", "MEMORY", "EVICTED", "HITS", "STALE", "MISSES",
                             "LOADS", "ERRORS", "MEAN-LOAD", "DROPPED", "PENDING", "UNDELIVERED",
-                            "CAUSES-OF-MISSES"}};
+                            "INTENTS", "UNFINISHED", "CAUSES-OF-MISSES"}};
   for (const dashboard::GroupCache& sum : survey.Caches()) rows.push_back(RowOf(sum));
   std::cout << Table(rows);
   return complete;

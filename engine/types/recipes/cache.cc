@@ -7,10 +7,13 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
 #include "engine/command/cache_update.h"
 #include "engine/record/cache_entry.h"
+#include "engine/record/cache_intents.h"
 #include "engine/record/cache_marks.h"
 #include "engine/types/invocation.h"
 
@@ -95,7 +98,55 @@ bool WouldDisplaceKeys(Invocation& op, const KeyRef& key) {
          op.workspace().locks().data().used_bytes() + op.value().size() > limit / 4 * 3;
 }
 
-// Invalidates the entries, tags or whole caches that the keys name. Result: none.
+// Opens `intent` for `key`. Returns false, and does nothing, if the bound on intents is reached.
+bool TryOpenIntent(Invocation& op, const KeyRef& key, const Intent& intent) {
+  const LockPlan& locks = op.workspace().locks();
+  const std::string name = intent.Key(key.key, key.key);
+  const KeyRef own = locks.Find(kOwnDatabase, name);
+  // Plain invalidations leave half of the room to guards, which would otherwise be refused.
+  const size_t bound = intent.owner == Intent::kSourceLag ? kIntentsMax / 2 : kIntentsMax;
+  const size_t share = std::max<size_t>(bound / locks.data().shards(), 1);
+  if (own.stored.cell == nullptr && own.stored.shard->recipe_keys().intent_weight >= share)
+    return false;
+  op.draft().PutOwn(name, {});
+  return true;
+}
+
+// An invalidation is never refused. Beyond the bound, its intent merges with others into one for
+// the whole cache.
+[[gnu::noinline]] void ChangeIntents(Invocation& op, const KeyRef& key) {
+  if (!op.MayWrite() || IsKeyOfAllCaches(key.key)) return;
+  auto [opens, closes] = IntentChange::Decode(op.value());
+  const std::string closed = closes.Key(key.key, key.key);
+  if (closes.exists() &&
+      op.draft().Read(op.workspace().locks().Find(kOwnDatabase, closed)).exists) {
+    op.draft().DeleteOwn(closed);
+    if (opens.exists())
+      op.draft().PutOwn(opens.Key(key.key, key.key), {});  // It takes the same room.
+    return;
+  }
+  if (!opens.exists() || TryOpenIntent(op, key, opens)) return;
+  opens.owner = std::min(opens.owner, Intent::kDropped);
+  op.draft().PutOwn(opens.Key(key.key, CacheKeyOf(CacheNameIn(key.key), CacheScope::kCache)), {});
+}
+
+// Opens an intent for each entry, tag or whole cache that the keys name. The command's value is an
+// IntentChange. Result: none.
+void CacheGuard(Invocation& op) {
+  if (!MayUseCaches(op) || !op.MayWrite()) return;
+  op.draft().SetSavepoint();
+  const Intent intent = IntentChange::Decode(op.value()).opens;
+  for (size_t i = 0; i < op.key_count() && op.ok() && intent.exists(); ++i) {
+    const KeyRef key = op.Locate(i);
+    if (!op.ok() || TryOpenIntent(op, key, intent)) continue;
+    op.Fail(absl::ResourceExhaustedError(
+        absl::StrCat("too many changes are guarded at once: the group keeps up to ", kIntentsMax,
+                     " intents. Try again later, or guard a tag in the place of many keys")));
+  }
+}
+
+// Invalidates the entries, tags or whole caches that the keys name. The command's value is an
+// IntentChange. Result: none.
 void CacheInvalidate(Invocation& op) {
   if (!MayUseCaches(op)) return;
   op.draft().SetSavepoint();
@@ -104,6 +155,7 @@ void CacheInvalidate(Invocation& op) {
     if (!op.ok()) return;
     if (op.draft().Read(key).exists) op.Delete(key);
     LeaveMark(op, key);
+    if (!op.value().empty()) ChangeIntents(op, key);
   }
 }
 
@@ -233,6 +285,7 @@ constexpr Rule kCacheRules[] = {
     {"cache.fill", "ii", kCacheWrite, CacheFill, OperationKind::kSet},
     {"cache.update", "ii", kCacheWrite, CacheUpdateEntry, OperationKind::kSet},
     {"cache.claim", "iiib", kCacheWrite, CacheClaim, OperationKind::kSet},
+    {"cache.guard", "", kCacheWrite | Rule::kOnMaster, CacheGuard, OperationKind::kSet},
 };
 
 }  // namespace

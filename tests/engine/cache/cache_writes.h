@@ -11,6 +11,7 @@
 #include "engine/command/cache_update.h"
 #include "engine/command/command.h"
 #include "engine/record/cache_entry.h"
+#include "engine/record/cache_intents.h"
 #include "engine/record/cache_marks.h"
 #include "engine/record/databases.h"
 #include "engine/types/invocation.h"
@@ -49,6 +50,16 @@ struct CacheWrite {
   static CacheWrite Invalidate(const std::vector<std::string>& keys) {
     CacheWrite write{"cache.invalidate", keys[0]};
     for (size_t i = 1; i < keys.size(); ++i) write.AddKey(keys[i]);
+    return write;
+  }
+  static CacheWrite Invalidate(const std::vector<std::string>& keys, const IntentChange& change) {
+    CacheWrite write = Invalidate(keys);
+    write.value = change.Encode();
+    return write;
+  }
+  static CacheWrite Guard(const std::vector<std::string>& keys, const Intent& intent) {
+    CacheWrite write = Invalidate(keys, {intent});
+    write.rule = "cache.guard";
     return write;
   }
   // Clears the other caches, too.

@@ -88,6 +88,7 @@ TEST(CollectionModel, EveryRuleThatWritesIsCalledSoThatItChangesSomething) {
   for (const char* name :
        {"cache.invalidate", "cache.set", "cache.fill", "cache.claim", "cache.update"})
     idle.erase(name);
+  idle.erase("cache.guard");  // It changes no key. The simulation's GuardClients model its effect.
   ManualClock clock;
   const auto engine = *Engine::Open({.background = false}, nullptr, clock, nullptr);
   engine->OpenGate({});

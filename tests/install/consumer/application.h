@@ -50,7 +50,7 @@ extern vigil::Cache<Product> products;
 absl::StatusOr<Product> ReadProduct(std::string_view id);
 absl::StatusOr<std::map<std::string, Product>> ReadProducts(const std::vector<std::string>& ids);
 void BeginReadProduct(std::string_view id, vigil::Done<Product> done);
-void UpdateProduct(std::string_view id);
+absl::Status UpdateProduct(std::string_view id);
 
 // Runs an SQL statement in the application's database. Query returns the first column of the first
 // row, and Execute the number of changed rows.

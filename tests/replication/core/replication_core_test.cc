@@ -491,6 +491,18 @@ TEST(Mastering, AStalledMasterDoesNotTimeOutItsReplicas) {
   EXPECT_EQ(Find<CloseLink>(core.TickAt(6001))->link, 1u);
 }
 
+TEST(Mastering, RemembersAMemberThatIgnoresIntentsUntilItReturnsWithThisVersion) {
+  TestMaster core;
+  Hello old = HelloOf("b");
+  old.keeps_intents = false;
+  core.Receive(1, old);
+  EXPECT_FALSE(core->all_keep_intents());
+  core.Step(LinkClosed{1, "closed"});
+  EXPECT_FALSE(core->all_keep_intents());
+  core.Receive(2, HelloOf("b"));
+  EXPECT_TRUE(core->all_keep_intents());
+}
+
 // "b" is in sync, and a write at index 12 has begun to wait for it at 10 ms.
 struct AwaitingMaster : TestMaster {
   AwaitingMaster() {

@@ -130,6 +130,26 @@ void LoadOwnVersion(vigil::Node& node, std::stop_token stop) {
   }
 }
 
+// Leaves intents behind, which 0.8 must store and ignore. An invalidation with a source_lag must work
+// under a master of either version.
+template <typename CacheOptions = vigil::CacheOptions, typename Cache = vigil::Cache<int>>
+void GuardChanges(vigil::Node& node, std::stop_token stop) {
+  if constexpr (requires { &CacheOptions::source_lag; }) {
+    CacheOptions options;
+    options.source_lag = 2s;
+    const Cache cache(node, "guarded", options);
+    for (int i = 0; !stop.stop_requested(); ++i) {
+      const absl::Status guarded = cache.GuardChange(absl::StrCat(i), 5s).status();
+      if (guarded.ok()) Print("guarded ", i);
+      if (absl::IsUnimplemented(guarded)) Print("unguarded ", i);
+      const absl::Status invalidated = cache.Invalidate(absl::StrCat(i)).status();
+      if (absl::IsInvalidArgument(guarded) || absl::IsInvalidArgument(invalidated))
+        Print("error ", guarded.ToString(), ", ", invalidated.ToString());
+      std::this_thread::sleep_for(200ms);
+    }
+  }
+}
+
 // Asks for each page twice, so that there are misses and hits.
 void Browse(vigil::Node& node, std::stop_token stop) {
   for (int i = 0; !stop.stop_requested(); ++i) {
@@ -278,6 +298,7 @@ int main(int argc, char** argv) {
   const std::jthread browser([&](std::stop_token stop) { Browse(**node, stop); });
   const std::jthread tagger([&](std::stop_token stop) { InvalidateTags(**node, stop); });
   const std::jthread loader([&](std::stop_token stop) { LoadOwnVersion(**node, stop); });
+  const std::jthread guard([&](std::stop_token stop) { GuardChanges(**node, stop); });
   const std::jthread plain_writer(
       [&](std::stop_token stop) { KeepWritingWithoutAck(**node, argv[0], stop); });
   const std::jthread client_writer([&](std::stop_token stop) {

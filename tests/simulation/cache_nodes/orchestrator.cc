@@ -685,6 +685,10 @@ void Orchestrator::AwaitOneGroup() {
   world_.faults["long_full_sync"] += longest_sync > Formation::kOutageMax;
   AwaitRest();
   if (ok()) fleet_.clients().CheckDelivered(fleet_.living());
+  if (!ok() || !world_.profile.guards) return;
+  GuardClients::Services services;
+  for (const Pod* pod : fleet_.living()) services.push_back(pod->service());
+  guards_.ChangeAndGuardAgain(services);
 }
 
 void Orchestrator::AwaitRest() {

@@ -24,6 +24,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "tests/simulation/cache_nodes/fleet.h"
+#include "tests/simulation/world/guard_clients.h"
 
 namespace vigil::simulation {
 
@@ -88,6 +89,7 @@ class Orchestrator {
   void Await(absl::Duration timeout, const char* otherwise, absl::FunctionRef<bool()> done);
 
   World& world_;
+  GuardClients guards_{world_, [this](const std::string& what) { fleet_.Fail(what); }};
   Fleet fleet_;
 };
 

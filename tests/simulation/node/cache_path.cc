@@ -31,7 +31,7 @@ CacheLimits CachePath::limits() const {
                                            with_.engine.free_memory());
   // An invalidation takes about 220 bytes.
   if (with_.world.profile.few_kept_invalidations) limits.invalidation_bytes_max = 500;
-  if (with_.world.profile.bulk_invalidations) limits.batch_bytes_max = 700;
+  if (with_.world.profile.bulk_invalidations) limits.batch_bytes_max = 800;
   return limits;
 }
 

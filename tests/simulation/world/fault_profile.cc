@@ -50,6 +50,7 @@ constexpr std::pair<std::string_view, bool FaultProfile::*> kKinds[] = {
     {"releases", &FaultProfile::releases},
     {"bulk_invalidations", &FaultProfile::bulk_invalidations},
     {"flush_all", &FaultProfile::flush_all},
+    {"guards", &FaultProfile::guards},
     {"versions", &FaultProfile::versions},
     {"bursts", &FaultProfile::bursts},
     {"lulls", &FaultProfile::lulls},
@@ -427,10 +428,12 @@ FaultProfile FaultProfile::Draw(Random& random, const std::vector<std::string>& 
   if (kinds.empty() && rare.Uniform(32) == 0) profile.Force("damage");
   profile.silent_deaths = kinds.empty() && rare.Uniform(4) == 0;
   profile.client_transactions = kinds.empty() && rare.Uniform(4) == 0;
+  profile.guards =
+      kinds.empty() && caches && profile.script == Script::kNone && rare.Uniform(2) == 0;
   for (const std::string& kind : kinds) {
     if (!profile.Force(kind)) std::abort();  // bugs.txt has a wrong word
   }
-  profile.caches |= caches || std::ranges::count(kinds, "caches") > 0;
+  profile.caches |= caches || profile.guards || std::ranges::count(kinds, "caches") > 0;
   return profile;
 }
 

@@ -158,6 +158,7 @@ struct FaultProfile {
   bool bulk_invalidations = false;
   // The users of caches also call FlushAll. No client writes keys meanwhile. It needs `caches`.
   bool flush_all = false;
+  bool guards = false;    // See GuardClients.
   bool versions = false;  // Delete and Expire with if_version
   bool bursts = false;    // of load
   // For a while there are reads, but no writes.

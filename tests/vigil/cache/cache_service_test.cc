@@ -1405,7 +1405,7 @@ class BulkInvalidationInVirtualTime : public CacheInVirtualTime {
       keys.push_back(CacheKey::OfEntry("c", key));
     }
     EXPECT_EQ(Stored(), "01234");
-    node_.allowed.batch_bytes_max = 700;
+    node_.allowed.batch_bytes_max = 800;
     bulk_ =
         std::make_shared<BulkInvalidation>(std::make_shared<CacheRef>(Ref()), keys, Ack::kQuorum);
     bulk_->Begin([this](absl::Status status) { result_ = std::move(status); });

@@ -341,6 +341,9 @@ void CallCaches(Recorder& store) {
   store.RunOnCache(CacheWrite::Update("n", kIncrement, 2));
   store.RunOnCache(CacheWrite::Update("n", kTouch, 60'000));
   store.RunOnCache(CacheWrite::Update("n", kDelete));
+  const engine::Intent guard{7, kTtl};
+  store.RunOnCache(CacheWrite::Guard({engine::EntryKey("n")}, guard));
+  store.RunOnCache(CacheWrite::Invalidate({engine::EntryKey("n")}, {{.length = kTtl}, guard}));
 }
 
 void CallAll(Recorder& store) {

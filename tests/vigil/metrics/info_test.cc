@@ -135,7 +135,7 @@ NodeStatus Master() {
                                                  .misses_expired = 9,
                                                  .misses_other_version = 10,
                                                  .misses_rejected = 11};
-  s.stored_caches = {{"pages", 6, 600, 12}};
+  s.stored_caches = {{"pages", 6, 600, 12, 3, 2}};
   s.cache_entries = 6;
   return s;
 }
@@ -279,7 +279,7 @@ cache_entries:6
 confirmed:0
 cache0:hits=80,stale_hits=5,misses=15,loads=12,load_errors=2,load_usec=1500000,dropped_fills=3,pending_fills=4,pending_bytes=400,undelivered_invalidations=1,misses_unconfirmed=1,misses_cleared=2,misses_other_tags=3,misses_slow_load=4,misses_no_room=5,decodes=6,object_bytes=700,oversized_fills=7,uncacheable_loads=8,misses_expired=9,misses_other_version=10,misses_rejected=11,name="pages"
 cache1:hits=0,stale_hits=0,misses=0,loads=0,load_errors=0,load_usec=0,dropped_fills=0,pending_fills=0,pending_bytes=0,undelivered_invalidations=0,misses_unconfirmed=0,misses_cleared=0,misses_other_tags=0,misses_slow_load=0,misses_no_room=0,decodes=0,object_bytes=0,oversized_fills=0,uncacheable_loads=0,misses_expired=0,misses_other_version=0,misses_rejected=0,name="\"\xff"
-stored_cache0:entries=6,bytes=600,evictions=12,name="pages"
+stored_cache0:entries=6,bytes=600,evictions=12,open_intents=3,unfinished_intents=2,name="pages"
 
 # Slowlog
 slow8:time=1700000000,usec=12000,command=set,key_bytes=5,value_bytes=9,key="a\n\"b\""
@@ -447,6 +447,8 @@ TEST(Metrics, OfACacheHaveItsEscapedNameAsALabel) {
                                  R"(object_bytes{cache="pages"} 700)",
                                  R"(oversized_fills_total{cache="pages"} 7)",
                                  R"(uncacheable_loads_total{cache="pages"} 8)",
+                                 R"(open_intents{cache="pages"} 3)",
+                                 R"(unfinished_intents_total{cache="pages"} 2)",
                                  R"(dropped_fills_total{cache="pages"} 3)",
                                  R"(pending_fills{cache="pages"} 4)",
                                  R"(pending_bytes{cache="pages"} 400)",

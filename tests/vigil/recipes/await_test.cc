@@ -81,6 +81,8 @@ Begun AwaitCaches(Node& node) {
   EXPECT_AWAITS(cache.Invalidate("k"));
   EXPECT_AWAITS(cache.InvalidateTag(kLongText));
   EXPECT_AWAITS(cache.Clear());
+  const absl::StatusOr<ChangeGuard> guard = co_await cache.GuardChange("k");
+  EXPECT_AWAITS(guard.value().FinishAsync());
 }
 
 Begun AwaitHashesAndSets(Async& async) {

@@ -132,6 +132,19 @@ TEST_F(PrivateCacheNode, AnAcknowledgedClearIsSentAgainOnlyToAnotherLineage) {
   EXPECT_TRUE(Eventually(has_cleared));
 }
 
+TEST_F(PrivateCacheNode, WithoutAGroupAGuardFailsAtOnceAndAnOpenOneOutlivesTheNode) {
+  std::optional<ChangeGuard> outlives;
+  {
+    const auto node = CacheNode::Open().value();
+    outlives = Cache<int>(*node, "c").GuardChange("k").value();
+  }
+  outlives.reset();
+  inner_.Discard();
+  EXPECT_TRUE(absl::IsUnavailable(cache_.GuardChange("k").status()));
+  EXPECT_TRUE(absl::IsUnavailable(StatusOf(cache_.async().GuardChange("k"))));
+  EXPECT_EQ(cache_.status().undelivered_invalidations, 0u);
+}
+
 TEST_F(PrivateCacheNode, CloseReportsAnInvalidationThatNoGroupHasTaken) {
   inner_.Discard();
   EXPECT_FALSE(cache_.Clear().ok());

@@ -75,6 +75,56 @@ class CacheOnAnyStore : public testing::TestWithParam<StoreKind> {
                      kPatientCache};
 };
 
+uint64_t OpenIntentsOf(const Node& master, const Pages& pages) {
+  for (const StoredCache& each : master.status().stored_caches) {
+    if (each.name == pages.name()) return each.open_intents;
+  }
+  return 0;
+}
+
+TEST_P(CacheOnAnyStore, AGuardInvalidatesSeveralCachesAndOnlyItsFinishClosesIt) {
+  const Node& master = GetParam() == StoreKind::kPrivate ? *private_ : Master(*group_);
+  const Pages other(store(), pages_.name() + " too", kPatientCache);
+  const auto guard = pages_.GuardChanges({pages_.key("k"), other.tag("t")});
+  ASSERT_EQ(guard.status(), absl::OkStatus());
+  EXPECT_EQ(OpenIntentsOf(master, other), 1u);
+  Load(pages_, "k", "old");
+  Load(other, "tagged", "old", {"t"});
+  EXPECT_EQ(guard->Finish().status(), absl::OkStatus());
+  EXPECT_EQ(Load(pages_, "k", "new") + Load(other, "tagged", "new"), "newnew");
+  EXPECT_EQ(OpenIntentsOf(master, pages_) + OpenIntentsOf(master, other), 0u);
+
+  EXPECT_EQ(pages_.GuardChange("k").status(), absl::OkStatus());
+  EXPECT_EQ(Load(pages_, "k", "before the commit"), "before the commit");
+  EXPECT_TRUE(Eventually([&] { return pages_.status().undelivered_invalidations == 0; }));
+  EXPECT_EQ(OpenIntentsOf(master, pages_), 1u);
+}
+
+TEST_P(CacheOnAnyStore, AGuardSaysThatItsLimitHadPassedOrIsOutOfRange) {
+  std::promise<absl::StatusOr<ChangeGuard>> opened;
+  const auto keep = [&](absl::StatusOr<ChangeGuard> guard) { opened.set_value(std::move(guard)); };
+  ASSERT_TRUE(pages_.async().GuardChange("k", absl::Nanoseconds(1)).Then(keep).accepted());
+  const absl::StatusOr<ChangeGuard> guard = opened.get_future().get();
+  Load(pages_, "k", "old");
+  EXPECT_TRUE(absl::IsOutOfRange(guard.value().Finish().status()));
+  EXPECT_EQ(Load(pages_, "k", "new"), "new");
+  for (const absl::Status& refused :
+       {pages_.GuardChange("k", absl::Hours(2)).status(), pages_.GuardChanges({}).status(),
+        pages_.GuardChanges(std::vector(100'000, pages_.key("k"))).status()})
+    EXPECT_TRUE(absl::IsInvalidArgument(refused)) << refused;
+}
+
+TEST_P(CacheOnAnyStore, EachKindOfInvalidationIsRepeatedForTheSourceLag) {
+  const Node& master = GetParam() == StoreKind::kPrivate ? *private_ : Master(*group_);
+  const Pages lagging(store(), pages_.name(), {.source_lag = absl::Minutes(1)});
+  EXPECT_EQ(pages_.Invalidate("a").status(), absl::OkStatus());
+  EXPECT_EQ(pages_.InvalidateMany({"a", "b", "c"}).status(), absl::OkStatus());
+  EXPECT_EQ(pages_.GuardChange("d").value().Finish().status(), absl::OkStatus());
+  const auto in_transaction = [&](Transaction& t) { return pages_.In(t).InvalidateTag("t"); };
+  EXPECT_EQ(store().Update({pages_.tag("t")}, in_transaction).status(), absl::OkStatus());
+  EXPECT_EQ(OpenIntentsOf(master, pages_), 5u);
+}
+
 TEST_P(CacheOnAnyStore, VersionsShareTheirWritesButNotTheirValues) {
   const Pages next(store(), pages_.name(), {.timeout = kPatientCache.timeout, .version = 2});
   ASSERT_TRUE(pages_.Set("k", "old").ok());

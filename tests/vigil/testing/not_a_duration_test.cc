@@ -2,6 +2,7 @@
 // conversion.
 #include <gtest/gtest.h>
 
+#include <future>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,6 +25,17 @@ void ExpectEveryStoreToRefuse(Store& store) {
   const auto ignore = [](auto&&...) {};
   const auto nothing = [](Transaction&) { return absl::OkStatus(); };
   const auto readers = store.Stream("stream").Group("readers");
+  const Cache<std::string> cache(store, "cache", {.ttl = absl::Hours(1)});
+  const auto load = [] { return std::string("v"); };
+  const auto load_many = [](const auto&) { return Cache<std::string>::Loaded(); };
+  ASSERT_TRUE(cache.Set("hit", "v").ok());
+  std::promise<absl::Status> later;
+  ASSERT_TRUE(cache.async()
+                  .Get(
+                      "hit", [](auto done) { done(std::string("v")); }, kNaN)
+                  .Then([&](const auto& value) { later.set_value(value.status()); })
+                  .status()
+                  .ok());
   ExpectRefused({
       store.Set("k", "new", {.ttl = kNaN}).status(),
       store.Set("k", "new", {.timeout = kNaN}).status(),
@@ -47,6 +59,10 @@ void ExpectEveryStoreToRefuse(Store& store) {
       Queue(store, "queue").Push("job", {.delay = kNaN}).status(),
       Queue(store, "queue").Pop(kNaN).status(),
       RateLimiter(store, "rate", {.limit = 1, .window = kNaN}).Take("k").status(),
+      cache.Get("hit", load, kNaN).status(),
+      cache.Get("miss", load, kNaN).status(),
+      cache.GetMany({"hit"}, load_many, kNaN).status(),
+      later.get_future().get(),
       Cache<std::string>(store, "cache", {.ttl = kNaN}).Set("k", "v").status(),
       Cache<std::string>(store, "cache", {.max_staleness = kNaN}).GetIfPresent("k").status(),
   });

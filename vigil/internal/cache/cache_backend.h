@@ -81,6 +81,8 @@ class CacheBackend {
   // Returns an error if clients must not read data(), because the group has ended.
   virtual absl::Status CheckLease() const { return absl::OkStatus(); }
   virtual bool keeps_quorum_acks() const = 0;
+  // Returns true if another group, without the data of the present one, may take its place.
+  virtual bool may_start_over() const { return false; }
   // Returns the default Ack of a Set or an invalidation (rule 8 in README.md).
   Ack invalidation_ack() const {
     const Ack least = internal::WithInSync(keeps_quorum_acks() ? Ack::kQuorum : Ack::kMemory);

@@ -81,10 +81,16 @@ void CacheService::Stop() {
 
 // --- Names
 
-absl::StatusOr<std::shared_ptr<NamedCache>> CacheService::Register(std::string_view name) {
+absl::StatusOr<std::shared_ptr<NamedCache>> CacheService::Register(std::string_view name,
+                                                                   absl::Duration source_lag) {
   if (absl::Status s = CheckCacheName(name); !s.ok()) return s;
+  const auto with_lag = [&](const std::shared_ptr<NamedCache>& cache) {
+    if (source_lag > cache->source_lag())
+      cache->source_lag_ns = absl::ToInt64Nanoseconds(source_lag);
+    return cache;
+  };
   const MutexLock lock(mu_);
-  if (const auto known = caches_.find(name); known != caches_.end()) return known->second;
+  if (const auto known = caches_.find(name); known != caches_.end()) return with_lag(known->second);
   if (caches_.size() == kCachesMax) {
     // Make room by dropping unused caches. A cache with pending fills (loaded values that are not
     // stored yet) or invalidations is kept, because those hold raw pointers to it. A running load
@@ -100,7 +106,7 @@ absl::StatusOr<std::shared_ptr<NamedCache>> CacheService::Register(std::string_v
         absl::StrCat("this process uses ", kCachesMax,
                      " caches already; use fewer names, and tell entries apart by keys or tags"));
   }
-  return caches_.emplace(name, std::make_shared<NamedCache>(name)).first->second;
+  return with_lag(caches_.emplace(name, std::make_shared<NamedCache>(name)).first->second);
 }
 
 CacheStatus CacheService::StatusOf(const NamedCache& cache) const {
@@ -426,6 +432,8 @@ void CacheService::OnFillsAnswered(size_t count, const absl::StatusOr<Outcome>& 
 // --- Invalidations
 
 Invalidation CacheService::BeginInvalidation(NamedCache& cache, std::string key, bool is_set) {
+  // This comes first, because nobody would end the invalidation if an allocation failed after it.
+  if (!is_set && cache.source_lag_ns != 0) NoteIntents(key, {{.length = cache.source_lag()}});
   Invalidation begun =
       WithCore([&](CacheCore& core) { return core.Invalidate(cache, std::move(key), is_set); });
   WithBackend([&](CacheBackend& backend) { backend.NoteLocalInvalidation(begun.key); });
@@ -460,6 +468,58 @@ void CacheService::EndInvalidation(const Invalidation& invalidation,
   });
 }
 
+void CacheService::NoteIntents(const std::string& key, const engine::IntentChange& change) {
+  WithBackend([&](CacheBackend& backend) {
+    if (!backend.may_start_over()) return;
+    const Lineage lineage = backend.log_end().value_or(LogEnd{}).lineage;
+    const MonoTime now = backend.clock().Mono();
+    {
+      const MutexLock lock(mu_);
+      intents_.Change(key, change, lineage, now);
+    }
+    ScheduleTick(now + kSweepPeriod);
+  });
+}
+
+uint64_t CacheService::NewIntentOwner() {
+  const MutexLock lock(mu_);
+  return random_.Next() | uint64_t{1} << 63;
+}
+
+// The write also invalidates, because the new group may already have loaded an old value.
+void CacheService::ResendIntents(Lineage lineage, MonoTime now) {
+  constexpr size_t kResentPerSweep = 256;
+  if (!backend_.may_start_over()) return;
+  if (!backend_.CheckDeliverable().ok()) lineage = {};
+  std::vector<OpenIntents::Item> missing;
+  {
+    const MutexLock lock(mu_);
+    missing = intents_.TakeMissing(lineage, kResentPerSweep, now);
+  }
+  for (const OpenIntents::Item& item : missing) {
+    const absl::Status begun = CatchOutOfMemory([&] {
+      const std::string value = engine::IntentChange{item.intent}.Encode();
+      const Command command{.rule = "cache.invalidate",
+                            .key = InCacheDatabase(item.key),
+                            .value = value,
+                            .ack = backend_.invalidation_ack(),
+                            .timeout = kBackgroundTimeout};
+      return backend_
+          .Begin(command,
+                 [self = shared_from_this(), item](const absl::StatusOr<Outcome>& outcome) {
+                   if (!outcome.ok()) self->OnIntentNotSent(item);
+                 })
+          .status();
+    });
+    if (!begun.ok()) OnIntentNotSent(item);
+  }
+}
+
+void CacheService::OnIntentNotSent(const OpenIntents::Item& item) {
+  const MutexLock lock(mu_);
+  intents_.OnSendFailed(item);
+}
+
 void CacheService::SetJournal(Journal journal) {
   const MutexLock lock(mu_);
   journal_ = std::move(journal);
@@ -481,12 +541,16 @@ void CacheService::Redeliver() {
     return;
   const auto batch = std::make_shared<std::vector<Invalidation>>();
   const size_t bytes_max = backend_.limits().batch_bytes_max;
+  engine::Intent lag;
   {
     const MutexLock lock(mu_);
     if (timer_.is_redelivering) return;
     *batch = core_.TakeUndelivered(bytes_max);
     if (batch->empty()) return;
     timer_.is_redelivering = true;
+    for (const Invalidation& each : *batch)
+      lag.length =
+          std::max(lag.length, caches_.find(engine::CacheNameIn(each.key))->second->source_lag());
   }
   const auto done = [self = shared_from_this(), batch](const absl::StatusOr<Outcome>& outcome) {
     {
@@ -498,8 +562,10 @@ void CacheService::Redeliver() {
     if (outcome.ok()) self->WithBackend([&](CacheBackend&) { self->Redeliver(); });
   };
   const absl::Status begun = CatchOutOfMemory([&] {
+    const std::string value = engine::IntentChange{lag}.Encode();
     internal::Request request({.rule = "cache.invalidate",
                                .key = InCacheDatabase(batch->front().key),
+                               .value = value,
                                .ack = backend_.invalidation_ack(),
                                .timeout = kBackgroundTimeout});
     for (size_t i = 1; i < batch->size(); ++i) request.AddKey(InCacheDatabase((*batch)[i].key));
@@ -545,7 +611,7 @@ void CacheService::Tick(uint64_t timer) {
   MonoTime next = MonoTime::InfiniteFuture();
   {
     const MutexLock lock(mu_);
-    if (!core_.idle()) next = now + kSweepPeriod;
+    if (!core_.idle() || !intents_.empty()) next = now + kSweepPeriod;
     if (!wake_times_.empty()) next = std::min(next, wake_times_.begin()->first);
   }
   retry_until_done([&] { ScheduleTick(next); });
@@ -576,6 +642,7 @@ void CacheService::Sweep(MonoTime now) {
   for (const auto& [load, owner] : claims)
     SendClaim(*load, owner, kClaimLength, /*renews=*/true, nullptr);
   Redeliver();
+  ResendIntents(end.value_or(LogEnd{}).lineage, now);
 }
 
 }  // namespace vigil

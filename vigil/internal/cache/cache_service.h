@@ -31,6 +31,7 @@
 #include "vigil/internal/cache/cache_backend.h"
 #include "vigil/internal/cache/cache_core.h"
 #include "vigil/internal/cache/object_table.h"
+#include "vigil/internal/cache/open_intents.h"
 #include "vigil/internal/cache/shared_decodes.h"
 #include "vigil/internal/tasks/callback_gate.h"
 #include "vigil/internal/write/transaction_impl.h"
@@ -76,7 +77,8 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
   // Returns the cache called `name`, creating it if necessary. If there are already kCachesMax
   // caches, first drops the unused caches and their statistics. Returns kInvalidArgument if the
   // name is invalid or all kCachesMax caches are in use.
-  absl::StatusOr<std::shared_ptr<NamedCache>> Register(std::string_view name);
+  absl::StatusOr<std::shared_ptr<NamedCache>> Register(std::string_view name,
+                                                       absl::Duration source_lag = {});
   CacheStatus StatusOf(const NamedCache& cache) const;
   std::vector<CacheStatus> status() const;
   // Answers a client's kObserveRule read from this node's data. Returns kUnimplemented if the client
@@ -114,6 +116,10 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
   // EndInvalidation().
   Invalidation BeginInvalidation(NamedCache& cache, std::string key, bool is_set = false);
   void EndInvalidation(const Invalidation& invalidation, const absl::StatusOr<Outcome>& outcome);
+  // Notes that a write for `key` is about to make `change`, so that a new group gets the intent, too.
+  void NoteIntents(const std::string& key, const engine::IntentChange& change);
+  // Returns a number that no other guard of the group has.
+  uint64_t NewIntentOwner();
   // A journal saves failed invalidations outside this process. See KeptInvalidations::SetJournal().
   using Journal = std::function<absl::Status(const Invalidation&)>;
   void SetJournal(Journal journal);
@@ -140,6 +146,8 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
   void Send(absl::Span<const Fill> fills, Done<Outcome> done);
   void OnFillsAnswered(size_t count, const absl::StatusOr<Outcome>& outcome);
   void Redeliver();
+  void ResendIntents(Lineage lineage, MonoTime now);
+  void OnIntentNotSent(const OpenIntents::Item& item);
   void ScheduleTick(MonoTime time);
   void Tick(uint64_t timer);
   uint64_t TakeDueCall(MonoTime now);  // Returns 0 if no call is due.
@@ -156,6 +164,7 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
   mutable Mutex mu_;
   std::map<std::string, std::shared_ptr<NamedCache>, std::less<>> caches_ ABSL_GUARDED_BY(mu_);
   CacheCore core_ ABSL_GUARDED_BY(mu_);
+  OpenIntents intents_ ABSL_GUARDED_BY(mu_);
   Journal journal_ ABSL_GUARDED_BY(mu_);
   Random random_ ABSL_GUARDED_BY(mu_);
   std::map<uint64_t, Call> calls_ ABSL_GUARDED_BY(mu_);

@@ -19,6 +19,11 @@ namespace vigil {
 // for the in-sync replicas (rule 8 in README.md).
 Ack AckOfCacheWrite(Ack ack);
 
+// Returns the value of a plain "cache.invalidate" for a cache with this CacheOptions::source_lag.
+inline std::string ValueOfInvalidation(absl::Duration source_lag) {
+  return engine::IntentChange{{.length = source_lag}}.Encode();
+}
+
 class InvalidatingWrite {
  public:
   // Invalidates `key`, a full key in kCacheDatabase, in this process. A Set passes its `value`, which

@@ -29,6 +29,12 @@ absl::Status CheckCacheName(std::string_view name) {
       "'; allowed: 1 to ", kBytesMax, " bytes, without control characters"));
 }
 
+absl::Status CheckSourceLag(absl::Duration lag) {
+  if (lag <= absl::Hours(1)) return CheckPeriod("source_lag", lag, true);
+  return absl::InvalidArgumentError(
+      absl::StrCat("source_lag is ", absl::FormatDuration(lag), "; allowed: 0 to 1h"));
+}
+
 absl::Status CheckCacheOptions(const CacheOptions& options) {
   absl::Status valid = CheckPeriod("ttl", options.ttl, false);
   if (!(options.jitter >= 0 && options.jitter <= 1)) {
@@ -46,6 +52,7 @@ absl::Status CheckCacheOptions(const CacheOptions& options) {
         absl::StrCat("max_staleness is ", absl::FormatDuration(options.max_staleness),
                      "; allowed: 3s or more")));
   }
+  valid.Update(CheckSourceLag(options.source_lag));
   return valid;
 }
 

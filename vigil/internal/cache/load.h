@@ -91,6 +91,7 @@ struct Load {
 // These functions return kInvalidArgument with a message that names the invalid value.
 absl::Status CheckCacheName(std::string_view name);
 absl::Status CheckCacheOptions(const CacheOptions& options);
+absl::Status CheckSourceLag(absl::Duration lag);
 // A tag is invalid if its key in kCacheDatabase exceeds `max_key_bytes`, because InvalidateTag would
 // refuse that tag.
 absl::Status CheckEntryOptions(const NamedCache& cache, const CacheEntryOptions& options,

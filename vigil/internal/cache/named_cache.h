@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "absl/time/time.h"
 #include "engine/concurrency/striped_counters.h"
 #include "engine/record/cache_marks.h"
 #include "vigil/internal/cache/invalidation_filter.h"
@@ -34,9 +35,12 @@ struct NamedCache {
 
   std::string_view name() const { return engine::CacheNameIn(entry_prefix); }
 
+  absl::Duration source_lag() const { return absl::Nanoseconds(source_lag_ns.load()); }
+
   const std::string entry_prefix;  // The prefix of the cache's keys in kCacheDatabase.
   const std::string clear_key;
   const uint64_t hash;  // Identifies the invalidations of the whole cache (Clear).
+  std::atomic<int64_t> source_lag_ns{0};   // The greatest CacheOptions::source_lag so far.
   InvalidationFilter local_invalidations;  // Has this cache's items in LocalInvalidations.
   // The size of this cache's objects in the ObjectTable, which may outlive this struct.
   const std::shared_ptr<std::atomic<size_t>> object_bytes = std::make_shared<std::atomic<size_t>>();

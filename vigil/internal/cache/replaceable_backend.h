@@ -83,6 +83,7 @@ class ReplaceableBackend : public CacheBackend {
   bool fills_need_messages() const final;
   absl::Status CheckDeliverable() const final;
   bool keeps_quorum_acks() const final { return true; }
+  bool may_start_over() const final { return true; }
   void Send(const Command& command, Done<Outcome> done) final;
   AsyncOperation Begin(const Command& command, Done<Outcome> done) final;
 

@@ -1,65 +1,36 @@
 #include "vigil/untyped_cache.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "engine/command/cache_update.h"
+#include "engine/command/duration_check.h"
 #include "vigil/cache.h"
 #include "vigil/internal/cache/bulk_invalidation.h"
-#include "vigil/internal/cache/cache_call.h"
-#include "vigil/internal/cache/hit_path.h"
+#include "vigil/internal/cache/cache_handle.h"
 #include "vigil/internal/cache/invalidating_write.h"
 
 namespace vigil {
 
-// The state shared by all copies of a Cache object.
-struct CacheHandle {
-  absl::Status Check() const { return guard.refuses() ? guard.Refusal() : valid; }
-  bool TryHit(const HitRequest& read, absl::Status& result) const;
-  // Returns what a read that may not load would serve. `key` is a full key in kCacheDatabase. On a
-  // client this waits for the master.
-  CacheDecision LookUp(std::string key, WallTime now, MonoTime mono) const;
-  absl::Status Miss(std::string_view key, CacheCall::Request request) const;
-
-  Ack ResolveAck() const;
-  struct WriteCommand {
-    absl::StatusOr<SharedCommand> command;  // kInvalidArgument if the entry cannot be stored.
-    SharedEntry value = nullptr;            // The entry of a Set.
-  };
-  WriteCommand SetCommand(const KeyName& key, internal::LoadedEntry loaded) const;
-  WriteCommand InvalidateCommand(const KeyName& key) const;
-  // Write() and BeginWrite() invalidate `key` in this process, and then send the command unless it
-  // is an error.
-  absl::StatusOr<Receipt> Write(const KeyName& key, const WriteCommand& what) const;
-  AsyncOperation BeginWrite(const KeyName& key, const WriteCommand& what, Done<Receipt> done) const;
-
-  absl::StatusOr<Outcome> Execute(const Command& command) const;
-  absl::StatusOr<HookedAsync::Answer> Accept(absl::AnyInvocable<void(absl::Status)> done) const;
-  // REQUIRES: `store` is null.
-  ReplaceableBackend& cache_node() const {
-    return static_cast<ReplaceableBackend&>(ref->service->backend());
-  }
-
-  Store* const store;  // Null in a CacheNode.
-  const std::string name;
-  const CallGuard guard;
-  absl::Status valid = {};
-  // `ref` and `data` are set only if `valid` is OK.
-  std::shared_ptr<const CacheRef> ref = nullptr;
-  const engine::CacheReader* data = nullptr;  // Null except in a Node.
-};
-
 namespace {
 
+// An UntypedCache::Read stores a time-out of NaN as this value, which is 292 years.
+constexpr std::chrono::nanoseconds kNaNInRead =
+    std::chrono::nanoseconds::max() - std::chrono::nanoseconds(1);
+
 absl::Status InvalidateIn(Transaction& transaction, std::string_view name, const CacheKey& key,
-                          Ack ack) {
+                          Ack ack, absl::Duration source_lag) {
   if (absl::Status s = CheckCacheName(name); !s.ok()) return s;
+  if (absl::Status s = CheckSourceLag(source_lag); !s.ok()) return s;
+  const std::string value = ValueOfInvalidation(source_lag);
   ack = AckOfCacheWrite(internal::Resolve(ack, Ack::kQuorum));
   Outcome outcome;
   return internal::Access::Execute(
       transaction,
       {.rule = "cache.invalidate",
        .key = key,
+       .value = value,
        .ack = ack,
        .timeout = internal::Access::Resolve(transaction, std::nullopt)},
       outcome);
@@ -123,6 +94,22 @@ absl::StatusOr<Outcome> CacheHandle::Execute(const Command& command) const {
   return outcome;
 }
 
+absl::StatusOr<Outcome> CacheHandle::Send(const absl::StatusOr<SharedCommand>& command) const {
+  const absl::Status may_send =
+      command.ok() ? ref->service->backend().CheckDeliverable() : command.status();
+  return may_send.ok() ? Execute(**command) : may_send;
+}
+
+AsyncOperation CacheHandle::BeginSend(const absl::StatusOr<SharedCommand>& command,
+                                      Done<Outcome> done) const {
+  CacheBackend& backend = ref->service->backend();
+  const absl::Status may_send = command.ok() ? backend.CheckDeliverable() : command.status();
+  if (may_send.ok()) return backend.Begin(**command, std::move(done));
+  const absl::StatusOr<HookedAsync::Answer> answer = Accept(std::move(done));
+  if (answer.ok()) (*answer)(may_send);
+  return OperationOf(answer.status());
+}
+
 absl::StatusOr<HookedAsync::Answer> CacheHandle::Accept(
     absl::AnyInvocable<void(absl::Status)> done) const {
   return store ? Hooks(store->async()).Accept(std::move(done))
@@ -130,8 +117,12 @@ absl::StatusOr<HookedAsync::Answer> CacheHandle::Accept(
 }
 
 CacheHandle::WriteCommand CacheHandle::InvalidateCommand(const KeyName& key) const {
-  return {CopyCommand(
-      {.rule = "cache.invalidate", .key = key, .ack = ResolveAck(), .timeout = ref->timeout})};
+  const std::string value = ValueOfInvalidation(ref->cache->source_lag());
+  return {CopyCommand({.rule = "cache.invalidate",
+                       .key = key,
+                       .value = value,
+                       .ack = ResolveAck(),
+                       .timeout = ref->timeout})};
 }
 
 CacheHandle::WriteCommand CacheHandle::SetCommand(const KeyName& key,
@@ -161,14 +152,11 @@ absl::StatusOr<Receipt> CacheHandle::Write(const KeyName& key, const WriteComman
   CacheService& service = *ref->service;
   if (absl::Status s = service.backend().limits().CheckKey(key.name); !s.ok()) return s;
   InvalidatingWrite write(*ref, key.name, value);
-  const absl::Status may_send =
-      command.ok() ? service.backend().CheckDeliverable() : command.status();
-  return write.End(may_send.ok() ? Execute(**command) : may_send);
+  return write.End(Send(command));
 }
 
 AsyncOperation CacheHandle::BeginWrite(const KeyName& key, const WriteCommand& what,
                                        Done<Receipt> done) const {
-  const auto& command = what.command;
   CacheService& service = *ref->service;
   if (absl::Status s = service.backend().limits().CheckKey(key.name); !s.ok())
     return OperationOf(s);
@@ -177,12 +165,7 @@ AsyncOperation CacheHandle::BeginWrite(const KeyName& key, const WriteCommand& w
     absl::StatusOr<Receipt> result = write->End(outcome);
     if (done) done(std::move(result));
   };
-  const absl::Status may_send =
-      command.ok() ? service.backend().CheckDeliverable() : command.status();
-  if (may_send.ok()) return service.backend().Begin(**command, std::move(end));
-  const absl::StatusOr<HookedAsync::Answer> answer = Accept(std::move(end));
-  if (answer.ok()) (*answer)(may_send);
-  return OperationOf(answer.status());
+  return BeginSend(what.command, std::move(end));
 }
 
 // --- The API
@@ -198,13 +181,13 @@ CacheKey CacheKey::OfCache(OneString cache) {
 }
 
 absl::Status CacheInTransaction::Invalidate(OneString key) const {
-  return InvalidateIn(transaction_, name_, CacheKey::OfEntry(name_, key), ack_);
+  return InvalidateIn(transaction_, name_, CacheKey::OfEntry(name_, key), ack_, source_lag_);
 }
 absl::Status CacheInTransaction::InvalidateTag(OneString tag) const {
-  return InvalidateIn(transaction_, name_, CacheKey::OfTag(name_, tag), ack_);
+  return InvalidateIn(transaction_, name_, CacheKey::OfTag(name_, tag), ack_, source_lag_);
 }
 absl::Status CacheInTransaction::Clear() const {
-  return InvalidateIn(transaction_, name_, CacheKey::OfCache(name_), ack_);
+  return InvalidateIn(transaction_, name_, CacheKey::OfCache(name_), ack_, source_lag_);
 }
 
 namespace internal {
@@ -222,7 +205,8 @@ UntypedCache::UntypedCache(Store* store, const std::shared_ptr<CacheService>& se
   // A forked child must not call the service, whose lock may stay held forever there.
   handle->valid = handle->guard.forked() ? handle->guard.Refusal() : CheckCacheOptions(options);
   if (!handle->valid.ok()) return;
-  const absl::StatusOr<std::shared_ptr<NamedCache>> cache = service->Register(name);
+  const absl::StatusOr<std::shared_ptr<NamedCache>> cache =
+      service->Register(name, options.source_lag);
   handle->valid = cache.status();
   if (!cache.ok()) return;
   CacheRef ref{service, *cache, options, decoder};
@@ -239,6 +223,8 @@ UntypedCache::UntypedCache(Store* store, const std::shared_ptr<CacheService>& se
   absl::Status status;
   if (handle_->guard.refuses() || !handle_->valid.ok()) {
     status = handle_->Check();
+  } else if (timeout == internal::kNotADuration) {
+    status = internal::NotADurationError("timeout");
   } else if (!handle_->TryHit({key, parse}, status)) {
     const auto load = [loader](const auto&, Done<LoadedEntries> loaded) {
       LoadedEntries entries(1);
@@ -262,6 +248,7 @@ absl::Status UntypedCache::GetMany(Items<std::string_view> keys, absl::FunctionR
                                    CacheLoader loader,
                                    const std::optional<Duration>& timeout) const {
   if (absl::Status s = handle_->Check(); !s.ok()) return s;
+  if (timeout == internal::kNotADuration) return internal::NotADurationError("timeout");
   std::vector<size_t> missed;
   for (size_t i = 0; i < keys.size(); ++i) {
     if (absl::Status not_found; !handle_->TryHit({keys[i], parse, i}, not_found))
@@ -279,6 +266,7 @@ UntypedCache::Read::Read(absl::Span<const std::string_view> keys, ReadKind kind,
                          const std::optional<Duration>& timeout)
     : size_(static_cast<uint32_t>(keys.size())), kind_(kind) {
   if (timeout) timeout_ = absl::ToChronoNanoseconds(std::max<absl::Duration>(*timeout, {}));
+  if (timeout == internal::kNotADuration) timeout_ = kNaNInRead;
   if (keys.empty()) return;
   size_t bytes = first_end_ = keys[0].size();
   later_ends_.reserve(keys.size() - 1);
@@ -298,6 +286,7 @@ UntypedCache::Hits UntypedCache::TryHits(const Read& read, bool at_once,
                                          absl::FunctionRef<Parse> parse) const {
   Hits hits{handle_->Check()};
   if (!hits.status.ok()) return hits;
+  if (read.timeout() == Duration(kNaNInRead)) return {internal::NotADurationError("timeout")};
   // A closing store must refuse the call, or a coroutine that loops over hits would never end.
   const bool is_open = !handle_->ref->service->stopped();
   for (size_t i = 0; i < read.size(); ++i) {
@@ -469,6 +458,10 @@ const std::string& UntypedCache::name() const { return handle_->name; }
 // uses this Ack, and should not silently get a weak one.
 Ack UntypedCache::ack() const {
   return handle_->valid.ok() && !handle_->guard.forked() ? handle_->ResolveAck() : Ack::kQuorum;
+}
+
+Duration UntypedCache::source_lag() const {
+  return handle_->valid.ok() ? handle_->ref->cache->source_lag() : absl::ZeroDuration();
 }
 
 CacheStatus UntypedCache::status() const {

@@ -316,7 +316,8 @@ void Caches(const NodeStatus& s, Lines& lines) {
   for (size_t i = 0; i < s.stored_caches.size(); ++i) {
     const StoredCache& cache = s.stored_caches[i];
     lines.Add(Sprintf("stored_cache%d", i), "entries=", cache.entries, ",bytes=", cache.bytes,
-              ",evictions=", cache.evictions, ",name=", Quoted(cache.name));
+              ",evictions=", cache.evictions, ",open_intents=", cache.open_intents,
+              ",unfinished_intents=", cache.unfinished_intents, ",name=", Quoted(cache.name));
   }
 }
 

@@ -229,6 +229,11 @@ void ExposeStoredCaches(const NodeStatus& s, Exposition& out) {
     out.Add(Gauge("cache_stored_bytes", "The memory of one cache's entries."), each.bytes, name);
     out.Add(Counter("cache_evictions_total", "Entries of one cache that were evicted."),
             each.evictions, name);
+    out.Add(Gauge("cache_open_intents", "Keys and tags whose invalidation the master repeats."),
+            each.open_intents, name);
+    out.Add(Counter("cache_unfinished_intents_total",
+                    "Intents of guards that the group had to finish."),
+            each.unfinished_intents, name);
   }
 }
 

@@ -104,7 +104,8 @@ VIGIL_FIELDS(CacheStatus, F(name), F(hits), F(stale_hits), F(misses), F(loads), 
              F(misses_other_tags), F(misses_slow_load), F(misses_no_room), F(decodes),
              F(object_bytes), F(oversized_fills), F(uncacheable_loads), F(misses_expired),
              F(misses_other_version), F(misses_rejected))
-VIGIL_FIELDS(StoredCache, F(name), F(entries), F(bytes), F(evictions))
+VIGIL_FIELDS(StoredCache, F(name), F(entries), F(bytes), F(evictions), F(open_intents),
+             F(unfinished_intents))
 
 VIGIL_FIELDS(Event, F(name), F(text), F(time), F(missed))
 VIGIL_FIELDS(Freshness, F(level), F(max_staleness), F(epoch), F(index), F(leader))

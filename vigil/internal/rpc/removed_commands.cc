@@ -70,8 +70,8 @@ absl::Status RemovedCommands::CheckWrite(const Command& command) const {
 absl::Status RemovedCommands::CheckOperation(const Command& command) const {
   if (!command.names_rule()) return absl::OkStatus();
   if (command.rule == "queue.redrive") return NeedOneOf({"QUEUE.REDRIVE"});
-  // One rule serves all three commands, so the removal of any of them removes it.
-  if (command.rule == "cache.invalidate") {
+  // One rule serves all three commands, so the removal of any of them removes it. A guard ends in them.
+  if (command.rule == "cache.invalidate" || command.rule == "cache.guard") {
     absl::Status status;
     for (const char* name : {"CACHE.INVALIDATE", "CACHE.INVALIDATETAG", "CACHE.CLEAR"})
       status.Update(NeedOneOf({name}));

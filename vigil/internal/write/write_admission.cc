@@ -79,6 +79,9 @@ absl::StatusOr<Epoch> WriteAdmission::TryAdmit(const Command& command, bool from
     return epoch;
   }
   if (absl::Status s = CheckLease(); !s.ok()) return s;
+  // A master of version 0.8 gives the same answer.
+  if (!terms.all_keep_intents && command.names_rule() && command.rule == "cache.guard")
+    return absl::InvalidArgumentError("a node of the group does not know this operation");
   if (suspended_ && !from_source) {
     CountRefusal(&RefusedWrites::replicas);
     return engine::WithReason(Reason::kNoReplicas, absl::UnavailableError(absl::StrCat(
@@ -153,10 +156,11 @@ absl::StatusOr<Epoch> WriteAdmission::CheckAck(Ack ack, const replication::Write
                                                              : group.index;
   if (applied != 0 && applied <= reached) return terms.epoch;
   return engine::WithReason(
-      Reason::kNoQuorum, absl::UnavailableError(absl::StrCat(
-                             "too few members are in reach for a quorum; ",
-                             applied == 0 ? "nothing was applied" : "the write may reach it later",
-                             group.replicas == 1 ? kAdviceForPair : "")));
+      Reason::kNoQuorum,
+      absl::UnavailableError(
+          absl::StrCat("too few members are in reach for a quorum; ",
+                       applied == 0 ? "nothing was applied" : "the write may reach it later",
+                       group.replicas == 1 && internal::AwaitsInSync(ack) ? kAdviceForPair : "")));
 }
 
 absl::Status WriteAdmission::CheckTimeout(Ack ack, absl::Duration timeout) const {

@@ -10,6 +10,7 @@ else the system's copy.
 """
 
 from ._cache import Cache, CacheEntry, Codec
+from ._change_guard import CacheKey, ChangeGuard
 from ._errors import (
     AbortedError, ClosedError, DeadlineExceededError, Error, FailedPreconditionError,
     InvalidArgumentError, LoadError, NotFoundError, OutcomeUnknownError, PermissionDeniedError,
@@ -22,8 +23,8 @@ from ._queue import Job, Queue
 from ._rate_limiter import Decision, RateLimiter
 
 __all__ = [
-    "AbortedError", "Cache", "CacheEntry", "ClosedError", "Codec", "DeadlineExceededError",
-    "Decision", "Error", "FailedPreconditionError", "InvalidArgumentError", "Job", "LoadError",
+    "AbortedError", "Cache", "CacheEntry", "CacheKey", "ChangeGuard", "ClosedError", "Codec",
+    "DeadlineExceededError", "Decision", "Error", "FailedPreconditionError", "InvalidArgumentError", "Job", "LoadError",
     "Lock", "Node", "NotFoundError", "OutcomeUnknownError", "PermissionDeniedError", "Queue",
     "RateLimiter", "ResourceExhaustedError", "StorageError", "UnavailableError", "__version__",
     "stop_host",

@@ -9,6 +9,7 @@ import typing
 
 from ._arguments import Ack, Bytes, Time, to_bytes, to_ms, to_seconds
 from ._cache_read import CacheEntry, CacheRead, awaited, entry_options
+from ._change_guard import CacheKey, ChangeGuard
 from ._errors import Error, InvalidArgumentError, OutcomeUnknownError, is_transient
 from ._journal import OF_CACHE, OF_KEY, OF_TAG
 from ._local_copy import DEFAULT_MAX_STALENESS
@@ -51,13 +52,15 @@ class Cache:
     def __init__(self, node: Node, name: Bytes, *, ttl: Time = 300, jitter: float = 0,
                  stale_while_revalidate: Time = 0, stale_if_error: Time = 0, not_found_ttl: Time = 0,
                  timeout: Time = 5, abandon_load_after: Time = 60, once_per_group: bool = False,
-                 ack: Ack | None = None, max_staleness: Time = DEFAULT_MAX_STALENESS, codec: Codec | None = None):
+                 ack: Ack | None = None, max_staleness: Time = DEFAULT_MAX_STALENESS, codec: Codec | None = None,
+                 source_lag: Time = 0):
         self._node, self._name, self._timeout = node, to_bytes(name), to_seconds(timeout)
         if not re.fullmatch(rb"[^\0-\x1f\x7f]{1,128}", self._name):
             raise InvalidArgumentError("the name of a cache has 1 to 128 bytes, and no control characters")
         self._ack, self._codec, self._max_staleness = ack, codec, to_seconds(max_staleness)
         self._lifetime = ("TTL", to_ms(ttl), "JITTER", jitter, "SWR", to_ms(stale_while_revalidate),
                           "SIE", to_ms(stale_if_error))
+        self._source_lag_ms = to_ms(source_lag)
         self._read_options = (*self._lifetime, "NOTFOUNDTTL", to_ms(not_found_ttl), "TIMEOUT", to_ms(timeout),
                               "ABANDON", to_ms(abandon_load_after), *(("ONCE",) if once_per_group else ()))
 
@@ -105,6 +108,26 @@ class Cache:
         row = next(counts for counts, name in rows if name.decode("unicode_escape").encode("latin-1") == self._name)
         return {name: int(count) for name, count in re.findall(r"(\w+)=(\d+)", row.decode())}
 
+    # --- Guarded changes
+
+    def guard_change(self, *items: Bytes | CacheKey, limit: Time = 60) -> ChangeGuard:
+        """Guards the change of the source that a `with` block makes, and invalidates at its end. Even if this process
+        dies, the group invalidates within two seconds after the change, provided that comes within `limit`. Each item
+        is a key of this cache, or a result of key(), tag() or all() of any cache of the node."""
+        if not items:
+            raise InvalidArgumentError("a guard needs at least one key, tag or cache")
+        keys = [item if isinstance(item, CacheKey) else self.key(item) for item in items]
+        return ChangeGuard(self._node._caches, keys, to_ms(limit), self._timeout, self._ack)
+
+    def key(self, key: Bytes) -> CacheKey:
+        return CacheKey((OF_KEY, self._name, to_bytes(key)), self._source_lag_ms)
+
+    def tag(self, tag: Bytes) -> CacheKey:
+        return CacheKey((OF_TAG, self._name, to_bytes(tag)), self._source_lag_ms)
+
+    def all(self) -> CacheKey:
+        return CacheKey((OF_CACHE, self._name), self._source_lag_ms)
+
     # --- Writes. A write that the group does not confirm raises OutcomeUnknownError. The old value is then already
     # invalid in this process, and the invalidation is delivered to the group later.
 
@@ -116,15 +139,15 @@ class Cache:
     def invalidate(self, key: Bytes, *, pipeline: redis.client.Pipeline | None = None) -> None:
         """Discards the entry. Call this after the source has changed. With a `pipeline` from node.redis(), the
         invalidation takes effect atomically with that transaction's other writes."""
-        self._write(OF_KEY, to_bytes(key), pipeline=pipeline)
+        self._write(OF_KEY, to_bytes(key), options=self._lag(), pipeline=pipeline)
 
     def invalidate_tag(self, tag: Bytes, *, pipeline: redis.client.Pipeline | None = None) -> None:
         """As invalidate(), for all entries with this tag."""
-        self._write(OF_TAG, to_bytes(tag), pipeline=pipeline)
+        self._write(OF_TAG, to_bytes(tag), options=self._lag(), pipeline=pipeline)
 
     def clear(self, *, pipeline: redis.client.Pipeline | None = None) -> None:
         """As invalidate(), for all entries."""
-        self._write(OF_CACHE, pipeline=pipeline)
+        self._write(OF_CACHE, options=self._lag(), pipeline=pipeline)
 
     # --- Versions for asyncio. A loader may be a coroutine function. Waiting for a load does not occupy a thread.
 
@@ -174,9 +197,12 @@ class Cache:
         return CacheRead(self._node._caches, self._name, {to_bytes(key): key for key in keys}, self._read_options,
                          self._timeout, self._max_staleness, self._encode)
 
+    def _lag(self):
+        return ("LAG", self._source_lag_ms) if self._source_lag_ms and not self._node._caches.has_old_host() else ()
+
     def _write(self, verb, *item, options=(), pipeline=None):
         if pipeline is not None:
-            return self._node._caches.write_in(pipeline, (verb, self._name, *item))
+            return self._node._caches.write_in(pipeline, (verb, self._name, *item, *options))
         self._node._caches.await_group(self._timeout)
         [reply] = self._node._caches.write(verb, self._name, [item], self._timeout, options, self._ack)
         if isinstance(reply, Error):

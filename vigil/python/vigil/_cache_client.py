@@ -38,6 +38,7 @@ class CacheClient:
         self._mutex = threading.RLock()  # Guards the journal, and the changes of _is_host_down.
         self.journal, self._is_host_down = journal, False
         self._host_down_since = 0.0
+        self._has_new_host = False
         self._joining_since: float | None = None  # Set while a host that was starting counts as down.
 
     def close(self) -> None:
@@ -52,6 +53,15 @@ class CacheClient:
         if self.port.is_closed:
             raise ClosedError("the node is closed")
         return not self._is_host_down
+
+    def has_old_host(self) -> bool:
+        """Whether the host still runs version 0.8, which knows neither guards nor the option LAG."""
+        if not self._has_new_host and self.may_ask():
+            with contextlib.suppress(Error), contextlib.closing(self.port.take(self.host_seconds)) as connection:
+                if b"vigil_version:0.8." in connection.call("INFO", "server", seconds=self.host_seconds):
+                    return True
+                self._has_new_host = True
+        return False
 
     # --- Reads
 
@@ -141,11 +151,10 @@ class CacheClient:
             except Error as error:
                 return self._keep(invalidations, is_set, error)
             except BaseException:
-                with contextlib.suppress(Error):
-                    self._keep(invalidations, is_set, NoHostError("a write was interrupted"))
+                self.keep_if_possible(invalidations, NoHostError("a write was interrupted"), is_set)
                 raise
         finally:
-            self._drop(invalidations)
+            self.drop(invalidations)
 
     def write_in(self, pipeline: typing.Any, invalidation: Invalidation) -> None:
         self.port.call(*invalidation, pipeline=pipeline)
@@ -162,7 +171,7 @@ class CacheClient:
             self.note_host_down(error)
             raise
         finally:
-            self._drop([(OF_KEY, cache, key)])
+            self.drop([(OF_KEY, cache, key)])
         if isinstance(reply, Error):
             raise reply
         return reply
@@ -181,7 +190,7 @@ class CacheClient:
         finally:
             port.release(connection)
 
-    def _drop(self, invalidations):
+    def drop(self, invalidations: typing.Sequence[Invalidation]) -> None:
         """Applies `invalidations` to the local copy now. The host's own notification uses another connection, and so
         may arrive later."""
         with self._copy.mutex:
@@ -201,6 +210,10 @@ class CacheClient:
                                      daemon=True).start()
                     self._host_down_since = now()
                     self._is_host_down, self._joining_since = True, self.journal.joining_since()
+
+    def keep_if_possible(self, invalidations: typing.Sequence[Invalidation], error: Error, are_sets: bool = False) -> None:
+        with contextlib.suppress(Error):
+            self._keep(invalidations, are_sets, error)
 
     def _keep(self, invalidations, are_sets, error):
         with self._mutex:

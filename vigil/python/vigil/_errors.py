@@ -98,3 +98,7 @@ def error_of(code: int, text: str, may_have_been_applied: bool = False) -> Error
 
 def is_transient(error: Error) -> bool:
     return error.code in (DeadlineExceededError.code, ResourceExhaustedError.code, UnavailableError.code)
+
+
+class LateError(DeadlineExceededError):
+    """The limit of a guard had passed before its end. ChangeGuard reports this as `was_late`."""

@@ -29,6 +29,7 @@ WORD_BYTES_MAX = 64 << 20  # The largest value that any node accepts.
 # Maps the first word of an error reply to its exception.
 _ERRORS = {
     "CACHEONLY": errors.FailedPreconditionError,
+    "LATE": errors.LateError,
     "LOADFAILED": errors.LoadError,
     "LOADING": errors.UnavailableError,
     "NOJOB": errors.NotFoundError,
@@ -36,6 +37,7 @@ _ERRORS = {
     "NOREPLICAS": errors.UnavailableError,
     "OOM": errors.ResourceExhaustedError,
     "READONLY": errors.FailedPreconditionError,
+    "TOOOLD": errors.FailedPreconditionError,
     "TIMEOUT": errors.OutcomeUnknownError,
     "TRYAGAIN": errors.UnavailableError,
 }

@@ -17,7 +17,8 @@ constexpr std::pair<KeyAccess, std::string_view> kLesserAccess[] = {
      "exists hexists hlen hstrlen llen memory|usage object|encoding object|freq object|idletime "
      "object|refcount scard sismember strlen touch type watch xlen zcard"},
     {{kWrite, kWrite},
-     "append cache.clear cache.invalidate cache.invalidatetag cache.set del expire expireat geoadd "
+     "append cache.clear cache.guard cache.invalidate cache.invalidatetag cache.set del expire "
+     "expireat geoadd "
      "hdel hexpire hexpireat hmset hpersist hpexpire hpexpireat hset hsetnx linsert lpush lpushx "
      "lrem lset ltrim mset msetnx persist pexpire pexpireat pfadd psetex restore rpush rpushx "
      "hsetex msetex queue.push sadd setex setnx setrange srem unlink xack xadd xautoclaim xclaim "

@@ -27,10 +27,11 @@ constexpr absl::Duration kMaxTimeout = absl::Minutes(1);
 constexpr absl::Duration kNoStalenessBound = absl::Milliseconds(1'000'000'000'000);
 
 template <typename Handle = ByteCache>
-Handle CacheOf(Call& call, CacheOptions options) {
+Handle CacheOf(Call& call, CacheOptions options, size_t name_at = 1) {
   if (options.max_staleness >= kNoStalenessBound) options.max_staleness = absl::InfiniteDuration();
-  if (CacheNode* const node = call.service().cache_node()) return Handle(*node, call[1], options);
-  return Handle(*call.service().node(), call[1], options);
+  if (CacheNode* const node = call.service().cache_node())
+    return Handle(*node, call[name_at], options);
+  return Handle(*call.service().node(), call[name_at], options);
 }
 
 bool CheckTimeout(Call& call, const CacheOptions& options) {
@@ -267,11 +268,13 @@ void CacheMSet(Call& call) {
   if (const auto pairs = ParseBatch(call, 2)) SetEntries(call, *pairs, /*many=*/true);
 }
 
-// CACHE.MINVALIDATE name numkeys key [key ...] [TIMEOUT ms]
+// CACHE.MINVALIDATE name numkeys key [key ...] [TIMEOUT ms] [LAG ms]
 void CacheMInvalidate(Call& call) {
   CacheOptions options = WriteOptionsOf(call);
   const auto keys = ParseBatch(call);
-  if (!keys || !ParseKeywords(call, 3 + keys->size(), {{"timeout", &options.timeout}})) return;
+  if (!keys || !ParseKeywords(call, 3 + keys->size(),
+                              {{"timeout", &options.timeout}, {"lag", &options.source_lag}}))
+    return;
   Write(call, options, keys->size(), /*many=*/true,
         [&](const auto& cache, size_t i) { return cache.Invalidate((*keys)[i]); });
 }
@@ -303,20 +306,23 @@ void CacheUpdate(Call& call) {
         });
 }
 
-// Calls `invalidate` with an AsyncCache, or with a CacheInTransaction within EXEC. Outside EXEC,
-// the command may end with TIMEOUT ms.
+// Calls `invalidate` with an AsyncCache, or with a CacheInTransaction within EXEC. The command
+// may end with LAG ms, and outside EXEC with TIMEOUT ms.
 void Invalidate(Call& call, auto invalidate) {
   const auto required = static_cast<size_t>(-call.command.arity);
   if (!call.in_transaction()) {
     CacheOptions options = WriteOptionsOf(call);
-    if (ParseKeywords(call, required, {{"timeout", &options.timeout}}))
+    if (ParseKeywords(call, required,
+                      {{"timeout", &options.timeout}, {"lag", &options.source_lag}}))
       Write(call, options, 1, /*many=*/false,
             [&](const auto& cache, size_t) { return invalidate(cache); });
     return;
   }
-  if (!ParseKeywords(call, required, {})) return call.Abort(std::string(kSyntaxError));
+  Duration lag = absl::ZeroDuration();
+  if (!ParseKeywords(call, required, {{"lag", &lag}})) return call.Abort(std::string(kSyntaxError));
   // Ack::kMemory is a placeholder: EXEC decides how durable the whole transaction must be.
-  const absl::Status status = invalidate(CacheInTransaction(call.data(), call[1], Ack::kMemory));
+  const absl::Status status =
+      invalidate(CacheInTransaction(call.data(), call[1], Ack::kMemory, lag));
   // If the invalidation fails, abort the whole EXEC. Otherwise its other commands would change the
   // underlying data and leave the cache stale.
   if (!call.Check(status)) return call.Abort(ErrorOf(status));
@@ -333,6 +339,62 @@ void CacheInvalidateTag(Call& call) {
 
 void CacheClear(Call& call) {
   Invalidate(call, [](const auto& cache) { return cache.Clear(); });
+}
+
+// --- Guarded changes. A guard belongs to its connection, so it is dropped if the client dies.
+
+constexpr size_t kFirstGuardedItem = 3, kWordsOfGuardedItem = 4;
+
+// CACHE.GUARD limit timeout name (KEY | TAG | ALL) item lag [name (KEY | TAG | ALL) item lag ...]
+void CacheGuard(Call& call) {
+  CacheOptions options = WriteOptionsOf(call);
+  Duration limit = absl::ZeroDuration();
+  if (!ParseArgument(call, 1, &limit) || !ParseArgument(call, 2, &options.timeout) ||
+      !CheckTimeout(call, options) || !AdmitUnlessStandby(call))
+    return;
+  if ((call.size() - kFirstGuardedItem) % kWordsOfGuardedItem != 0)
+    return call.reply.Error(kSyntaxError);
+  std::vector<ByteCache> caches;
+  std::vector<CacheKey> items;
+  for (size_t i = kFirstGuardedItem; i < call.size(); i += kWordsOfGuardedItem) {
+    if (!ParseArgument(call, i + 3, &options.source_lag)) return;
+    if (options.source_lag > absl::Hours(1))
+      return call.reply.Error("ERR the lag is at most an hour");
+    const ByteCache& cache = caches.emplace_back(CacheOf(call, options, i));
+    const std::string_view kind = call[i + 1];
+    if (!Is(kind, "key") && !Is(kind, "tag") && !Is(kind, "all"))
+      return call.reply.Error(kSyntaxError);
+    items.push_back(Is(kind, "key")   ? cache.key(call[i + 2])
+                    : Is(kind, "tag") ? cache.tag(call[i + 2])
+                                      : cache.all());
+  }
+  Await(call, caches.front().async().GuardChanges(std::move(items), limit),
+        [state = &call.session().state()](absl::StatusOr<ChangeGuard> opened) -> WriteReply {
+          if (!opened.ok())
+            return [error = CacheErrorOf(opened.status())](Reply& reply) { reply.Error(error); };
+          return [state, guard = std::make_shared<ChangeGuard>(*std::move(opened))](Reply& reply) {
+            state->change_guard = guard;
+            reply.Ok();
+          };
+        });
+}
+
+// CACHE.FINISH [DROP]
+void CacheFinish(Call& call) {
+  bool drops = false;
+  if (!ParseKeywords(call, 1, {{"drop", &drops}})) return;
+  SessionState* const state = &call.session().state();
+  const std::shared_ptr<ChangeGuard> guard = std::exchange(state->change_guard, nullptr);
+  if (guard == nullptr)
+    return call.reply.Error("ERR this connection has no guard; send CACHE.GUARD first");
+  if (drops) return call.reply.Ok();
+  Await(call, guard->FinishAsync(), [state](const absl::StatusOr<Receipt>& finished) -> WriteReply {
+    return [state, finished](Reply& reply) {
+      if (!finished.ok()) return reply.Error(CacheErrorOf(finished.status()));
+      state->last_write = *finished;
+      reply.Ok();
+    };
+  });
 }
 
 }  // namespace
@@ -369,6 +431,12 @@ void AddCacheCommands(CommandTable& table) {
                 invalidating("cache.invalidatetag", -3, CacheInvalidateTag,
                              [](Arguments words) { return CacheKey::OfTag(words[1], words[2]); }),
                 {"cache.getifpresent", -3, kAny | kReadOnly | kNoMulti, CacheGetIfPresent, kName},
+                {"cache.guard",
+                 -7,
+                 kAny | kWrite | kNoMulti,
+                 CacheGuard,
+                 {kFirstGuardedItem, -1, kWordsOfGuardedItem}},
+                {"cache.finish", -1, kAny | kWrite | kNoMulti, CacheFinish},
                 {"cache.minvalidate", -4, kAny | kWrite | kNoMulti, CacheMInvalidate, kName},
                 {"cache.mpeek", -4, kAny | kReadOnly | kNoMulti, CacheMPeek, kName},
                 {"cache.mset", -5, kAny | kWrite | kNoMulti, CacheMSet, kName},

@@ -23,6 +23,8 @@ size_t BytesOfKeys(const std::vector<std::string>& keys) {
 std::string CacheErrorOf(const absl::Status& status) {
   if (absl::IsUnknown(status)) return absl::StrCat("LOADFAILED ", status.message());
   if (absl::IsUnavailable(status)) return absl::StrCat("TRYAGAIN ", status.message());
+  if (absl::IsOutOfRange(status)) return absl::StrCat("LATE ", status.message());
+  if (absl::IsUnimplemented(status)) return absl::StrCat("TOOOLD ", status.message());
   return RecipeErrorOf(status);
 }
 

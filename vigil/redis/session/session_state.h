@@ -18,6 +18,10 @@
 #include "vigil/redis/pubsub/channels.h"
 #include "vigil/redis/pubsub/tracking.h"
 
+namespace vigil {
+class ChangeGuard;
+}  // namespace vigil
+
 namespace vigil::redis {
 
 class CacheRead;
@@ -49,16 +53,17 @@ struct SessionState {
 
   // The reads of caches that have no result yet, oldest first (recipes/cache_read.h).
   std::vector<std::shared_ptr<CacheRead>> cache_reads;
+  std::shared_ptr<ChangeGuard> change_guard;  // From CACHE.GUARD until CACHE.FINISH.
 
   void EndMulti() {
     in_multi = multi_failed = false;
     queue = {};
   }
   // Returns true if the connection can move to another node with this state: it has no
-  // subscriptions, MONITOR, tracking, open MULTI, watched keys or unfinished cache reads.
+  // subscriptions, MONITOR, tracking, open MULTI, watched keys, unfinished cache reads or guard.
   bool is_portable() const {
     return !has_subscriber_limits() && !tracking && !in_multi && queue.watched().empty() &&
-           cache_reads.empty();
+           cache_reads.empty() && change_guard == nullptr;
   }
   bool has_subscriber_limits() const { return is_subscriber() || monitor; }
   bool is_subscriber() const {
