@@ -11,6 +11,7 @@
 #include "tests/cluster/live_group.h"
 #include "tests/cluster/network/raw_peer.h"
 #include "tests/cluster/program_run.h"
+#include "tests/support/process/free_port.h"
 #include "vigil/vigil.h"
 
 namespace vigil::test {
@@ -88,6 +89,21 @@ TEST_F(Cli, ListsAndInvalidatesCaches) {
   EXPECT_THAT(
       Run({"cache", "list"}),
       AllOf(Ends(0), testing::ContainsRegex("pages +2 +[0-9]+ B +0 +3 +0 +6 .* cleared 33 %")));
+}
+
+TEST_F(Cli, CountsTheCallsOfACacheNodeWithoutAVote) {
+  std::vector<std::string> peers;
+  const std::vector<int> ports = process::FreePorts(2).value();
+  for (const int port : ports) peers.push_back(absl::StrCat("127.0.0.1:", port));
+  std::vector<std::unique_ptr<CacheNode>> nodes;
+  for (const std::string& address : peers) {
+    nodes.push_back(CacheNode::Open({.group = "g", .peers = peers, .listen = address}).value());
+    ASSERT_EQ(nodes.back()->WaitUntilReady(), absl::OkStatus());
+  }
+  const Cache<int> pages(*nodes[1], "pages");
+  for (int i = 0; i < 50; ++i) ASSERT_TRUE(pages.Get("k", [] { return 1; }).ok());
+  Use(peers[0]);
+  EXPECT_THAT(Run({"cache", "list"}), AllOf(Ends(0), testing::ContainsRegex("pages .* 49 +0 +1 ")));
 }
 
 TEST_F(Cli, ListsAndRedrivesDeadLetters) {

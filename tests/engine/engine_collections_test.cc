@@ -119,7 +119,7 @@ TEST_F(EngineCollections, ACollectionThatFillsTheCacheIsEvictedForItsOwnNextElem
   OpenMasterInMemory();
   for (int i = 0; i < 50; ++i) ASSERT_TRUE(Fill("k").ok()) << i;
   EXPECT_GT(engine_->status().evicted_keys, 0u);
-  const uint64_t version = engine_->Inspect("k")->version;
+  const uint64_t version = engine_->Inspect("k")->version.index;
   EXPECT_TRUE(absl::IsResourceExhausted(Fill("k", 20'000)));
   EXPECT_EQ(engine_->Inspect("k")->version, version) << "that would not help";
 }
@@ -141,7 +141,7 @@ TEST_F(EngineCollections, AnElementMayBeAsLargeAsAValueAndALargerWriteChangesNot
   options_.max_value_bytes = 1 << 20;
   OpenMasterInMemory();
   ASSERT_TRUE(Fill("k", 1, 1 << 20).ok());
-  const uint64_t version = engine_->Inspect("k")->version;
+  const uint64_t version = engine_->Inspect("k")->version.index;
   EXPECT_TRUE(absl::IsInvalidArgument(Fill("k", 1, 2 << 20)));
   EXPECT_TRUE(absl::IsInvalidArgument(Fill("k", 33, 1 << 20)));
   EXPECT_EQ(engine_->Inspect("k")->version, version);

@@ -108,8 +108,19 @@ Answer Report(const absl::Status& status) {
 
 }  // namespace
 
-Answer ListCaches(Client& client, const Arguments&) {
-  const dashboard::Survey survey(client);
+Answer ListCaches(Client& client, const Arguments& arguments) {
+  dashboard::Survey survey(client);
+  // A CacheNode without a vote is in no topology. Only its master knows it.
+  const NodeStatus* const master = survey.Find(survey.topology.master);
+  for (const ReplicaStatus& replica :
+       master != nullptr ? master->replicas : std::vector<ReplicaStatus>()) {
+    if (!replica.linked || survey.nodes.contains(replica.name)) continue;
+    Arguments direct = arguments;
+    direct.client.addresses = {replica.address};
+    const auto other = Connect(direct);
+    survey.nodes.emplace(replica.name,
+                         other.ok() ? (*other)->status(replica.name) : other.status());
+  }
   bool complete = true;
   for (const auto& [name, status] : survey.nodes) {
     if (status.ok()) continue;

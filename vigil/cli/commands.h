@@ -81,6 +81,9 @@ Answer ShowEvents(Client& client, const Arguments& arguments);
 // Serves as ClientOptions::on_event for Top and ShowEvents.
 void CollectEvent(const Arguments& arguments, const std::string& node, const Event& event);
 
+// main.cc
+absl::StatusOr<std::unique_ptr<Client>> Connect(const Arguments& arguments);
+
 // queue_commands.cc
 Answer ListDeadLetters(Client& client, const Arguments& arguments);
 Answer RedriveDeadLetters(Client& client, const Arguments& arguments);

@@ -73,6 +73,8 @@ absl::StatusOr<std::string> ReadSecretFile(const std::string& path) {
   return secret;
 }
 
+}  // namespace
+
 absl::StatusOr<std::unique_ptr<Client>> Connect(const Arguments& arguments) {
   ClientOptions options = arguments.client;
   if (options.addresses.empty())
@@ -97,6 +99,8 @@ absl::StatusOr<std::unique_ptr<Client>> Connect(const Arguments& arguments) {
   return absl::UnavailableError(
       absl::StrCat(client.status().message(), "; check --address, or give that of another node"));
 }
+
+namespace {
 
 // The lists show the names of queues and caches with escapes. If the user has copied such a name,
 // replaces it by the real name.

@@ -141,7 +141,8 @@ void CacheGuard(Invocation& op) {
     if (!op.ok() || TryOpenIntent(op, key, intent)) continue;
     op.Fail(absl::ResourceExhaustedError(
         absl::StrCat("too many changes are guarded at once: the group keeps up to ", kIntentsMax,
-                     " intents. Try again later, or guard a tag in the place of many keys")));
+                     " intents, and ", kIntentsMax / op.workspace().locks().data().shards(),
+                     " for one key. Try again later, or guard a tag in the place of many keys")));
   }
 }
 

@@ -38,12 +38,10 @@ TEST(Witness, LetsOneOfTwoMembersContinue) {
   }));
   EXPECT_THAT(refused.ToString(),
               testing::ContainsRegex("UNAVAILABLE.*default_ack.*max_staleness"));
-  ASSERT_EQ(survivor.admin().SetOptions({.max_staleness = absl::InfiniteDuration()}),
-            absl::OkStatus());
   const auto client = Client::Connect({.addresses = addresses, .secret = secret});
   ASSERT_TRUE(client.ok()) << client.status();
   EXPECT_EQ((*client)->Set("forwarded", "v", {.ack = Ack::kMemory}).status(), absl::OkStatus());
-  EXPECT_EQ((*client)->Get("alone").status(), absl::OkStatus());
+  EXPECT_EQ((*client)->Get("alone", Freshness::Local()).status(), absl::OkStatus());
 
   group.Open(group.master_index());
   EXPECT_TRUE(

@@ -70,7 +70,7 @@ absl::Status RunReplica(const Arguments& arguments) {
     const vigil::NodeStatus status = (*node)->status();
     std::cout << items.Get(key, [&] { return source.Read(key); }).value() << " "
               << primary.Read(key).value() << " " << status.in_sync << " "
-              << (status.role == vigil::NodeRole::kMaster) << std::endl;
+              << (status.role.role == vigil::NodeRole::kMaster) << std::endl;
   }
   return absl::OkStatus();
 }

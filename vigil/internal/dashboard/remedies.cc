@@ -124,8 +124,9 @@ std::vector<std::string> RemediesOfCacheNodes(const Survey& survey) {
   };
   if (!survey.Rivals().empty() || std::ranges::any_of(survey.nodes, is_apart)) {
     remedies.push_back(
-        "Check that the option peers lists all replicas, that they reach each other's port, and "
-        "that they have a secret in common. They then form one group by themselves.");
+        "Check that the replicas reach their registry, or that the option peers lists them all. "
+        "They must also reach each other's port, and "
+        "have a secret in common. They then form one group by themselves.");
   }
   return remedies;
 }

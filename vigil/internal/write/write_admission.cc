@@ -12,9 +12,10 @@ namespace vigil {
 namespace {
 
 constexpr char kAdviceForPair[] =
-    ". A group of two needs both members: start the other one. To go on with one member, and "
-    "accept "
-    "that a failover loses acknowledged writes, set default_ack to memory and max_staleness to inf";
+    ". A group of two needs both members: start the other one. If a witness runs, one member can "
+    "go "
+    "on alone after a restart with default_ack memory and max_staleness inf, but a failover then "
+    "loses acknowledged writes";
 
 // An empty batch is allowed, because the master uses one to record the result of a refused write.
 bool IsAllowedInCacheNode(const Command& command) {
