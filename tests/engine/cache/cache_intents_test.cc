@@ -55,7 +55,7 @@ TEST_F(CacheIntents, AFinishLeavesOnlyTheLagWhichBeginsAnewWithEachInvalidation)
   EXPECT_THAT(Watch(absl::Milliseconds(400)), ElementsAre());
   Do(CacheWrite::Invalidate({EntryKey("k")}, {lag}));
   EXPECT_EQ(status().open_intents, 2u);
-  EXPECT_THAT(Watch(absl::Seconds(10)), ElementsAre(1000));
+  EXPECT_THAT(Watch(absl::Seconds(10)), ElementsAre(800, 1000));
   EXPECT_EQ(status().open_intents + status().unfinished_intents, 0u);
 }
 

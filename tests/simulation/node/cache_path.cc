@@ -89,11 +89,12 @@ void CachePath::Send(const Command& command, Done<internal::Outcome> done) {
 }
 
 AsyncOperation CachePath::Begin(const Command& command, Done<internal::Outcome> done) {
-  Execute(command, [this, on_receipt = on_begin(command), done = Track(std::move(done))](
-                       const absl::StatusOr<internal::Outcome>& outcome) {
-    if (outcome.ok()) on_receipt(outcome->receipt);
-    Post({}, [done, outcome] { done(outcome); });
-  });
+  Execute(command,
+          [this, on_receipt = on_begin ? on_begin(command) : [](const Receipt&) {},
+           done = Track(std::move(done))](const absl::StatusOr<internal::Outcome>& outcome) {
+            if (outcome.ok()) on_receipt(outcome->receipt);
+            Post({}, [done, outcome] { done(outcome); });
+          });
   return OperationOf(absl::OkStatus());
 }
 

@@ -88,7 +88,7 @@ TEST(Survey, NobodyIsToldToRecoverCacheNodes) {
   survey.topology.nodes.back().sdown_count = 1;
   EXPECT_EQ(survey.Advice(),
             "no quorum. CacheNodes that reach each other form a group by themselves.");
-  EXPECT_THAT(Remedies(survey), ElementsAre(HasSubstr("peers lists all replicas")));
+  EXPECT_THAT(Remedies(survey), ElementsAre(HasSubstr("peers lists them all")));
 }
 
 TEST(Survey, NobodyIsToldToStartANodeThatIsRefused) {
