@@ -256,7 +256,7 @@ class Others(NodeTest):
         for code in blocks:
             exec(code, {"vigil": vigil, "node": self.node, "stop": self.stop,  # pylint: disable=exec-used
                         "queue": vigil.Queue(self.node, "mail"), "send_mail": print,
-                        "more_to_do": lambda: False, "query_price": str})
+                        "more_to_do": lambda: False, "query_price": str, "update_price": str})
 
 
 class Asyncio(NodeTest):

@@ -98,7 +98,7 @@ TEST(NodeAcks, AnIsolatedMasterRefusesQuorumWritesAndOptionallyAll) {
         Eventually([&] { return absl::IsUnavailable(master.Set("probe", "v", quorum).status()); }));
     EXPECT_EQ(master.Set("k", "v").status().code(),
               all ? absl::StatusCode::kUnavailable : absl::StatusCode::kOk);
-    EXPECT_EQ(master.Exists("k").value(), !all);
+    EXPECT_EQ(master.Get("k", Freshness::Local()).ok(), !all);
     group.Restart(other);
     EXPECT_TRUE(Eventually([&] { return master.Set("k", "v").ok(); }));
   }

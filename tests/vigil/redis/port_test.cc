@@ -331,8 +331,8 @@ TEST(RedisGroup, ThePortOfAMasterThatIsCutOffObeysTheDefaultsOfItsNode) {
 }
 
 TEST(RedisGroup, APortThatClosesDeliversTheElementOfAPopThatAwaitsItsFate) {
-  testing::Group group(3,
-                       {.configure = [](Options& o) { o.sentinel.down_after = absl::Minutes(1); }});
+  testing::Group group(
+      3, {.configure = [](Options& o) { o.sentinel.down_after = absl::Seconds(10); }});
   Node& master = test::Master(group);
   auto server = RedisServer::Start(master, {.port = 0}).value();
   ASSERT_TRUE(master.List("jobs").PushBack("only").ok());
