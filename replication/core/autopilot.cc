@@ -50,8 +50,8 @@ std::vector<ConfigurationChange> Autopilot::Propose(const Configuration& members
     if (!change.ok()) return;
     // A replacement would otherwise take over the seniority of the member that it replaces.
     if (options_.autopilot && KeepsOddVoters(*options_.autopilot)) {
-      std::vector<Member>& members = change->target.members;
-      std::stable_partition(members.begin(), members.end(),
+      std::vector<Member>& ranked = change->target.members;
+      std::stable_partition(ranked.begin(), ranked.end(),
                             [&](const Member& each) { return each.id != change->newcomer; });
     }
     changes.push_back(*std::move(change));
