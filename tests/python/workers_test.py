@@ -157,9 +157,14 @@ class Container(Site):
     def kill_host(self):
         programs.kill_hosts_in(self.directory)
 
-    def max_memory(self):
+    def info(self, section):
         with contextlib.suppress(redis.ConnectionError):
-            return redis.Redis(unix_socket_path=f"{self.directory}/socket/redis.sock").info("memory").get("maxmemory")
+            return redis.Redis(unix_socket_path=f"{self.directory}/socket/redis.sock").info(section)
+        return {}
+
+    def has_settled_voters(self, count):
+        info = self.info("replication")
+        return "members_change" not in info and sum(name.startswith("group_member") for name in info) == count
 
 
 class IdenticalMachines(ShopTest):
@@ -212,6 +217,10 @@ class IdenticalMachines(ShopTest):
                     and len({each.ask("/page/" + name) for each in machines}) == 1)
         until(is_shared)
 
+    def await_three_voters(self):
+        """A replica shares the cache a moment before it votes. Until then the group tolerates no fault."""
+        until(lambda: all(each.has_settled_voters(3) for each in self.machines))
+
     def await_caching_alone(self, machine):
         until(lambda: machine.ask("/count/alone") == "unknown")
         path = f"/page/probe{next(self.names)}"
@@ -232,15 +241,17 @@ class IdenticalMachines(ShopTest):
         self.configure(max_memory="32mb")
         for machine in a, b, c:
             machine.reload()
-        until(lambda: all(machine.max_memory() == 32 << 20 for machine in self.machines))
+        until(lambda: all(machine.info("memory").get("maxmemory") == 32 << 20 for machine in self.machines))
         self.await_one_cache([a, b, c])
 
+        self.await_three_voters()
         a.set_link("nomaster")
         self.await_caching_alone(a)
         self.await_one_cache([b, c])
         a.set_link("master", "switch")
         self.await_one_cache([a, b, c])
 
+        self.await_three_voters()
         b.kill_machine(), c.kill_machine()
         self.await_caching_alone(a)
         self.await_one_cache([a, *self.add_machines(4, 5)])
