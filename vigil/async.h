@@ -66,6 +66,7 @@
 #include "vigil/operation.h"
 #include "vigil/procedure.h"
 #include "vigil/small_function.h"
+#include "vigil/subscription.h"
 #include "vigil/transaction.h"
 #include "vigil/types/collections.h"
 
@@ -203,6 +204,12 @@ class Async : public Collections<Async> {
   // threw an exception.
   Deferred<ReadPoint> Read(const Freshness& freshness, std::function<void()> read,
                            std::optional<Duration> timeout = {});
+
+  // Like Store::Subscribe, which may block for a second while the master does not answer. `callback`
+  // gets the messages that are published after the result has been delivered.
+  Deferred<Subscription> Subscribe(OneString channel,
+                                   std::function<void(std::string_view message)> callback,
+                                   std::function<void()> on_gap = {});
 
  private:
   friend class HookedAsync;  // The only subclass.

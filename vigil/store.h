@@ -43,6 +43,10 @@
 #include "vigil/values.h"
 #include "vigil/write_commands.h"
 
+namespace vigil {
+class ReplaceableStore;
+}
+
 #pragma GCC visibility push(default)
 namespace vigil {
 
@@ -179,7 +183,8 @@ class Store : public WriteCommands {
   // store then calls `on_gap` in their place, or logs a warning if `on_gap` is empty. Reload whatever
   // the messages keep up to date. The subscription goes on.
   //
-  // The subscription starts and delivers like a Watch for ChangeKind::kPublished. Use Watch to
+  // The subscription starts and delivers like a Watch for ChangeKind::kPublished. So the call may wait
+  // a second for the master; an event loop uses async().Subscribe. Use Watch to
   // receive all channels with a prefix, or to continue after a restart. Subscriptions to other
   // channels add nothing to the cost of a message, whereas each Watch reads the log separately.
   virtual absl::StatusOr<Subscription> Subscribe(
@@ -195,6 +200,7 @@ class Store : public WriteCommands {
   // testing::Group in place of a mock.
   friend class Client;
   friend class Node;
+  friend class ReplaceableStore;  // What the recipes use on a CacheNode.
 
   Store(Ack default_ack, Duration default_timeout) : WriteCommands(default_ack, default_timeout) {}
 };

@@ -86,6 +86,13 @@ inline AsyncOperation OperationOf(std::weak_ptr<Cancellable> waits, uint64_t num
   return internal::Access::Operation(std::move(waits), number);
 }
 
+// The arguments of Store::Subscribe.
+struct SubscribeRequest {
+  std::string channel;
+  std::function<void(std::string_view)> callback;
+  std::function<void()> on_gap;
+};
+
 // The internal interface of Async. The async() of every node and client is a HookedAsync.
 // Thread-safe.
 class HookedAsync : public Async {
@@ -111,6 +118,8 @@ class HookedAsync : public Async {
                                      Done<Receipt> done) = 0;
   virtual AsyncOperation BeginRead(const Freshness& freshness, std::function<void()> read,
                                    Duration timeout, Done<ReadPoint> done) = 0;
+  // Begins Async::Subscribe. On a node, it first catches up with the master, and then calls `subscribe`.
+  virtual AsyncOperation BeginSubscribe(SubscribeRequest request, Done<Subscription> done);
 
   // Executes a kAwait or kPause step. `done` gets kUnavailable if no node was reachable before the
   // wait ended.
@@ -137,6 +146,9 @@ class HookedAsync : public Async {
 
   // A stop is requested when the store closes, before the listeners of Store::OnClose are called.
   std::stop_source closing;
+  // The store sets this function before its first call. Only on a client does the function block.
+  // `has_caught_up` is true if the node has just received all that the master had.
+  std::function<absl::StatusOr<Subscription>(SubscribeRequest, bool has_caught_up)> subscribe;
 
  protected:
   HookedAsync(Ack default_ack, absl::Duration default_timeout)

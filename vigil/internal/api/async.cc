@@ -173,6 +173,15 @@ Deferred<ReadPoint> Async::Read(const Freshness& freshness, std::function<void()
   };
 }
 
+Deferred<Subscription> Async::Subscribe(OneString channel,
+                                        std::function<void(std::string_view)> callback,
+                                        std::function<void()> on_gap) {
+  return [this, request = SubscribeRequest{std::string(channel), std::move(callback),
+                                           std::move(on_gap)}](Done<Subscription> done) {
+    return Hooks(*this).BeginSubscribe(request, std::move(done));
+  };
+}
+
 Deferred<CallResult> CallAt(Async& async, const LogPosition& read_at, std::string_view name,
                             Items<KeyName> keys, std::string_view argument,
                             const CallOptions& options) {

@@ -32,7 +32,12 @@ class ClientImpl final : public Client {
       : Client(options.default_ack, options.default_timeout),
         parts_(parts.release()),
         timeout_(options.default_timeout),
-        exit_hook_([closed = parts_] { closed->Halt(); }, timeout_) {}
+        exit_hook_([closed = parts_] { closed->Halt(); }, timeout_) {
+    parts_->async().subscribe = [this](SubscribeRequest request, bool) {
+      return ClientImpl::Subscribe(request.channel, std::move(request.callback),
+                                   std::move(request.on_gap));
+    };
+  }
   ~ClientImpl() override {
     if (guard_.forked()) return;
     exit_hook_.Preempt([this] {

@@ -80,6 +80,15 @@ AsyncOperation ClientAsync::Await(const CallStep& step, Done<bool> done, AckDeli
                          step, answers_.Answering(*std::move(permit), std::move(done), delivery)));
 }
 
+AsyncOperation ClientAsync::BeginSubscribe(SubscribeRequest request, Done<Subscription> done) {
+  return Post<Subscription>(
+      parts_.default_timeout(),
+      [this, request = std::move(request)](absl::Duration, const auto&) {
+        return subscribe(request, /*has_caught_up=*/false);
+      },
+      std::move(done), AckDelivery::kPosted);
+}
+
 AsyncOperation ClientAsync::BeginUpdate(Items<KeyName> keys, Body body,
                                         const TransactOptions& options, Done<Receipt> done) {
   std::vector<admin::NamedKey> names;

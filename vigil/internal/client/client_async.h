@@ -37,6 +37,7 @@ class ClientAsync final : public HookedAsync {
                            Done<ReadPoint>) override {
     return OnlyOnANode();
   }
+  AsyncOperation BeginSubscribe(SubscribeRequest request, Done<Subscription> done) override;
 
   // Runs a blocking task on the thread pool. Returns the errors of Executor::TryPost.
   absl::Status RunOnPool(std::function<void()> task) { return pool_.TryPost(std::move(task)); }

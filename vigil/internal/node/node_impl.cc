@@ -131,6 +131,11 @@ absl::StatusOr<std::unique_ptr<Node>> NodeImpl::OpenInner(const Options& options
 }
 
 void NodeImpl::BeginServing() {
+  parts_->async->subscribe = [parts = parts_](SubscribeRequest request, bool has_caught_up) {
+    return OfThisProcess(parts->messages->Subscribe(
+        request.channel, std::move(request.callback), std::move(request.on_gap),
+        has_caught_up ? parts->now->Here() : parts->now->Ask(absl::ZeroDuration())));
+  };
   parts_->callbacks.executor.Begin();
   parts_->admin_server.Open(*this, {parts_->commands->turns().get(), &*parts_->changes,
                                     &*parts_->engine, &parts_->callbacks.executor, &parts_->clock});

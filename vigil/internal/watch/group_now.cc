@@ -5,7 +5,7 @@
 namespace vigil {
 
 Now GroupNow::Ask(absl::Duration patience) {
-  if (replicator_.master_epoch()) return [end = End()] { return end; };
+  if (replicator_.master_epoch()) return Here();
   const uint64_t fence = replicator_.last_fence();
   const std::shared_ptr<Answer> answer = AskMaster();
   MutexLock lock(mu_);

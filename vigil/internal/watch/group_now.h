@@ -48,6 +48,10 @@ class GroupNow {
   // master has not answered for `patience`. If many calls are made without a master, only the first
   // waits.
   Now Ask(absl::Duration patience);
+  // Returns the Now of a node that has just caught up with its master.
+  Now Here() const {
+    return [end = End()] { return end; };
+  }
 
  private:
   // The maximum number of ReadIndex requests in flight. Further calls share the newest request. The

@@ -115,14 +115,14 @@ MessageRouter::MessageRouter(ChangeStream& changes, ChangeStream::Facts facts, A
       state_(std::make_shared<State>(std::move(facts))) {}
 
 absl::StatusOr<Subscription> MessageRouter::Subscribe(std::string_view channel, Callback callback,
-                                                      std::function<void()> on_gap) {
+                                                      std::function<void()> on_gap, Now now) {
   if (!on_gap) {
     on_gap = [logger = logger_, name = std::string(channel)] {
       LogMessage(logger, LogSeverity::kWarning, MissedMessagesWarning(name));
     };
   }
   const auto added =
-      std::make_shared<Subscriber>(channel, ask_now_(WatchOptions().timeout),
+      std::make_shared<Subscriber>(channel, now ? std::move(now) : ask_now_(WatchOptions().timeout),
                                    exceptions_.Around("Subscribe", std::move(callback)),
                                    exceptions_.Around("Subscribe", std::move(on_gap)));
   MutexLock lock(state_->mu);

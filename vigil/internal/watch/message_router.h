@@ -36,8 +36,9 @@ class MessageRouter {
   MessageRouter(ChangeStream& changes, ChangeStream::Facts facts, AskNow ask_now,
                 ExceptionBarrier exceptions, Logger logger);
 
+  // Without `now`, the call asks the master where the subscription begins, and waits for the answer.
   absl::StatusOr<Subscription> Subscribe(std::string_view channel, Callback callback,
-                                         std::function<void()> on_gap = {});
+                                         std::function<void()> on_gap = {}, Now now = {});
 
  private:
   struct Subscriber;

@@ -7,6 +7,7 @@
 #include "engine/base/reason.h"
 #include "engine/command/duration_check.h"
 #include "engine/concurrency/mutex.h"
+#include "vigil/change.h"
 #include "vigil/internal/tasks/one_shot.h"
 #include "vigil/internal/write/wait_loop.h"
 
@@ -162,6 +163,19 @@ absl::StatusOr<Outcome> HookedAsync::Finish(const Command& command, const std::s
     return std::move(answer->Get());
   return engine::WithUnknownOutcome(
       absl::CancelledError("the wait for the write was cancelled: its outcome is unknown"));
+}
+
+AsyncOperation HookedAsync::BeginSubscribe(SubscribeRequest request, Done<Subscription> done) {
+  auto then = [this, request = std::move(request),
+               done = std::move(done)](const absl::StatusOr<ReadPoint>& point) mutable {
+    if (!done) return;
+    if (absl::IsCancelled(point.status())) return done(point.status());
+    // Without a master the subscription begins all the same, and reports a gap if there is one.
+    done(subscribe(std::move(request), /*has_caught_up=*/point.ok()));
+  };
+  return BeginRead(
+      Freshness::MaxStaleness(absl::ZeroDuration()), [] {}, WatchOptions().timeout,
+      std::move(then));
 }
 
 AsyncOperation HookedAsync::Call(const Command& command, Done<Outcome> done) {
