@@ -99,6 +99,7 @@ struct Engine::Parts {
   Log log;
   Stats stats{options.slow_log_threshold, options.slow_log_length};
   SnapshotCache snapshots{};
+  Mutex limits_mu{};  // Serializes the changes of the WriteLimits.
   RunningBodies bodies{data.shards()};
   MemoryLimit memory{options.max_memory, options.eviction, data, log, *reclaimer, clock};
   Persistence persistence{options, data, log, storage.get(), logger};
@@ -106,7 +107,8 @@ struct Engine::Parts {
                     .max_value_bytes = options.max_value_bytes,
                     .patch_above_bytes = options.patch_above_bytes,
                     .page_bytes_max = options.page_bytes_max,
-                    .databases = options.databases},
+                    .databases = options.databases,
+                    .of_cache_node = options.of_cache_node},
                    data,
                    log,
                    memory,
@@ -229,12 +231,22 @@ Eviction Engine::eviction() const { return parts_->memory.policy(); }
 
 void Engine::SetLimits(int databases, size_t max_key_bytes, size_t max_value_bytes,
                        FormatGate formats) {
+  const MutexLock lock(parts_->limits_mu);
   writes_.limits().Set({.max_key_bytes = max_key_bytes,
                         .max_value_bytes = max_value_bytes,
                         .patch_above_bytes = parts_->options.patch_above_bytes,
                         .page_bytes_max = parts_->options.page_bytes_max,
                         .databases = databases,
-                        .formats = formats});
+                        .formats = formats,
+                        .of_cache_node = parts_->options.of_cache_node,
+                        .token_base = limits().token_base});
+}
+
+void Engine::SetTokenBase(uint64_t base) {
+  const MutexLock lock(parts_->limits_mu);
+  WriteLimits changed = limits();
+  changed.token_base = base;
+  writes_.limits().Set(changed);
 }
 
 int Engine::DatabasesInUse() const {

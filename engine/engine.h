@@ -110,10 +110,11 @@ class Engine {
   absl::Status CheckDatabase(int64_t database) const {
     return engine::CheckDatabase(database, limits().databases);
   }
-  // Changes the limits for future writes. Stored data are kept. Only one thread at a time may call
-  // it.
+  // Changes the limits for future writes. Stored data are kept.
   void SetLimits(int databases, size_t max_key_bytes, size_t max_value_bytes,
                  FormatGate formats = {});
+  // Sets the number that future grants of locks add to their log index, to form the fencing token.
+  void SetTokenBase(uint64_t base);
   // Returns the highest number of a non-empty database plus one, regardless of the current limits.
   int DatabasesInUse() const;
 

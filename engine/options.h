@@ -36,6 +36,9 @@ struct EngineOptions {
   // Limit for the memory of all keys, overhead included; 0: no limit.
   size_t max_memory = 0;
   Eviction eviction = Eviction::kNoEviction;
+  // If true, half of max_memory is kept for the caches. Of the rest, tables may take 8 parts of 16,
+  // rate limiters 6, and locks 2. So none of them can keep the others from writing.
+  bool of_cache_node = false;
   OnStorageFailure on_storage_failure = OnStorageFailure::kRefuseWrites;
   // If false, the engine starts no threads. Background work then happens only in calls of
   // Persist(), Sync(), Checkpoint() and DeleteExpired(). Simulations use this mode.

@@ -85,6 +85,8 @@ inline constexpr RuleId kBatchRule = "batch", kCheckRule = "key.check";
 // prefix.
 inline constexpr char kQueuePrefix[] = "queue:jobs:", kLockPrefix[] = "lock:beat:",
                       kOwnerPrefix[] = "lock:owner:", kRatePrefix[] = "rate:";
+// The prefix of the keys of a CacheNode's tables, which are in the protected database, too.
+inline constexpr char kTablePrefix[] = "vigil:table:";
 
 // Lifetime: a Command does not own the bytes that its views point to.
 struct Command {

@@ -31,6 +31,8 @@ struct WriteLimits {
   size_t page_bytes_max = 0;
   int databases = kDatabasesMax;
   FormatGate formats = {};
+  bool of_cache_node = false;  // See EngineOptions.
+  uint64_t token_base = 0;     // See Engine::SetTokenBase().
 
   // The maximum size of a change to one key. It covers two keys, a value and their encoding, so
   // that every accepted key can also be renamed. An entry of a tree has the same limit.

@@ -25,14 +25,17 @@ struct MemoryNeed {
 };
 
 // What a write adds to the job queues, which together take at most half of max_memory. So a backlog
-// leaves room for keys and caches.
+// leaves room for keys and caches. A CacheNode has no queues, and bounds its tables in the same way.
 struct QueueNeed {
   // Returns the memory that the queues may take after the write. Producers stop an eighth short of
   // the half. The rest is for workers, which store errors and push the jobs that follow theirs.
-  size_t Share(size_t max_memory) const { return max_memory / 16 * (by_worker ? 8 : 7); }
+  size_t Share(size_t max_memory) const {
+    return max_memory / 16 * (of_tables ? 4 : by_worker ? 8 : 7);
+  }
 
-  size_t growth = 0;       // In bytes. Zero unless the write pushes a job.
+  size_t growth = 0;       // In bytes. Zero unless the write pushes a job, or enlarges a table.
   bool by_worker = false;  // True if the write also ends an attempt at a job.
+  bool of_tables = false;  // True on a CacheNode.
 };
 
 }  // namespace vigil::engine

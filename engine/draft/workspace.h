@@ -146,7 +146,8 @@ class Workspace {
   void set_pushed_job() { pushed_job_ = true; }
   void set_ended_attempt() { ended_attempt_ = true; }
   QueueNeed NeedOfQueues() const {
-    return pushed_job_ ? QueueNeed{draft_.NeedOfQueues().growth(), ended_attempt_} : QueueNeed{};
+    if (!pushed_job_ && !limits().of_cache_node) return {};
+    return {draft_.NeedOfQueues().growth(), ended_attempt_, limits().of_cache_node};
   }
   // Prepares the workspace for a new transaction after a commit.
   void Reset() {

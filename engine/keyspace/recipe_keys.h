@@ -19,10 +19,11 @@
 namespace vigil::engine {
 
 // Returns true for the key of a queue, and for the pages of the protected database. Of the recipes,
-// only queues have pages.
+// only queues have pages. The tables of a CacheNode count as queues, too (QueueNeed).
 inline bool BelongsToQueue(uint8_t database, std::string_view key) {
   return database == PageDatabaseOf(kProtectedDatabase) ||
-         (database == kProtectedDatabase && key.starts_with(internal::kQueuePrefix));
+         (database == kProtectedDatabase &&
+          (key.starts_with(internal::kQueuePrefix) || key.starts_with(internal::kTablePrefix)));
 }
 
 struct RecipeKeys {
@@ -33,6 +34,8 @@ struct RecipeKeys {
     const std::string_view key = cell.key();
     if (BelongsToQueue(cell.database(), key)) queue_bytes += one * QueueBytesOf(cell);
     if (cell.database() != kProtectedDatabase) return;
+    if (key.starts_with(internal::kLockPrefix) || key.starts_with(internal::kOwnerPrefix))
+      lock_bytes += one * QueueBytesOf(cell);
     if (key.starts_with(internal::kRatePrefix)) {
       // A slash follows the window in the name of a history, and a colon in that of a counter.
       const bool is_history = key.find('/') < key.find(':', sizeof internal::kRatePrefix - 1);
@@ -61,6 +64,7 @@ struct RecipeKeys {
   size_t counter_bytes = 0;     // The approximate memory of the rate limiters' counters.
   size_t history_bytes = 0;     // The same for the counts of their previous windows.
   size_t queue_bytes = 0;       // An upper estimate of the memory of the queues.
+  size_t lock_bytes = 0;        // The same for the locks.
 
  private:
   // Count() does not see a change in place, which keeps a cell within its size class. So the size

@@ -174,6 +174,14 @@ absl::Status MemoryLimit::FreeFor(const QueueNeed& need, MonoTime deadline) {
     if (absl::Status s = Admit(deadline, /*adds=*/false); !s.ok()) return s;
     if (lazy_free_.FreeSome() || Fits(need)) continue;
     ++refused_;
+    if (need.of_tables) {
+      return WithReason(
+          Reason::kOutOfMemory,
+          absl::ResourceExhaustedError(absl::StrCat(
+              "the tables are full: they take ", data_.queue_bytes(), " bytes, the write needs ",
+              need.growth, ", and a CacheNode allows them a quarter of its max_memory of ",
+              max_memory(), "; nothing was applied. Raise max_memory, or shorten the ttl")));
+    }
     return WithReason(Reason::kOutOfMemory,
                       absl::ResourceExhaustedError(absl::StrCat(
                           "the queues are full: their jobs take ", data_.queue_bytes(),

@@ -2,12 +2,14 @@
 //
 //   key 0   the LockState, and the wait queue
 //   key 1   the *grant*, a random number chosen by the call that took the lock.
-//           The version of this key is the fencing token.
+//           The version of this key is the fencing token. In a group of CacheNodes, a space and the
+//           WriteLimits::token_base may follow the grant. That number is added to the version.
 //
 // The wall clock is used only to drop unresponsive waiters from the queue. A holder loses the lock
 // when a caller reports a *stale beat*: a value of LockState::beat that the caller has seen
 // unchanged for a whole ttl (vigil/recipes/README.md).
 #include <algorithm>
+#include <charconv>
 #include <cstdint>
 #include <cstdlib>
 #include <string>
@@ -15,6 +17,8 @@
 #include <tuple>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
+#include "engine/base/reason.h"
 #include "engine/types/invocation.h"
 
 namespace vigil::engine {
@@ -74,7 +78,25 @@ class OpenLock {
 
   bool held() const { return state.holder.caller != 0; }
   KeyState owner() const { return op_.Peek(owner_); }
-  bool WasGranted(uint64_t grant) const { return held() && owner().value == std::to_string(grant); }
+  bool WasGranted(uint64_t grant) const {
+    const std::string_view text = owner().value;
+    return held() && text.substr(0, text.find(' ')) == std::to_string(grant);
+  }
+  uint64_t token() const {
+    const KeyState stored = owner();
+    uint64_t base = 0;
+    if (const size_t space = stored.value.find(' '); space != std::string_view::npos)
+      std::from_chars(stored.value.data() + space + 1, stored.value.data() + stored.value.size(),
+                      base);
+    return base + stored.version;
+  }
+  // Locks are never evicted, so those of a CacheNode may take a sixteenth of each shard's memory.
+  bool HasRoom() const {
+    const size_t share =
+        op_.workspace().max_memory() / 16 / op_.workspace().locks().data().shards();
+    return !op_.limits().of_cache_node || share == 0 || op_.Peek(key_).exists ||
+           key_.stored.shard->recipe_keys().lock_bytes < share;
+  }
 
   // Drops waiters that have not written for 4/5 of their ttl. A live waiter writes five times per
   // ttl, so the next waiter notices a dead one within one ttl.
@@ -89,7 +111,8 @@ class OpenLock {
   void Grant(const Heartbeat& to, uint64_t grant, std::string_view name) {
     Leave(to.caller);
     state = {to, grant | 1, std::string(name)};
-    op_.Set(owner_, std::to_string(grant), {});
+    const uint64_t base = op_.limits().token_base;
+    op_.Set(owner_, base == 0 ? std::to_string(grant) : absl::StrCat(grant, " ", base), {});
   }
   void Free() {
     state = {};
@@ -121,13 +144,19 @@ class OpenLock {
 
 // Takes the lock, or else joins or stays in the wait queue.
 // Arguments: caller, ttl, grant, whether to wait, a stale beat, the holder's name.
-// Result: whether the lock was taken; the holder's beat, ttl and heartbeat age.
+// Result: whether the lock was taken; the holder's beat, ttl and heartbeat age; any token base.
 void LockAcquire(Invocation& op) {
   const Heartbeat self{std::max<uint64_t>(op.in.Unsigned(), 1), op.in.Integer(), op.now().ms};
   const uint64_t grant = op.in.Unsigned();
   const bool waits = op.in.Bool();
   op.draft().SetSavepoint();
   OpenLock lock(op);
+  if (op.ok() && !lock.HasRoom()) {
+    return op.Fail(WithReason(Reason::kOutOfMemory,
+                              absl::ResourceExhaustedError(
+                                  "the locks take a sixteenth of the CacheNode's max_memory; "
+                                  "nothing was applied. Hold fewer locks, or raise max_memory")));
+  }
   if (op.in.Unsigned() == lock.state.beat) lock.Free();
   lock.DropSilentWaiters(self.caller);
   // Grant a free lock if nobody waits ahead of the caller. Also grant it again to its holder, which
@@ -147,6 +176,7 @@ void LockAcquire(Invocation& op) {
   lock.Save();
   const Heartbeat& holder = lock.state.holder;
   op.out.Add(takes, lock.state.beat, holder.ttl_ms, holder.AgeAt(op.now()));
+  if (op.limits().token_base != 0) op.out.Add(op.limits().token_base);
 }
 
 // Renews the lock. Within a batch, a lock of an unknown format is not an error, because that would
@@ -206,7 +236,7 @@ void LockDescribe(Invocation& op) {
   OpenLock lock(op);
   lock.DropSilentWaiters(0);
   const Heartbeat& holder = lock.state.holder;
-  op.out.Add(lock.state.name, lock.owner().version, lock.waiters.size(),
+  op.out.Add(lock.state.name, lock.token(), lock.waiters.size(),
              lock.held() ? holder.AgeAt(op.now()) : 0, holder.ttl_ms);
 }
 

@@ -53,10 +53,12 @@ RateWindow PreviousWindow(Invocation& op, const KeyState& history, bool counts, 
   return previous;
 }
 
-// Counters are never evicted, so they are limited to a quarter of each shard's share of memory.
+// Counters are never evicted, so they are limited to a quarter of each shard's share of memory, or to
+// an eighth on a CacheNode.
 // Histories have half as much of their own, because a call that gets no counter is not limited at all.
 bool HasRoom(Invocation& op, const KeyRef& key, bool is_history) {
-  const size_t share = op.workspace().max_memory() / 4 / op.workspace().locks().data().shards();
+  const size_t share = op.workspace().max_memory() / (op.limits().of_cache_node ? 8 : 4) /
+                       op.workspace().locks().data().shards();
   const RecipeKeys& used = key.stored.shard->recipe_keys();
   return share == 0 || (is_history ? used.history_bytes < share / 2 : used.counter_bytes < share);
 }

@@ -21,11 +21,14 @@ CallStep Contender::OnOutcome(absl::StatusOr<Outcome> outcome, MonoTime now) {
   if (granted_) return HandOut(outcome, now);
   if (!outcome.ok()) return TryAgain(outcome.status(), now);
   internal::TupleReader answer(outcome->tuple.view());
-  if (!answer.Bool()) return OnHeartbeat(answer, now);
+  const bool is_granted = answer.Bool();
+  const Heartbeat holder{answer.Unsigned(), answer.Read<absl::Duration>(),
+                         answer.Read<absl::Duration>()};
+  if (!is_granted) return OnHeartbeat(holder, now);
+  const uint64_t token = outcome->receipt.index + answer.Unsigned();  // A missing base reads as 0.
   const absl::Duration ttl = commands_.options.ttl;
-  granted_.emplace(
-      LockGrant{caller_, request_.grant, outcome->receipt.index, Lease(ttl, request_.lease_start)},
-      CatchUpWait(outcome->receipt, request_.asked, commands_.timeout(), ttl));
+  granted_.emplace(LockGrant{caller_, request_.grant, token, Lease(ttl, request_.lease_start)},
+                   CatchUpWait(outcome->receipt, request_.asked, commands_.timeout(), ttl));
   return HandOut(outcome, now);
 }
 
@@ -54,9 +57,8 @@ CallStep Contender::GiveBack(const absl::Status& why, MonoTime now) {
   return next;
 }
 
-CallStep Contender::OnHeartbeat(internal::TupleReader& answer, MonoTime now) {
-  const uint64_t beat = answer.Unsigned();
-  const auto ttl = answer.Read<absl::Duration>(), age = answer.Read<absl::Duration>();
+CallStep Contender::OnHeartbeat(const Heartbeat& holder, MonoTime now) {
+  const auto [beat, ttl, age] = holder;
   if (beat != beat_) {
     free_at_ = beat == 0 ? MonoTime::InfiniteFuture() : now + ttl;
     // A caller may take the lock from a dead holder only after it has itself seen the holder's

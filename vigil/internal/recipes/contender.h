@@ -77,8 +77,14 @@ class Contender final : public StepMachine {
   absl::StatusOr<LockGrant> result;
 
  private:
+  struct Heartbeat {
+    uint64_t beat;
+    absl::Duration ttl;
+    absl::Duration age;
+  };
+
   CallStep Ask(MonoTime now);
-  CallStep OnHeartbeat(internal::TupleReader& answer, MonoTime now);
+  CallStep OnHeartbeat(const Heartbeat& holder, MonoTime now);
   // Returns `granted_` to the caller once this node has caught up, or else gives the lock back.
   CallStep HandOut(const absl::StatusOr<Outcome>& outcome, MonoTime now);
   CallStep GiveBack(const absl::Status& why, MonoTime now);

@@ -47,8 +47,8 @@ OneCall<RateLimiter::Decision> LimiterCommands::Take(std::string_view key, int64
         outcome.As<std::tuple<bool, bool, uint64_t, absl::Duration>>();
     if (!has_room) {
       return absl::ResourceExhaustedError(
-          "the counters of rate limiters take a quarter of max_memory, so this key gets none until "
-          "other windows end; nothing was applied");
+          "the counters of rate limiters take a quarter of max_memory (on a CacheNode an eighth), "
+          "so this key gets none until other windows end; nothing was applied");
     }
     RateLimiter::Decision decision;
     decision.allowed = allowed;
