@@ -1,7 +1,7 @@
 set(node_files "/vigil/internal/node/(node_[a-z_]+|backup|background)\\.cc$")
 string(APPEND node_files "|/vigil/internal/client/(client|client_async|client_cache_backend|client_parts|client_runtime|witness)\\.cc$")
 string(APPEND node_files "|/vigil/internal/rpc/(admin_server|node_calls)\\.cc$")
-string(APPEND node_files "|/vigil/internal/cache_node/(cache_node|inner_node|supervisor)\\.cc$")
+string(APPEND node_files "|/vigil/internal/cache_node/(cache_node|inner_node|replaceable_store|supervisor)\\.cc$")
 
 # The parts of the API's implementation that need neither gRPC nor RocksDB.
 vigil_layer(vigil_front

@@ -111,7 +111,7 @@ void vigil_options_destroy(vigil_options* options);
  *                       "warning ". Keep it open until vigil_close has returned. Without it,
  *                       warnings go to standard error.
  *
- * The option `registry` or `peers` selects a CacheNode (vigil/cache_node.h), which holds only caches.
+ * The option `registry` or `peers` selects a CacheNode (vigil/cache_node.h), which holds no plain keys.
  * Use the CACHE commands through vigil_connect; vigil_get, vigil_set and vigil_delete are refused. Such
  * a node takes the options of CacheNodeOptions, and so neither data_dir nor members. Like the CACHE
  * commands, these options are a preview (docs/compatibility.md).

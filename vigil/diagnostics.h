@@ -435,6 +435,9 @@ struct FormationCounters {
   uint64_t foundings = 0;  // The node has founded a group.
   uint64_t restarts = 0;   // The node has started over, because it had no quorum.
   uint64_t merges = 0;     // The node has left one of two groups for the other.
+  // The node has arrived in another group than its last one, and so has lost the sessions, rate
+  // limits and locks. See CacheNode::OnStartOver.
+  uint64_t new_groups = 0;
 };
 
 // The diagnostics of a node, including those of the four structs above. NodeStatus inherits them,

@@ -742,8 +742,11 @@ class Django(CacheTest):
             self.assertEqual((cache := vigil.Cache(node, "c")).get("k", lambda: "v"), b"v")
             self.assertEqual((cache.status()["loads"], "vigil_cache" in node.metrics()), (1, True))
             for call in (lambda: node.set("k", "v"), lambda: vigil.Queue(node, "q").work(print, threading.Event()),
-                         vigil.Lock(node, "l").acquire, lambda: self.backend(backends.DurableCache).set("k", "v")):
+                         lambda: self.backend(backends.DurableCache).set("k", "v")):
                 self.assertRaisesRegex(vigil.FailedPreconditionError, "data_dir", call)
+        [address] = programs.free_addresses(1)
+        with vigil.Node(group="g", peers=address, listen=address, host_timeout=60) as listed:
+            self.assertRaisesRegex(vigil.FailedPreconditionError, "without peers", vigil.Lock(listed, "l").acquire)
         writer, reader = self.backend(), self.backend(host_timeout=59)
         self.assertEqual((writer.add("n", 1), reader.get("n"), writer.incr("n")), (True, 1, 2))
         self.assertEqual(writer.node.redis().ping() and reader.get("n"), 2)

@@ -69,6 +69,21 @@ class Database(programs.ProgramTest):
         caches[0].set("k", "v")
         until(lambda: [cache.get("k") for cache in caches] == ["v"] * 3)
 
+    def test_two_machines_share_limits_locks_and_messages(self) -> None:
+        a, b = (self.enterContext(vigil.Node(shared=True, **self.options | {"listen": address, "socket_dir": self.directory / address}))
+                for address in self.addresses[:2])
+        for node in a, b:
+            node.wait_until_ready(60)
+        self.assertEqual([bool(vigil.RateLimiter(node, "logins", limit=1, window=60).take("ann")) for node in (a, b)], [True, False])
+        with vigil.Lock(a, "report"):
+            self.assertFalse(vigil.Lock(b, "report", wait=0).acquire())
+        self.assertRaisesRegex(vigil.InvalidArgumentError, "registry_lease", vigil.Lock(b, "report", ttl=21).acquire)
+        with b.redis().pubsub() as news:
+            news.subscribe("news")
+            self.assertEqual(news.get_message(timeout=60)["type"], "subscribe")
+            a.redis().publish("news", "open")
+            self.assertEqual(news.get_message(timeout=60)["data"], b"open")
+
     def test_vigil_host_takes_a_registry_from_its_file_and_logs_no_password(self) -> None:
         registry = f"host=127.0.0.1 port={self.postgres.port} user=shop password='tiger #lily'"
         options = self.options | {"registry": registry, "registry_lease": "30s"}

@@ -419,8 +419,8 @@ TEST(Simulation, CacheNodesWithARegistryAreNeverTwoGroups) {
   RunSeeds(24, {"registry"}, [&](const Outcome& outcome) {
     for (const auto& [kind, count] : outcome.faults) counts[kind] += count;
   });
-  for (const char* kind :
-       {"lost_group", "registry_outage", "handover_for_registry", "lost_registry_answer"})
+  for (const char* kind : {"lost_group", "registry_outage", "handover_for_registry",
+                           "lost_registry_answer", "session_read", "session_of_another_group"})
     EXPECT_GT(counts[kind], 0u) << kind;
 }
 

@@ -184,7 +184,11 @@ RedisServerOptions Owner::PortOptions() const {
 // run the Redis commands that replicas forward.
 absl::Status Owner::OpenPort() {
   auto service = std::make_unique<redis::Service>(node_.get(), PortOptions(), cache_node_.get());
-  (node_ ? redis::AddAllCommands : redis::AddCacheNodeCommands)(service->commands());
+  if (node_) {
+    redis::AddAllCommands(service->commands());
+  } else {
+    redis::AddCacheNodeCommands(service->commands(), !config_.cache_node->peers.empty());
+  }
   const auto attach = [this](redis::Call& call) {
     // Refuse new attachments while closing. Close waits only until no client is connected, so a
     // process that attached later could send a write and never learn its outcome.

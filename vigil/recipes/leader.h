@@ -28,6 +28,8 @@ class LeaderElection {
 
   LeaderElection(Store& store, OneString name, const LockOptions& options = {})
       : store_(&store), lock_(store, name, options) {}
+  LeaderElection(CacheNode& node, OneString name, const LockOptions& options = {})
+      : LeaderElection(internal::StoreOf(node), name, options) {}
 
   // Waits until the caller is the leader, and runs `job` on this thread with the fencing token. If
   // leadership may be lost, `stop` is requested a fifth of the ttl before another job can begin

@@ -46,7 +46,7 @@ struct LockOptions {
   // failover. Range: 100 ms to 24 hours.
   Duration ttl = absl::Seconds(10);
   // The name that other callers see while this caller holds the lock. Defaults to the node_id, or
-  // to "HOST/PID" for a client or a private store. Range: up to 256 bytes.
+  // to "HOST/PID" for a client, a CacheNode or a private store. Range: up to 256 bytes.
   Owned<std::string> holder = {};
   // Must wait for a quorum. The default is kQuorum, plus the disks that the store's default writes
   // wait for. If that is kQuorumDurable, tokens keep increasing even across a power cut of all
@@ -84,7 +84,7 @@ class [[nodiscard]] LockGuard {
   //
   // The write waits for the lock's Ack (a quorum) as well as for its own Ack. Without a quorum, a
   // master that is cut off from its group could accept the write although the lock already has a
-  // new holder.
+  // new holder. Fenced() and key() need a lock on a Node or a Client, because a CacheNode takes no batch.
   Batch Fenced() const;
   // Returns a key whose version equals token() until the lock is released or acquired again. To get
   // the same protection as Fenced(), a transaction with a quorum Ack can read this key and compare
@@ -113,6 +113,10 @@ class Lock {
  public:
   Lock(Store& store, OneString name, const LockOptions& options = {})
       : store_(&store), name_(name), options_(options) {}
+  // On a CacheNode, the ttl may be at most the registry_lease. A group that replaces an earlier one
+  // grants no lock for the longest lease of that one (kUnavailable), and its tokens are higher than all earlier ones.
+  Lock(CacheNode& node, OneString name, const LockOptions& options = {})
+      : Lock(internal::StoreOf(node), name, options) {}
 
   // Acquires the lock. `wait` is how long to wait for a live holder or for the end of an outage,
   // and may be infinite. If the last holder seems dead, the call takes up to one more ttl to make

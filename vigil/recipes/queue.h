@@ -109,6 +109,7 @@ class Queue {
   using Handler = std::function<absl::Status(const Job& job, std::stop_token stop)>;
 
   Queue(StoreOrTransaction target, OneString name, const QueueOptions& options = {});
+  Queue(CacheNode&, OneString, const QueueOptions& = {}) = delete;  // A queue needs a vigil::Node.
 
   // --- Transactions and procedures. Declare key(), and call Push, PushMany, Done, Retry or Release
   // on In(transaction). These calls take effect atomically with the transaction's other writes.

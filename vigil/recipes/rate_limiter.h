@@ -17,7 +17,7 @@
 //
 // Counters are neither evicted nor flushed (kProtectedDatabase), so each takes memory for up to two
 // windows. The counters of all limiters together may take about a quarter of Options::max_memory,
-// and the counts of their previous windows an eighth.
+// and the counts of their previous windows an eighth. On a CacheNode, both get half as much.
 // Beyond that, a key may be limited by its current window alone. target.h describes what all recipes
 // have in common.
 #ifndef VIGIL_RECIPES_RATE_LIMITER_H_
@@ -61,6 +61,8 @@ class RateLimiter {
 
   RateLimiter(Store& store, OneString name, const RateLimiterOptions& options)
       : store_(&store), name_(name), options_(options) {}
+  RateLimiter(CacheNode& node, OneString name, const RateLimiterOptions& options)
+      : RateLimiter(internal::StoreOf(node), name, options) {}
 
   // Deducts `cost` from the key's remaining limit, in one write. If less than `cost` remains,
   // nothing is deducted and `allowed` is false. A cost above the limit, such as any cost at a limit

@@ -61,6 +61,8 @@ namespace internal {
 // `expires_at`. Resets the key's ttl if at most nine tenths of options.ttl are left.
 void RenewTtl(const StoreOrTransaction& target, std::string_view name, absl::Time expires_at,
               const TableOptions& options);
+// Returns the prefix that a table of a CacheNode has in the protected database.
+std::string PrefixOnCacheNode(std::string_view prefix, int database);
 }  // namespace internal
 
 template <typename T, typename Codec = DefaultCodec<T>>
@@ -77,12 +79,24 @@ class Table {
 
   Table(StoreOrTransaction target, OneString prefix, const TableOptions& options = {})
       : target_(target), prefix_(prefix), options_(options) {}
+  // On a CacheNode, every value needs a finite ttl. All tables together may take a quarter of
+  // max_memory, and a write beyond that returns kResourceExhausted. On a new replica, each call waits for
+  // the group's data, within `timeout`. So a missing copy is never reported as kNotFound.
+  Table(CacheNode& node, OneString prefix, const TableOptions& options)
+      : target_(internal::StoreOf(node)),
+        prefix_(internal::PrefixOnCacheNode(prefix, options.database)),
+        options_(options),
+        is_on_cache_node_(true) {
+    options_.database = kProtectedDatabase;
+  }
 
   // Returns a view of this table within a transaction or procedure, which must declare the key() of
-  // each value that it uses. The view supports Get, Set, Modify and Delete.
+  // each value that it uses. The view supports Get, Set, Modify and Delete. Those return
+  // kFailedPrecondition for the table of a CacheNode.
   Table In(Transaction& transaction) const {
     Table table(transaction, prefix_, options_);
     table.options_.timeout = std::nullopt;  // The transaction's own time-out applies.
+    table.is_on_cache_node_ = is_on_cache_node_;
     return table;
   }
   Key key(OneString id) const { return {NameOf(id), options_.database}; }
@@ -100,6 +114,7 @@ class Table {
 
   absl::StatusOr<Receipt> Set(OneString key, const T& value,
                               const TableSetOptions& set = {}) const {
+    if (absl::Status s = CheckTarget(); !s.ok()) return s;
     return Write(target_.commands(), NameOf(key), value, {.ttl = set.ttl.value_or(options_.ttl)});
   }
 
@@ -110,6 +125,7 @@ class Table {
   template <typename Function>
   absl::StatusOr<T> Modify(OneString key, Function change,
                            const std::optional<T>& initial = {}) const {
+    if (absl::Status s = CheckTarget(); !s.ok()) return s;
     const std::string name = NameOf(key);
     absl::StatusOr<T> value;
     const auto body = [&](Transaction& t) -> absl::Status {
@@ -138,6 +154,7 @@ class Table {
   }
 
   absl::StatusOr<DeleteResult> Delete(OneString key) const {
+    if (absl::Status s = CheckTarget(); !s.ok()) return s;
     return target_.commands().Delete(
         NameOf(key),
         {.ack = options_.ack, .timeout = options_.timeout, .database = options_.database});
@@ -149,6 +166,7 @@ class Table {
   // kDataLoss at the end.
   absl::Status ForEach(absl::FunctionRef<void(std::string_view key, const T&)> visit) const {
     if (absl::Status s = target_.RequireStore(); !s.ok()) return s;
+    if (absl::Status s = AwaitCopy(); !s.ok()) return s;
     const auto names = target_.store->Keys(prefix_, {options_.database});
     if (!names.ok()) return names.status();
     absl::Status unparsed;
@@ -173,6 +191,17 @@ class Table {
   static absl::StatusOr<T> Decode(const std::string& name, std::string_view bytes) {
     if (auto value = Codec::Decode(bytes)) return *std::move(value);
     return absl::DataLossError("the value of " + name + " does not parse");
+  }
+
+  // A transaction belongs to another store than a CacheNode, and would change that store's keys.
+  absl::Status CheckTarget() const {
+    if (!is_on_cache_node_ || target_.transaction == nullptr) return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        "this table is on a CacheNode; the tables of a transaction need a vigil::Node");
+  }
+  absl::Status AwaitCopy() const {
+    if (!is_on_cache_node_) return absl::OkStatus();
+    return internal::AwaitCopy(*target_.store, options_.timeout);
   }
 
   std::string NameOf(std::string_view key) const { return std::string(prefix_).append(key); }
@@ -200,11 +229,13 @@ class Table {
   }
 
   absl::StatusOr<T> Read(const std::string& name, bool slides = false) const {
+    if (absl::Status s = CheckTarget(); !s.ok()) return s;
     const ReadOptions in{options_.database};
     if (target_.transaction != nullptr) {
       const auto view = target_.transaction->Get(name, in);
       return view ? DecodeAndRenew(name, *view, slides) : NoSuchKey();
     }
+    if (absl::Status s = AwaitCopy(); !s.ok()) return s;
     const auto value = target_.store->Get(name, in);
     return value.ok() ? DecodeAndRenew(name, *value, slides) : value.status();
   }
@@ -212,10 +243,15 @@ class Table {
   // `write` has the expiry. Its other options come from the table.
   absl::StatusOr<Receipt> Write(WriteCommands& target, const std::string& name, const T& value,
                                 SetOptions write) const {
+    if (is_on_cache_node_ && !write.keep_ttl && write.ttl == absl::InfiniteDuration()) {
+      return absl::InvalidArgumentError(
+          "ttl is infinite; allowed on a CacheNode: a finite ttl. Lasting keys need a vigil::Node");
+    }
     const absl::StatusOr<std::string> bytes = Encode(name, value);
     if (!bytes.ok()) return bytes.status();
     write.ack = options_.ack;
-    write.timeout = options_.timeout;
+    // The write of a Modify has the time-out of its transaction.
+    if (&target == target_.store) write.timeout = options_.timeout;
     write.database = options_.database;
     const auto set = target.Set(name, *bytes, write);
     if (!set.ok()) return set.status();
@@ -225,6 +261,7 @@ class Table {
   StoreOrTransaction target_;
   std::string prefix_;
   TableOptions options_;
+  bool is_on_cache_node_ = false;
 };
 
 }  // namespace vigil

@@ -4,8 +4,12 @@
 // nothing, and cannot fail. If an option is out of range, later calls return kInvalidArgument.
 // Recipes are thread-safe, and cheap to construct and copy. Their store must outlive them. A call
 // that finds data in a newer version's format returns kUnimplemented and changes nothing.
+//
+// Each recipe but Queue also takes a CacheNode in place of the store. cache_node.h says what differs.
 #ifndef VIGIL_RECIPES_TARGET_H_
 #define VIGIL_RECIPES_TARGET_H_
+
+#include <optional>
 
 #include "absl/status/status.h"
 #include "vigil/store.h"
@@ -13,6 +17,15 @@
 
 #pragma GCC visibility push(default)
 namespace vigil {
+
+class CacheNode;
+
+namespace internal {
+// Returns the store on which the recipes of `node` run.
+Store& StoreOf(CacheNode& node);
+// Waits while a new CacheNode copies the data of its group. REQUIRES: the store is from StoreOf().
+absl::Status AwaitCopy(Store& of_cache_node, std::optional<Duration> timeout);
+}  // namespace internal
 
 // The target of a recipe that works both on a store and in a transaction or procedure.
 class StoreOrTransaction {

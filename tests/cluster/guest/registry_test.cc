@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <stdexcept>
@@ -13,6 +14,7 @@
 #include "absl/synchronization/notification.h"
 #include "tests/support/process/free_port.h"
 #include "tests/support/threads.h"
+#include "vigil/internal/cache_node/registry_value.h"
 #include "vigil/testing.h"
 #include "vigil/vigil.h"
 
@@ -73,6 +75,53 @@ TEST_F(CacheNodesWithARegistry, SayNoOkInAnOutageButKeepTheirEntries) {
   ASSERT_EQ(second->WaitUntilReady(), absl::OkStatus());
   EXPECT_EQ(cache.GetIfPresent("kept").value_or(0), 7);
   EXPECT_EQ(first->status().foundings + second->status().foundings, 1u);
+}
+
+TEST_F(CacheNodesWithARegistry, ShareTheirStateAndANewGroupKeepsItsLocksApart) {
+  options_.registry_lease = absl::Seconds(5);
+  const TableOptions table{.ttl = absl::Hours(1), .timeout = absl::Minutes(1)};
+  const LockOptions lock{.ttl = absl::Seconds(5)};
+  auto first = Open(0);
+  const LockOptions patient{.ttl = lock.ttl, .timeout = absl::Minutes(1)};
+  EXPECT_EQ(Lock(*first, "first", patient).TryAcquire().status(), absl::OkStatus());
+  ASSERT_EQ(Table<int>(*first, "s:", table).Set("ann", 1).status(), absl::OkStatus());
+  const auto second = Open(1);
+  const Table<int> sessions(*second, "s:", table);
+  EXPECT_EQ(sessions.Modify("ann", [](int& n) { ++n; }).value(), 2);
+  std::atomic<int> messages = 0, gaps = 0, new_groups = 0;
+  const auto news = second->Subscribe(
+      "news", [&](auto) { ++messages; }, [&] { ++gaps; });
+  const Subscription on_start_over = second->OnStartOver([&] { ++new_groups; });
+  ASSERT_EQ(first->Publish("news", "text").status(), absl::OkStatus());
+  ASSERT_TRUE(Eventually([&] { return messages == 1; }));
+  const LockGuard old = Lock(*second, "l", lock).Acquire(absl::Minutes(1)).value();
+  EXPECT_TRUE(absl::IsAborted(Lock(*first, "l", lock).TryAcquire().status()));
+
+  // The first node hands its group over. The second one then finds that group's value released.
+  first.reset();
+  EXPECT_EQ(sessions.Get("ann").value(), 2);
+  ASSERT_TRUE(Eventually([&] {
+    const auto text = registry_->Read("shop", absl::Seconds(1)).value();
+    RegistryValue value = RegistryValue::Decode(text.value()).value();
+    value.lease = {};
+    return registry_->CompareAndSwap("shop", text, value.Encode(), absl::Seconds(1)).value();
+  }));
+  ASSERT_TRUE(Eventually([&] { return new_groups == 1; }));
+  EXPECT_EQ(second->status().new_groups, 1u);
+  EXPECT_EQ(gaps, 1);
+  EXPECT_TRUE(absl::IsNotFound(sessions.Get("ann").status()));
+  const LockGuard next = Lock(*second, "l", lock).Acquire(absl::Minutes(1)).value();
+  EXPECT_FALSE(old.held());
+  EXPECT_GT(next.token(), old.token());
+}
+
+TEST_F(CacheNodesWithARegistry, RefuseTheSharedStateWhileTheyAlsoHavePeers) {
+  options_.peers = {absl::StrCat("127.0.0.1:", ports_[0])};
+  const auto node = Open(0);
+  for (const absl::Status& refused :
+       {Table<int>(*node, "s:", {}).Get("k").status(), node->Publish("news", "text").status(),
+        Lock(*node, "l").Acquire(absl::InfiniteDuration()).status()})
+    EXPECT_THAT(refused.ToString(), HasSubstr("with a registry and without peers"));
 }
 
 TEST_F(CacheNodesWithARegistry, OutlastOneThatThrowsAndThenHangs) {

@@ -46,6 +46,7 @@ struct Product {
   bool ParseFromString(const std::string& bytes);
 };
 
+extern std::unique_ptr<vigil::CacheNode> cache_node;
 extern vigil::Cache<Product> products;
 absl::StatusOr<Product> ReadProduct(std::string_view id);
 absl::StatusOr<std::map<std::string, Product>> ReadProducts(const std::vector<std::string>& ids);

@@ -55,6 +55,7 @@ Pod* Fleet::Start() {
   living_.push_back(&pod);
   records_[&pod] = {.started_at = world_.scheduler.now(), .salt = world_.random.Next()};
   clients_.Start(pod);
+  state_.Start(pod);
   return &pod;
 }
 

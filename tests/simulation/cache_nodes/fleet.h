@@ -18,6 +18,7 @@
 
 #include "tests/simulation/cache_nodes/pod.h"
 #include "tests/simulation/cache_nodes/pod_clients.h"
+#include "tests/simulation/cache_nodes/state_clients.h"
 
 namespace vigil::simulation {
 
@@ -54,6 +55,7 @@ class Fleet final : private Pod::Observer {
   const std::string& violation() const { return violation_; }
   void Fail(const std::string& what);
   PodClients& clients() { return clients_; }
+  StateClients& state() { return state_; }
 
   Names names;
   VirtualRegistry registry;
@@ -91,6 +93,7 @@ class Fleet final : private Pod::Observer {
   std::map<const Pod*, Record> records_;  // Never iterated.
   MonoTime unlisted_asked_at_;
   PodClients clients_{world_, [this](const std::string& what) { Fail(what); }};
+  StateClients state_{world_, [this](const std::string& what) { Fail(what); }};
   std::string violation_;
 };
 

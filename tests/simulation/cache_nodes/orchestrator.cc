@@ -693,6 +693,7 @@ void Orchestrator::AwaitOneGroup() {
 
 void Orchestrator::AwaitRest() {
   fleet_.clients().Rest(true);
+  fleet_.state().Rest(true);
   // A replica may need a full sync, for which the scenario has set the pace.
   const absl::Duration timeout = absl::Seconds(10) + kLastingEntries * world_.streams.sync_gap();
   Await(timeout, "the group does not last, or an invalidation is not delivered", [&] {
@@ -702,6 +703,7 @@ void Orchestrator::AwaitRest() {
            });
   });
   fleet_.clients().Rest(false);
+  fleet_.state().Rest(false);
 }
 
 // --- Chance and time

@@ -25,6 +25,7 @@ Pod::Pod(World& world, Calls& calls, Process& node, Observer& observer, const Di
       node_(node),
       observer_(observer),
       registry_(discovery.registry),
+      has_shared_state_(registry_ != nullptr && !discovery.options.has_peers),
       formation_(world.random.Next(), node.clock().Mono(),
                  world.profile.small_samples ? 4 : Formation::kFleetProbesMax,
                  registry_ ? std::optional(discovery.options) : std::nullopt),
@@ -143,6 +144,7 @@ void Pod::OpenNode(const Formation::ReplaceNode& plan) {
   node_.StartInner(InnerOptionsOf(OptionsOfPod(), self, plan));
   node_.monitor().note = [this] { return formation_.note(clock().Mono()).Encode(); };
   if (!plan.has_group()) return;
+  Perform(plan.lock_terms);
   observer_.BeforeConnect(*this);
   Connect(node_.caches(), *service_, plan.lineage);
 }
@@ -197,10 +199,10 @@ void Pod::HandOver(MonoTime deadline) {
 
 // As RegistryCaller::End.
 void Pod::EndAndRelease() {
-  const Lineage ended =
-      Formation::LineageEndingWith(InnerNodeFacts::Of(node_.member().status(), {}, false));
+  const ValueOwner ended =
+      formation_.GroupEndingWith(InnerNodeFacts::Of(node_.member().status(), {}, false));
   Kill();
-  if (registry_ == nullptr || !ended) return;
+  if (registry_ == nullptr || !ended.lineage) return;
   registry_->Call(machine(), {}, [this, ended](const absl::StatusOr<RegistryCall::Answer>& read) {
     const auto desired = read.ok() ? Released(read->text, ended) : std::nullopt;
     if (!desired) return;

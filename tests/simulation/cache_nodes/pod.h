@@ -57,6 +57,8 @@ class Pod final : public ReplaceableBackend {
   int machine() const { return node_.machine(); }
   // Returns the lineage of the inner node, or zero.
   Lineage lineage() const { return has_node() ? node_.member().core().state().lineage : Lineage{}; }
+  // Returns true if the pod has a registry and no peers, as the shared state requires.
+  bool has_shared_state() const { return has_shared_state_; }
   const Formation& formation() const { return formation_; }
   const std::shared_ptr<CacheService>& service() const { return service_; }
 
@@ -85,6 +87,7 @@ class Pod final : public ReplaceableBackend {
   void Perform(const Formation::ClearCaches& action);
   void Perform(const Formation::AttachCaches&) { Attach(node_.caches(), *service_); }
   void Perform(const Formation::Log& action) { Warn(action.text); }
+  void Perform(const LockTerms& action) { node_.writes().writer().SetLockTerms(action); }
   void OpenNode(const Formation::ReplaceNode& plan);
   void EndNode();
   void LeaveGroup();
@@ -99,6 +102,7 @@ class Pod final : public ReplaceableBackend {
   Process& node_;
   Observer& observer_;
   VirtualRegistry* const registry_;
+  const bool has_shared_state_;
   Formation formation_;
   const std::shared_ptr<CacheService> service_;
   uint64_t last_tick_ = 0;

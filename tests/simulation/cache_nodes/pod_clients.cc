@@ -158,7 +158,9 @@ void PodClients::OnOk(const Pod& pod, const Versions& versions) {
 }
 
 void PodClients::WatchWrites(Pod& pod) {
-  pod.node().caches().on_begin = [this, &pod](const Command& command) {
+  pod.node().caches().on_begin =
+      [this, &pod](const Command& command) -> std::function<void(const Receipt&)> {
+    if (command.key.database != engine::kCacheDatabase) return [](const Receipt&) {};
     Versions sent = {};
     ForEachKey(command, [&](const KeyName& name) {
       for (size_t key = 0; key < kKeys; ++key) {

@@ -39,6 +39,10 @@ void Orchestrator::RunWithRegistry() {
                                                     &Orchestrator::RestartFromZero};
   if (ok()) (this->*kScenarios[world_.random.Uniform(std::size(kScenarios))])();
   if (ok()) OneIn(2) ? LoseGroup() : PlayFaults();
+  // The lock may have a living holder, then a dead one, and a new group waits for its predecessor.
+  if (const uint64_t grants = fleet_.state().grants(); ok() && OneIn(3))
+    Await(absl::Minutes(2), "nobody gets the lock",
+          [&] { return fleet_.state().grants() > grants; });
   if (!ok()) return;
   RunFor(absl::Seconds(3));
   if (fleet_.registry.connections() > 1) fleet_.Fail("a settled group holds several connections");
@@ -92,6 +96,7 @@ void Orchestrator::InjectRegistryFault() {
     // This breaks the assumption of the design, so there may be two groups until they merge.
     world_.Fault("registry_set_back", "*");
     fleet_.clients().OnMisled();
+    fleet_.state().OnRegistrySetBack();
     fleet_.registry.SetBack();
     // The group notices only at its next renewal.
     RunFor(kDefaultRegistryLease / 4);
@@ -172,9 +177,11 @@ void Orchestrator::LoseGroup() {
   AwaitGroupOf(fresh, absl::Seconds(30));
   for (int round = 0; round < 12 && ok(); ++round) {
     fleet_.clients().Invalidate(*fresh.front(), {});
+    if (round == 0) fleet_.state().LogOutOfLatest(*fresh.front());
     for (Pod* pod : old) {
       if (!pod->alive()) continue;
-      pod->Resume();  // The next two calls come before the pod's next tick.
+      pod->Resume();  // The next calls come before the pod's next tick.
+      fleet_.state().ReadLatest(*pod);
       fleet_.clients().ReadAll(*pod);
       fleet_.clients().Invalidate(*pod, {});
     }

@@ -54,7 +54,8 @@ WritePath::WritePath(Host& host, engine::Engine& engine, Member& member, DiskWor
               {.sync_all = faults.fsync == Fsync::kAlways,
                .bounds = faults.write_bounds ? kLowBounds : WriteBounds{},
                .refuses_when_isolated = faults.refuse_writes_when_isolated,
-               .caches_only = faults.has_cache_nodes()}),
+               .caches_only = faults.has_cache_nodes(),
+               .holds_state = faults.registry}),
       append_procedure_(*writer_.procedures().Register(kAppendProcedure, AppendInProcedure)),
       book_procedure_(*writer_.procedures().Register(kBookProcedure, BookInProcedure)) {}
 

@@ -20,9 +20,18 @@ TEST(RegistryValue, KeepsItsTextAndIgnoresUnknownWords) {
 }
 
 TEST(RegistryValue, OnlyItsOwnGroupReleasesIt) {
-  EXPECT_EQ(Released(kValue, {7}), "vigil lineage=7 sequence=13 nonce=9 lease_ms=0");
-  EXPECT_EQ(Released(kValue, {8}), std::nullopt);
-  EXPECT_EQ(Released(std::nullopt, {7}), std::nullopt);
+  const ValueOwner owner{Lineage{7}, /*claim=*/9};
+  EXPECT_EQ(Released(kValue, owner), "vigil lineage=7 sequence=13 nonce=9 lease_ms=0");
+  EXPECT_EQ(Released(kValue, {Lineage{8}, 9}), std::nullopt);
+  EXPECT_EQ(Released(std::nullopt, owner), std::nullopt);
+}
+
+TEST(RegistryValue, AFounderReleasesItsClaimAndKeepsTheTermsOfLocks) {
+  const std::string terms = " lock_ms=5000 embargo_ms=60000 token_base=100 index=3";
+  const std::string claim = "vigil lineage=0 sequence=1 nonce=9 lease_ms=5000" + terms;
+  EXPECT_EQ(Released(claim, {Lineage{7}, 9}),
+            "vigil lineage=7 sequence=2 nonce=9 lease_ms=0" + terms);
+  EXPECT_EQ(Released(claim, {Lineage{7}, 11}), std::nullopt);
 }
 
 // Runs a node without a group for a minute. Returns the time of its first swap, if there is one.
@@ -43,6 +52,20 @@ TEST(Registration, AFounderWaitsForTheLeaseOfTheValueAndNotForItsOwn) {
   const absl::Duration waited = FirstSwap(node, start, kValue).value();
   EXPECT_GE(waited, absl::Seconds(22.5));
   EXPECT_LE(waited, absl::Seconds(24));
+}
+
+TEST(Registration, AFounderInheritsTheEmbargoOfAGroupThatHasEndedDuringIt) {
+  const MonoTime now = MonoTime{} + absl::Hours(1);
+  Registration node({.lease = absl::Seconds(5)}, 1, now);
+  const std::string released =
+      "vigil lineage=7 sequence=2 nonce=9 lease_ms=0 lock_ms=5000 embargo_ms=60000 token_base=100 "
+      "index=3";
+  node.OnAnswered(node.Tick({}, now).call.value().request, RegistryCall::Answer{.text = released},
+                  now);
+  const RegistryValue claim =
+      RegistryValue::Decode(node.Tick({}, now).call.value().desired).value();
+  EXPECT_EQ(claim.embargo, absl::Minutes(1));
+  EXPECT_EQ(claim.token_base, 103 + (uint64_t{1} << 36));
 }
 
 TEST(Registration, ARegistryThatRefusesEverySwapIsNamed) {

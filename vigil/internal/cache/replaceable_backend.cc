@@ -150,6 +150,11 @@ RcuPointer<CacheBackend>::Reader ReplaceableBackend::inner() const {
   return inner_.Read(/*is_allowed=*/end == MonoTime::InfiniteFuture() || clock().Mono() < end);
 }
 
+absl::Status ReplaceableBackend::CheckReadable() const {
+  if (!inner()) return NoGroupError();
+  return has_lease() ? absl::OkStatus() : NoLeaseError();
+}
+
 CacheLimits ReplaceableBackend::limits() const {
   const auto backend = inner();
   return backend ? backend->limits() : LocalLimits();
@@ -227,14 +232,24 @@ std::shared_ptr<ReplaceableBackend::HeldWrite> ReplaceableBackend::Hold(const Co
 }
 
 // The end of an inner node cancels its writes, but the CacheNode itself goes on.
-absl::StatusOr<Outcome> ReplaceableBackend::WithoutEndOfNode(
-    absl::StatusOr<Outcome> outcome) const {
-  if (outcome.ok() && !has_lease()) return engine::WithUnknownOutcome(NoLeaseError());
-  if (!absl::IsCancelled(outcome.status()) || connected_.Read()) return outcome;
+absl::Status ReplaceableBackend::WithoutEndOfNode(absl::Status status) const {
+  if (status.ok() && !has_lease()) return engine::WithUnknownOutcome(NoLeaseError());
+  if (!absl::IsCancelled(status) || connected_.Read()) return status;
   return engine::WithUnknownOutcome(NoGroupError());
 }
 
+absl::StatusOr<Outcome> ReplaceableBackend::WithoutEndOfNode(
+    absl::StatusOr<Outcome> outcome) const {
+  if (absl::Status s = WithoutEndOfNode(outcome.status()); !s.ok()) return s;
+  return outcome;
+}
+
 AsyncOperation ReplaceableBackend::BeginInline(const Command& command, Answered done) {
+  if (const auto held = Hold(command, done)) return OperationOf(held, 0);
+  return BeginOnConnected(command, std::move(done));
+}
+
+AsyncOperation ReplaceableBackend::BeginOnConnected(const Command& command, Answered done) {
   auto answer = [this, done](absl::StatusOr<Outcome> outcome) {
     done(WithoutEndOfNode(std::move(outcome)));
   };
@@ -253,24 +268,15 @@ absl::StatusOr<Outcome> ReplaceableBackend::Execute(const Command& command) {
     // The timer of Hold() needs the callback thread, which may be the caller.
     if (!result->Await({held->deadline(), {}})) held->Expire();
   } else {
-    BeginInline(command, std::move(done)).status().IgnoreError();
+    BeginOnConnected(command, std::move(done)).status().IgnoreError();
   }
   return std::move(result->Get());
 }
 
 AsyncOperation ReplaceableBackend::Begin(const Command& command, Done<Outcome> done) {
-  const auto result = std::make_shared<absl::StatusOr<Outcome>>();
-  absl::StatusOr<HookedAsync::Answer> post =
-      Accept([result, done = std::move(done)](const absl::Status&) mutable {
-        if (done) done(std::move(*result));
-      });
-  if (!post.ok()) return OperationOf(post.status());
-  Answered answer = [result, post = *std::move(post)](absl::StatusOr<Outcome> outcome) {
-    *result = std::move(outcome);
-    post(absl::OkStatus());
-  };
-  if (const auto held = Hold(command, answer)) return OperationOf(held, 0);
-  return BeginInline(command, std::move(answer));
+  absl::StatusOr<Answered> answer = Posting(std::move(done));
+  if (!answer.ok()) return OperationOf(answer.status());
+  return BeginInline(command, *std::move(answer));
 }
 
 SharedCommand ClearAllCommand(const CacheBackend& backend) {

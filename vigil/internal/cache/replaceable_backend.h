@@ -9,6 +9,8 @@
 //   connected           are local           go to the master of the group that the node joins
 //   attached            use the node's data the same
 //
+// The writes of the shared state take the same way (cache_node/replaceable_store.h).
+//
 // A subclass supplies the clock, the log and the callback thread, which outlive the inner node.
 //
 // Thread-safety: thread-safe, except that one thread at a time calls HoldWrites(), Connect(),
@@ -20,6 +22,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "engine/concurrency/mutex.h"
@@ -33,6 +36,9 @@ class CacheService;
 
 class ReplaceableBackend : public CacheBackend {
  public:
+  // Is called exactly once, on any thread, and must only signal.
+  using Answered = std::function<void(absl::StatusOr<Outcome>)>;
+
   // While `holds` is true and no backend is connected, a write waits for one within its timeout.
   // Passing false fails the writes that wait. Initially false.
   void HoldWrites(bool holds);
@@ -65,11 +71,33 @@ class ReplaceableBackend : public CacheBackend {
     return inner_.Read(/*is_allowed=*/HasLease(now));
   }
 
+  // Returns kUnavailable unless a backend is attached, and the node has both leases. A cache can do
+  // with less, but the shared state may be read only then.
+  absl::Status CheckReadable() const;
+  // Returns what the caller learns of a call that the inner node has ended with `status`.
+  absl::Status WithoutEndOfNode(absl::Status status) const;
+
+  // Like Begin(), but without the callback thread. `done` also gets a refusal.
+  AsyncOperation BeginInline(const Command& command, Answered done);
   // Like Begin(), but blocks until the command has ended.
   absl::StatusOr<Outcome> Execute(const Command& command);
   // Like HookedAsync::Accept().
   virtual absl::StatusOr<HookedAsync::Answer> Accept(
       absl::AnyInvocable<void(absl::Status)> done) = 0;
+  // Like Accept(), for a result of any type. `done` may be empty.
+  template <typename T>
+  absl::StatusOr<std::function<void(absl::StatusOr<T>)>> Posting(Done<T> done) {
+    const auto result = std::make_shared<absl::StatusOr<T>>();
+    absl::StatusOr<HookedAsync::Answer> post =
+        Accept([result, done = std::move(done)](const absl::Status&) mutable {
+          if (done) done(std::move(*result));
+        });
+    if (!post.ok()) return post.status();
+    return std::function([result, post = *std::move(post)](absl::StatusOr<T> value) {
+      *result = std::move(value);
+      post(absl::OkStatus());
+    });
+  }
 
   CacheLimits limits() const final;
   // The data can only be reached through inner().
@@ -89,8 +117,6 @@ class ReplaceableBackend : public CacheBackend {
 
  private:
   class HeldWrite;
-  // Is called exactly once, on any thread, and must only signal.
-  using Answered = std::function<void(absl::StatusOr<Outcome>)>;
 
   bool HasLease(MonoTime now) const { return now == MonoTime{} || now < leases_end_.load(); }
   // Returns the limits while no backend is attached.
@@ -100,7 +126,7 @@ class ReplaceableBackend : public CacheBackend {
   // Makes `command` wait for Connect(). Returns null, and does nothing, if it should not wait.
   std::shared_ptr<HeldWrite> Hold(const Command& command, const Answered& done);
   // Begins `command` on the connected backend, or fails it if there is none.
-  AsyncOperation BeginInline(const Command& command, Answered done);
+  AsyncOperation BeginOnConnected(const Command& command, Answered done);
   absl::StatusOr<Outcome> WithoutEndOfNode(absl::StatusOr<Outcome> outcome) const;
 
   RcuPointer<CacheBackend> inner_;

@@ -7,6 +7,7 @@
 #include "vigil/internal/cache_node/cache_node_parts.h"
 #include "vigil/internal/config/option_files.h"
 #include "vigil/internal/hooks.h"
+#include "vigil/recipes/target.h"
 #include "vigil/untyped_cache.h"
 
 namespace vigil {
@@ -31,6 +32,8 @@ absl::StatusOr<std::unique_ptr<CacheNode>> CacheNode::Open(const CacheNodeOption
 
 CacheNode::~CacheNode() {
   if (parts_ == nullptr || parts_->guard().forked()) return;
+  // The listeners are told even if exit() has halted the node, because they still refer to it.
+  parts_->store.AnnounceClose();
   const auto destroy = [parts = parts_] {
     // This happens if a callback calls exit(), and a static object owns the node.
     if (parts->InCallback()) return parts->Halt();
@@ -47,6 +50,7 @@ absl::Status CacheNode::Close() {
     return absl::FailedPreconditionError(
         "Close was called from a callback of the node, which it would wait for");
   }
+  parts_->store.AnnounceClose();
   return parts_->Close(/*ends_callbacks=*/true);
 }
 
@@ -62,6 +66,30 @@ NodeStatus CacheNode::status() const {
   refused.health = parts_->guard().Refusal();
   refused.unavailable_reason = std::string(refused.health.message());
   return refused;
+}
+
+absl::StatusOr<Receipt> CacheNode::Publish(OneString channel, OneString message,
+                                           const WriteOptions& options) {
+  return parts_->store.Publish(channel, message, options);
+}
+
+absl::StatusOr<Subscription> CacheNode::Subscribe(OneString channel,
+                                                  std::function<void(std::string_view)> callback,
+                                                  std::function<void()> on_gap) {
+  return parts_->store.Subscribe(channel, std::move(callback), std::move(on_gap));
+}
+
+AsyncCacheNode CacheNode::async() { return AsyncCacheNode(parts_->store.async()); }
+
+Subscription CacheNode::OnStartOver(std::function<void()> listener) {
+  if (parts_->guard().refuses()) return {};
+  return parts_->supervisor.OnStartOver(std::move(listener));
+}
+
+Store& internal::StoreOf(CacheNode& node) { return CacheNodeParts::Of(node).store; }
+
+absl::Status internal::AwaitCopy(Store& of_cache_node, std::optional<Duration> timeout) {
+  return static_cast<ReplaceableStore&>(of_cache_node).AwaitCopy(timeout).status();
 }
 
 internal::UntypedCache::UntypedCache(CacheNode& node, std::string_view name,

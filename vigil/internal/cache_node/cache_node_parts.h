@@ -20,7 +20,10 @@ class CacheNodeParts {
   static CacheNodeParts& Of(const CacheNode& node) { return *node.parts_; }
 
   explicit CacheNodeParts(const CacheNodeOptions& options)
-      : backend(options), supervisor(options, backend), close_timeout_(options.close_timeout) {}
+      : backend(options),
+        store(backend, options),
+        supervisor(options, backend, store),
+        close_timeout_(options.close_timeout) {}
 
   const CallGuard& guard() const { return backend.caches()->guard(); }
   bool InCallback() const { return backend.IsCallbackThread(); }
@@ -46,6 +49,7 @@ class CacheNodeParts {
   }
 
   CacheNodeBackend backend;
+  ReplaceableStore store;
   Supervisor supervisor;
   std::optional<ExitHook> exit_hook;
 

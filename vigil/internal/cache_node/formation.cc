@@ -57,6 +57,7 @@ InnerNodeFacts InnerNodeFacts::Of(const replication::ReplicatorStatus& status,
   facts.refusal = status.refusal;
   facts.master_address = status.master_address;
   facts.address = view.address;
+  facts.last_index = view.position.index;
   for (const replication::Member& voter : view.configuration.voters()) {
     if (self != nullptr && voter.name == self->name) continue;
     facts.voters.insert(voter.address);
@@ -166,10 +167,12 @@ void Formation::Arrive(const InnerNodeFacts& node) {
   // Data that were confirmed after the acknowledgement contain the clear.
   const bool has_cleared = clear_ && clear_->lineage == inner_.lineage;
   if (has_cleared && node.confirmed_at <= clear_->acknowledged_at) return;
+  const bool is_new_group = last_lineage_ && last_lineage_ != inner_.lineage;
+  counters_.new_groups += is_new_group;
   state_ = State::kMember;
   last_lineage_ = inner_.lineage;
   clear_.reset();
-  actions_.push_back(AttachCaches{});
+  actions_.push_back(AttachCaches{is_new_group});
   actions_.push_back(Log{LogSeverity::kNotice,
                          absl::StrCat("the caches are shared in lineage ", ToString(inner_.lineage),
                                       has_cleared ? ", which this node has cleared" : "")});
@@ -197,8 +200,9 @@ bool Formation::DelaysClose(const InnerNodeFacts& node) const {
   return owes_clear() || (is_sole_voter && !node.replicas.empty() && !node.has_heir);
 }
 
-Lineage Formation::LineageEndingWith(const InnerNodeFacts& node) {
-  return node.is_voter && node.voters.empty() ? node.lineage : Lineage{};
+ValueOwner Formation::GroupEndingWith(const InnerNodeFacts& node) const {
+  const ValueOwner group{node.lineage, registration_ ? registration_->claim() : 0};
+  return node.is_voter && node.voters.empty() ? group : ValueOwner{};
 }
 
 bool Formation::ExpectsGroup() const {
@@ -267,7 +271,8 @@ void Formation::FollowRegistry(const InnerNodeFacts& node, MonoTime now) {
                                                        .address = node.address,
                                                        .master_address = node.master_address,
                                                        .voters = node.voter_names,
-                                                       .candidate_from = candidate_from_},
+                                                       .candidate_from = candidate_from_,
+                                                       .last_index = node.last_index},
                                                       now);
   if (step.call) actions_.push_back(*step.call);
   for (const std::string& address : step.probes)
@@ -277,6 +282,9 @@ void Formation::FollowRegistry(const InnerNodeFacts& node, MonoTime now) {
   if (const MonoTime end = registration_->lease().end;
       std::exchange(inner_.registry_lease_end, end) != end)
     actions_.push_back(SetRegistryLease{end});
+  if (const LockTerms& terms = registration_->lock_terms();
+      std::exchange(inner_.lock_terms, terms) != terms)
+    actions_.push_back(terms);
   if (is_closing_) return;
   if (!step.start_over.empty()) {
     StartOver(step.start_over);
@@ -286,7 +294,7 @@ void Formation::FollowRegistry(const InnerNodeFacts& node, MonoTime now) {
          {LogSeverity::kNotice, "this node joins lineage " + ToString(lineage)});
   } else if (step.found) {
     ++counters_.foundings;
-    Replace({.founds = true}, {}, {},
+    Replace({.founds = true, .lock_terms = step.lock_terms}, {}, {},
             {LogSeverity::kNotice,
              "this node founds a group, because the registry names no living one"},
             *step.found);

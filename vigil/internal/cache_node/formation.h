@@ -73,6 +73,7 @@ struct InnerNodeFacts {
   std::string address = {};             // The node's own.
   std::map<std::string, std::string> voter_names = {};  // Those of `voters`, by address.
   std::set<std::string> voters = {};                    // The addresses of the other voters.
+  uint64_t last_index = 0;
 };
 
 class Formation {
@@ -103,6 +104,7 @@ class Formation {
     MonoTime lease_end = {};  // As in ExtendLease, for the new node.
     Lineage lineage = {};     // The lineage of the group behind `seeds`.
     MonoTime registry_lease_end = MonoTime::InfiniteFuture();  // As in SetRegistryLease.
+    LockTerms lock_terms = {};                                 // A founder knows them at once.
   };
   // Lets the caches use the inner node until `end`. They must read the clock themselves, because a
   // process that wakes from a pause may take a request before its next Tick().
@@ -122,13 +124,16 @@ class Formation {
     uint64_t request;
   };
   // Lets the reads of the caches use the inner node.
-  struct AttachCaches {};
+  struct AttachCaches {
+    bool is_new_group = false;  // True if the caches have last used another group.
+  };
   struct Log {
     LogSeverity severity;
     std::string text;
   };
+  // LockTerms go to the inner node's Writer.
   using Action = std::variant<SendProbe, ReplaceNode, ExtendLease, ClearCaches, AttachCaches, Log,
-                              RegistryCall, SetRegistryLease, HandOver>;
+                              RegistryCall, SetRegistryLease, HandOver, LockTerms>;
   using ListPeers = absl::FunctionRef<PeerListing(const PeerQuery&)>;
 
   // Begins in kLocal. `id` must be random.
@@ -151,8 +156,8 @@ class Formation {
   // Returns true if a closing node should run a little longer before its inner node leaves: either
   // the node owes_clear(), or it is the only voter and its replicas are still copying.
   bool DelaysClose(const InnerNodeFacts& node) const;
-  // Returns the lineage that ends with the closed inner node `node`, or zero if the group goes on.
-  static Lineage LineageEndingWith(const InnerNodeFacts& node);
+  // Returns the group that ends with the closed inner node `node`, or {} if the group goes on.
+  ValueOwner GroupEndingWith(const InnerNodeFacts& node) const;
   // Returns true if the group that this node joins may lack invalidations of its former group.
   bool owes_clear() const;
 
@@ -221,6 +226,7 @@ class Formation {
     Lineage lineage;  // In kJoining, this may be the lineage that the node expects.
     GroupLease lease;
     MonoTime registry_lease_end;  // As the caches know it.
+    LockTerms lock_terms;         // As the inner node knows them.
     Epoch epoch;
     MonoTime confirmed_at;
     absl::Duration outage;

@@ -24,10 +24,17 @@ void InnerNode::Attach() {
         backend_.listeners()->OnCacheChange(key.value_or(engine::kAnyCacheEntry));
       });
   backend_.Attach(*parts_->cache_backend, *backend_.caches());
+  store_.Attach(*node());
   backend_.listeners()->OnAnyChange();
 }
 
+Node* InnerNode::node() const {
+  const MutexLock lock(mu_);
+  return node_.get();
+}
+
 void InnerNode::Detach() {
+  store_.Detach();
   backend_.Detach(*backend_.caches());
   backend_.listeners()->OnAnyChange();
   changes_ = {};
@@ -35,24 +42,24 @@ void InnerNode::Detach() {
 
 void InnerNode::Discard() {
   Detach();
-  if (parts_ != nullptr) parts_->Abandon();
+  if (parts_ != nullptr) {
+    parts_->Abandon();
+    parts_->reader->Stop();
+  }
   Destroy();
 }
 
 InnerNodeFacts InnerNode::Leave() {
   Detach();
-  Node* node = nullptr;
-  {
-    const MutexLock lock(mu_);
-    node = node_.get();
-  }
+  Node* const closing = node();
   // Until the node has closed, its autopilot may still give another node a vote.
-  InnerNodeFacts last = node != nullptr && node->Close().ok() ? facts() : InnerNodeFacts{};
+  InnerNodeFacts last = closing != nullptr && closing->Close().ok() ? facts() : InnerNodeFacts{};
   Destroy();
   return last;
 }
 
 void InnerNode::Destroy() {
+  store_.AwaitCalls();
   parts_ = nullptr;
   std::unique_ptr<Node> ending;  // Destroyed after the lock is released.
   const MutexLock lock(mu_);

@@ -1,7 +1,8 @@
-// InnerNode: holds the present inner node of a CacheNode, and connects it to the caches.
+// InnerNode: holds the present inner node of a CacheNode, and connects it to the caches and to
+// the store of the recipes.
 //
 // Thread-safety: any thread may call status(). One thread at a time calls the other methods.
-// Lifetime: `backend` outlives it.
+// Lifetime: `backend` and `store` outlive it.
 #ifndef VIGIL_INTERNAL_CACHE_NODE_INNER_NODE_H_
 #define VIGIL_INTERNAL_CACHE_NODE_INNER_NODE_H_
 
@@ -11,14 +12,15 @@
 #include "engine/concurrency/mutex.h"
 #include "vigil/internal/cache_node/cache_node_backend.h"
 #include "vigil/internal/cache_node/formation.h"
+#include "vigil/internal/cache_node/replaceable_store.h"
 #include "vigil/internal/node/node_parts.h"
 
 namespace vigil {
 
 class InnerNode {
  public:
-  InnerNode(CacheNodeBackend& backend, NodeOwner owner)
-      : backend_(backend), owner_(std::move(owner)) {}
+  InnerNode(CacheNodeBackend& backend, ReplaceableStore& store, NodeOwner owner)
+      : backend_(backend), store_(store), owner_(std::move(owner)) {}
   ~InnerNode() { Discard(); }
 
   // REQUIRES: there is no node.
@@ -41,10 +43,12 @@ class InnerNode {
   NodeStatus status() const;
 
  private:
+  Node* node() const;
   void Detach();
   void Destroy();
 
   CacheNodeBackend& backend_;
+  ReplaceableStore& store_;
   const NodeOwner owner_;
   NodeParts* parts_ = nullptr;
   Subscription changes_;  // Passes the changes of the attached node to the backend's listeners.

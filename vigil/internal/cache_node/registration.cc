@@ -22,6 +22,8 @@ constexpr absl::Duration kStartingTime = absl::Seconds(3);
 // A joiner needs one address that answers, and asks all of them.
 constexpr size_t kNamedAddressesMax = 4;
 constexpr absl::Duration kRegistryWarningPeriod = absl::Minutes(1);
+// The longest lease is an hour, and no group writes 19 million records a second.
+constexpr uint64_t kTokenGap = uint64_t{1} << 36;
 
 // Returns `first`, and the addresses of some voters.
 std::vector<std::string> WithSomeVoters(const std::string& first, const Registration::Facts& node) {
@@ -30,6 +32,11 @@ std::vector<std::string> WithSomeVoters(const std::string& first, const Registra
     if (addresses.size() < kNamedAddressesMax && address != first) addresses.push_back(address);
   }
   return addresses;
+}
+
+// `value` was written no later than `seen_at`.
+LockTerms LockTermsOf(const RegistryValue& value, MonoTime seen_at) {
+  return {seen_at + value.embargo, value.lock_ttl, value.token_base};
 }
 
 }  // namespace
@@ -68,6 +75,7 @@ void Registration::Search(const Facts& node, MonoTime now, Step& step) {
   if (seen_ && write_ && seen_->text == write_->text) {  // Rule 4.
     step.found =
         RegistryLease{.end = write_->began + options_.lease, .sequence = write_->value.sequence};
+    step.lock_terms = LockTermsOf(seen_->value, seen_->since);
     return;
   }
   if (probes_.survey) return CheckOffer(now, step);
@@ -109,7 +117,11 @@ MonoTime Registration::VacantAt(const Seen& seen, MonoTime candidate_from) {
 
 void Registration::Serve(const Facts& node, MonoTime now, Step& step) {
   // Until its copy ends, a node may follow another group than the expected one.
-  if (member_.lease.lineage && member_.lease.lineage != node.lineage) member_.lease = {};
+  if (member_.lease.lineage && member_.lease.lineage != node.lineage) {
+    member_.lease = {};
+    member_.lock_terms = {};
+  }
+  if (seen_ && IsOwn(seen_->value, node)) NoteLockTerms(*seen_);
   if (seen_ && !IsOwn(seen_->value, node)) {  // Rule 2.
     const bool may_adopt = options_.has_peers && member_.lease.sequence == 0;
     if (!may_adopt || (seen_->has_changed && seen_->value.lease > absl::ZeroDuration())) {
@@ -144,8 +156,30 @@ void Registration::Serve(const Facts& node, MonoTime now, Step& step) {
 }
 
 bool Registration::IsOwn(const RegistryValue& value, const Facts& node) const {
-  if (value.lease == absl::ZeroDuration()) return false;
-  return value.lineage ? value.lineage == node.lineage : value.nonce == member_.claim;
+  return value.lease != absl::ZeroDuration() && ValueOwner{node.lineage, member_.claim}.Owns(value);
+}
+
+// Each value of the group gives a time by which the embargo has ended, so the earliest one holds.
+void Registration::NoteLockTerms(const Seen& own) {
+  const MonoTime known = member_.lock_terms.from;
+  member_.lock_terms = LockTermsOf(own.value, own.since);
+  member_.lock_terms.from = std::min(member_.lock_terms.from, known);
+}
+
+void Registration::RecordLockTerms(const Facts& node, const Seen& seen, MonoTime now,
+                                   RegistryValue& next) const {
+  const RegistryValue& last = seen.value;
+  if (node.has_group && IsOwn(last, node)) {
+    next.lock_ttl = std::max(options_.lease, last.lock_ttl);
+    next.embargo = std::max(member_.lock_terms.from - now, absl::ZeroDuration());
+    next.token_base = last.token_base;
+    next.index = std::max(node.last_index, last.index);
+    return;
+  }
+  next.lock_ttl = options_.lease;
+  next.embargo = std::max(last.lock_ttl, last.embargo);
+  next.token_base = seen.text ? last.token_base + last.index + kTokenGap : 0;
+  next.index = node.last_index;
 }
 
 // Rule 1.
@@ -217,12 +251,13 @@ void Registration::Read(MonoTime now, Step& step) {
 void Registration::Swap(const Facts& node, const Seen& seen, MonoTime now, Step& step) {
   // Some nodes may still hold the lease of the value that is replaced, which can be longer.
   const absl::Duration rest = seen.since + (seen.value.lease + seen.value.lease / 8) - now;
-  const RegistryValue value{.lineage = node.lineage,
-                            .sequence = std::max(seen.value.sequence, member_.lease.sequence) + 1,
-                            .nonce = nonces_.Next() | 1,
-                            .lease = std::max(options_.lease, rest * 8 / 9),
-                            .addresses = node.has_group ? WithSomeVoters(node.address, node)
-                                                        : std::vector<std::string>()};
+  RegistryValue value{.lineage = node.lineage,
+                      .sequence = std::max(seen.value.sequence, member_.lease.sequence) + 1,
+                      .nonce = nonces_.Next() | 1,
+                      .lease = std::max(options_.lease, rest * 8 / 9),
+                      .addresses = node.has_group ? WithSomeVoters(node.address, node)
+                                                  : std::vector<std::string>()};
+  RecordLockTerms(node, seen, now, value);
   write_ = {value.Encode(), value, now, seen.text};
   calls_.in_flight = RegistryCall::Kind::kSwap;
   calls_.began = now;

@@ -23,6 +23,11 @@
 //
 // Each uses its own monotonic clock, and the margin allows their rates to differ by an eighth.
 //
+// Two groups never both have a holder of a lock. A lock is granted and renewed only within the lease,
+// and the value records the longest ttl that the group allows. A founder grants no lock for that
+// long, which is its *embargo*. The value also has the group's last fencing token, and a founder
+// begins further above it than a group can write in one lease.
+//
 // A fleet that moves from `peers` to a registry has a group before it has a value. Such a group
 // *adopts* the registry under the conditions of rule 4. While its master has no registry, the
 // replicas that have one renew for themselves.
@@ -42,6 +47,7 @@
 #include "engine/base/random.h"
 #include "vigil/internal/cache_node/peer_survey.h"
 #include "vigil/internal/cache_node/registry_value.h"
+#include "vigil/internal/write/cache_node_writes.h"
 
 namespace vigil {
 
@@ -77,8 +83,9 @@ class Registration {
     std::string master_address = {};
     std::map<std::string, std::string> voters = {};  // The names of the other voters, by address.
     MonoTime candidate_from = {};  // A node that has failed as a founder lets the others go first.
+    uint64_t last_index = 0;
   };
-  // What the caller must do. A step has at most one of the last three members, each of which replaces
+  // What the caller must do. A step has at most one of `join`, `found` and `start_over`, each of which replaces
   // the inner node.
   struct Step {
     std::optional<RegistryCall> call = {};
@@ -89,6 +96,7 @@ class Registration {
     std::optional<PeerSurvey> join = {};  // Join PeerSurvey::LowestLineage().
     std::optional<RegistryLease> found = {};
     std::string start_over = {};  // The reason.
+    LockTerms lock_terms = {};    // Those of the group that `found` begins.
   };
 
   // `id` is PeerNote::id, and must be random.
@@ -104,6 +112,8 @@ class Registration {
   void OnReplaced(bool has_group, const RegistryLease& lease);
 
   const RegistryLease& lease() const { return member_.lease; }
+  const LockTerms& lock_terms() const { return member_.lock_terms; }
+  uint64_t claim() const { return member_.claim; }
   // Returns true while a new node may be about to have a group.
   bool IsStarting(MonoTime now) const;
   // These return the reasons, for an operator.
@@ -139,6 +149,9 @@ class Registration {
   void OnSeen(const std::optional<std::string>& text, MonoTime began, MonoTime now);
   void OnFailed(std::string error, MonoTime now);
   void Extend(const RegistryLease& lease);
+  void NoteLockTerms(const Seen& own);
+  void RecordLockTerms(const Facts& node, const Seen& seen, MonoTime now,
+                       RegistryValue& next) const;
   bool IsOwn(const RegistryValue& value, const Facts& node) const;
   // Returns the time from which rule 4 allows a swap.
   static MonoTime VacantAt(const Seen& seen, MonoTime candidate_from);
@@ -170,6 +183,7 @@ class Registration {
   struct {
     RegistryLease lease;
     uint64_t claim = 0;  // On a founder, the nonce of its claim.
+    LockTerms lock_terms;
     bool master_lacks_registry = false;
     // On a master, its last renewal or the time at which it became master.
     std::optional<MonoTime> succeeded_at;

@@ -32,9 +32,6 @@ absl::StatusOr<RegistryCall::Answer> CallRegistry(const RegistryCall& call, Regi
 
 void RegistryCaller::Begin(const RegistryCall& call) {
   next_ = call;
-  if (call.kind == RegistryCall::Kind::kSwap &&
-      !RegistryValue::Decode(call.desired).value_or(RegistryValue{}).lineage)
-    claim_ = call.desired;
   if (task_ != nullptr && task_->running()) return;
   next_.reset();
   Start(call.request, std::bind_front(CallRegistry, call));
@@ -48,20 +45,14 @@ std::optional<RegistryCaller::Answered> RegistryCaller::Poll() {
   return answered;
 }
 
-void RegistryCaller::End(Lineage released, MonoTime deadline) {
+void RegistryCaller::End(const ValueOwner& released, MonoTime deadline) {
   if (task_ != nullptr) task_->AwaitEnd(deadline);
   if (task_ != nullptr && task_->running()) return;
-  Start(0, [released, claim = claim_](Registry& registry, const std::string& group) {
+  Start(0, [released](Registry& registry, const std::string& group) {
     // If this fails, the next founder merely waits for the lease.
-    const auto text =
-        released ? registry.Read(group, RegistryCall::kTimeout) : std::optional<std::string>();
-    std::optional<std::string> own = text.value_or(std::nullopt);
-    // A founder that closes at once has yet to write its lineage.
-    if (auto claimed = RegistryValue::Decode(claim); claimed && own == claim) {
-      claimed->lineage = released;
-      own = claimed->Encode();
-    }
-    if (const auto desired = Released(own, released))
+    const auto text = released.lineage ? registry.Read(group, RegistryCall::kTimeout)
+                                       : std::optional<std::string>();
+    if (const auto desired = Released(text.value_or(std::nullopt), released))
       registry.CompareAndSwap(group, *text, *desired, RegistryCall::kTimeout).IgnoreError();
     registry.Disconnect();
     return RegistryCall::Answer{};

@@ -34,7 +34,7 @@ class RegistryCaller {
   // Returns the answer of the last call, if that has arrived. Call this regularly.
   std::optional<Answered> Poll();
   // Releases the value if it is one of `released`, and disconnects. Waits for that until `deadline`.
-  void End(Lineage released, MonoTime deadline);
+  void End(const ValueOwner& released, MonoTime deadline);
 
  private:
   using Work =
@@ -45,7 +45,6 @@ class RegistryCaller {
   const std::shared_ptr<Registry> registry_;
   const std::string group_;
   std::optional<RegistryCall> next_;
-  std::string claim_;  // The last value with which this node has tried to found a group.
   std::shared_ptr<BlockingTask> task_;
   std::shared_ptr<Answered> answered_;  // The thread of `task_` writes this, until that has ended.
 };

@@ -28,21 +28,25 @@ std::string NewNodeName() {
 
 }  // namespace
 
-Supervisor::Supervisor(const CacheNodeOptions& options, CacheNodeBackend& backend)
+Supervisor::Supervisor(const CacheNodeOptions& options, CacheNodeBackend& backend,
+                       ReplaceableStore& store)
     : options_(options),
       backend_(backend),
+      store_(store),
       formation_(RandomFromSystem(), backend.clock().Mono(), Formation::kFleetProbesMax,
                  RegistrationOptionsOf(options)),
-      inner_(backend, {.reporter = backend.reporter(),
-                       .callbacks = backend.executor(),
-                       .caches = *backend.caches(),
-                       .note =
-                           [this] {
-                             const MutexLock lock(mu_);
-                             return formation_.note(backend_.clock().Mono()).Encode();
-                           },
-                       .amend_status = [this](NodeStatus& status) { Amend(status); },
-                       .has_lease = [this] { return backend_.has_lease(); }}) {
+      inner_(backend, store,
+             {.reporter = backend.reporter(),
+              .callbacks = backend.executor(),
+              .caches = *backend.caches(),
+              .note =
+                  [this] {
+                    const MutexLock lock(mu_);
+                    return formation_.note(backend_.clock().Mono()).Encode();
+                  },
+              .amend_status = [this](NodeStatus& status) { Amend(status); },
+              .has_lease = [this] { return backend_.has_lease(); },
+              .holds_state = options.registry != nullptr || IsPrivate(options)}) {
   if (!IsPrivate(options)) names_.emplace(options, resolver_);
   if (options.registry) registry_.emplace(options.registry, options.group);
 }
@@ -53,7 +57,7 @@ absl::Status Supervisor::Start() {
     inner_.Attach();
     return absl::OkStatus();
   }
-  backend_.HoldWrites(true);
+  ExpectGroup(true);
   absl::StatusOr<Thread> started = Thread::Start("vigil-peers", [this] { Run(); });
   if (!started.ok()) return started.status();
   thread_ = *std::move(started);
@@ -68,13 +72,17 @@ absl::Status Supervisor::Stop() {
     changed_.NotifyAll();
   }
   thread_.Join();
-  backend_.HoldWrites(false);
+  ExpectGroup(false);
   const InnerNodeFacts last = inner_.Leave();
   if (registry_) {
     // A release only saves the next founder a wait, so a database that hangs gets little time.
     const absl::Duration patience =
         std::min<absl::Duration>(absl::Seconds(1), options_.close_timeout / 8);
-    registry_->End(Formation::LineageEndingWith(last), backend_.clock().Mono() + patience);
+    const ValueOwner ended = [&] {
+      const MutexLock lock(mu_);
+      return formation_.GroupEndingWith(last);
+    }();
+    registry_->End(ended, backend_.clock().Mono() + patience);
   }
   if (const MutexLock lock(mu_); !formation_.owes_clear()) return absl::OkStatus();
   const std::string warning =
@@ -123,7 +131,7 @@ bool Supervisor::Tick() {
         facts, [&](const PeerQuery& query) { return names_->List(query, now); }, now);
     expects_group = formation_.ExpectsGroup();
   }
-  backend_.HoldWrites(expects_group);
+  ExpectGroup(expects_group);
   for (const Formation::Action& action : actions)
     std::visit([this](const auto& each) { Execute(each); }, action);
   return true;
@@ -145,10 +153,12 @@ void Supervisor::Execute(const Formation::ReplaceNode& action) {
   inner_.Discard();
   backend_.SetLeaseEnd(action.lease_end);
   backend_.SetRegistryLeaseEnd(action.registry_lease_end);
-  if (const absl::Status opened = OpenNode(action); !opened.ok())
+  if (const absl::Status opened = OpenNode(action); !opened.ok()) {
     backend_.Warn(absl::StrCat("this node cannot restart, and will try again: ", opened.message()));
-  else if (action.has_group())
+  } else if (action.has_group()) {
+    Execute(action.lock_terms);
     inner_.Connect(action.lineage);
+  }
 }
 
 void Supervisor::Execute(const Formation::HandOver& action) {
@@ -170,8 +180,19 @@ void Supervisor::Execute(const Formation::ClearCaches& action) {
     done(begun);
 }
 
-void Supervisor::Execute(const Formation::AttachCaches&) {
+void Supervisor::Execute(const Formation::AttachCaches& action) {
   if (inner_.parts() != nullptr) inner_.Attach();
+  if (action.is_new_group)
+    backend_.executor().Post([listeners = start_over_listeners_] { listeners->Call(); });
+}
+
+void Supervisor::Execute(const LockTerms& action) {
+  if (inner_.parts() != nullptr) inner_.parts()->commands->writer().SetLockTerms(action);
+}
+
+void Supervisor::ExpectGroup(bool expects) {
+  backend_.HoldWrites(expects);
+  store_.ExpectNode(expects);
 }
 
 void Supervisor::Execute(const Formation::Log& action) {
@@ -185,6 +206,12 @@ absl::Status Supervisor::OpenNode(const Formation::ReplaceNode& plan) {
 }
 
 // --- Reports
+
+Subscription Supervisor::OnStartOver(std::function<void()> listener) {
+  if (!listener) return {};
+  return start_over_listeners_->Add(
+      backend_.executor().exceptions().Around("OnStartOver", std::move(listener)));
+}
 
 absl::Status Supervisor::AwaitReady(absl::Duration timeout) {
   const MonoTime deadline = backend_.clock().Mono() + timeout;

@@ -2,10 +2,12 @@
 // node. Without peers and a registry it has no thread, and the inner node is a private store.
 //
 // Thread-safety: thread-safe, except that Start() and Stop() are called once each, in this order.
-// Lifetime: `backend` outlives it.
+// Lifetime: `backend` and `store` outlive it.
 #ifndef VIGIL_INTERNAL_CACHE_NODE_SUPERVISOR_H_
 #define VIGIL_INTERNAL_CACHE_NODE_SUPERVISOR_H_
 
+#include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -15,13 +17,14 @@
 #include "vigil/internal/cache_node/inner_node.h"
 #include "vigil/internal/cache_node/peer_names.h"
 #include "vigil/internal/cache_node/registry_caller.h"
+#include "vigil/internal/watch/listeners.h"
 
 namespace vigil {
 
 class Supervisor {
  public:
   // REQUIRES: `options` is valid.
-  Supervisor(const CacheNodeOptions& options, CacheNodeBackend& backend);
+  Supervisor(const CacheNodeOptions& options, CacheNodeBackend& backend, ReplaceableStore& store);
 
   absl::Status Start();
   // Leaves the group, within three quarters of close_timeout. Returns kUnavailable if this node has
@@ -29,6 +32,7 @@ class Supervisor {
   absl::Status Stop();
 
   absl::Status AwaitReady(absl::Duration timeout);
+  Subscription OnStartOver(std::function<void()> listener);
   NodeStatus status() const { return inner_.status(); }
   // Lets a test replace the inner node. REQUIRES: the node is private, and so has no thread.
   InnerNode& inner() { return inner_; }
@@ -48,11 +52,16 @@ class Supervisor {
   void Execute(const Formation::ClearCaches& action);
   void Execute(const Formation::AttachCaches& action);
   void Execute(const Formation::Log& action);
+  void Execute(const LockTerms& action);
+  void ExpectGroup(bool expects);
   absl::Status OpenNode(const Formation::ReplaceNode& plan);
   void Amend(NodeStatus& status) const;
 
   const CacheNodeOptions options_;
   CacheNodeBackend& backend_;
+  ReplaceableStore& store_;
+  // Shared with the tasks of the callback thread.
+  const std::shared_ptr<Listeners<>> start_over_listeners_ = std::make_shared<Listeners<>>();
   replication::Resolver resolver_;
   std::optional<PeerNames> names_;          // Unset in a private node. Used only by the thread.
   std::optional<RegistryCaller> registry_;  // Used only by the thread, and after its end.

@@ -340,7 +340,7 @@ void Forwarder::Execute(ForwardCore::CatchUp& wait) {
   };
   if (replica_ == nullptr || record.index == 0 || replica_->followed().Has(record))
     return then(true);
-  if (!options_.catches_up_unconfirmed && replica_->confirmed_at() == MonoTime{})
+  if (recent && !options_.catches_up_unconfirmed && replica_->confirmed_at() == MonoTime{})
     return then(false);
   replica_->AskRecord(record, wait.deadline, [then](const replication::ReadAnswer& answer) {
     then(answer.outcome == replication::ReadOutcome::kConfirmed);

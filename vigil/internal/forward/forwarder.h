@@ -59,7 +59,7 @@ struct ForwarderOptions {
   // throw.
   std::function<void()> on_out_of_memory = {};
   // If false, a write does not wait for its record to reach a replica that no quorum has confirmed
-  // yet. That suits a node that is not read until then.
+  // yet. That suits a node that is not read until then. A Wait command waits all the same.
   bool catches_up_unconfirmed = true;
   // Called before a write ends for which HasMissedQuorum() holds. Runs on any thread, under no lock.
   std::function<void()> on_missed_quorum = [] {};

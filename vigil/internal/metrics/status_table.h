@@ -225,6 +225,9 @@ void VisitActivity(auto& s, auto&& row) {
       Counter("cache_node_restarts_total", "Times that this CacheNode has started over."));
   row("merges", s.merges, cache_node, Info{kCaches, "cache_node_merges"},
       Counter("cache_node_merges_total", "Times that this CacheNode has left one of two groups."));
+  row("new_groups", s.new_groups, cache_node, Info{kCaches, "cache_node_new_groups"},
+      Counter("cache_node_new_groups_total",
+              "Times that this CacheNode's group was replaced, with its sessions and locks."));
 }
 
 void VisitGroup(auto& s, auto&& row) {

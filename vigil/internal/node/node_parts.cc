@@ -344,8 +344,10 @@ absl::Status NodeParts::OpenEngine(const OpenStorage& open_storage, const Limit&
     storage->JudgeRepairsBy(replication::IsRepairComplete);
   }
   engine::Shortage* const shortage = storage ? storage->shortage() : nullptr;
-  auto opened = engine::Engine::Open(MakeEngineOptions(options), std::move(storage), clock,
-                                     callbacks.logger, callbacks.on_progress, limit);
+  engine::EngineOptions engine_options = MakeEngineOptions(options);
+  engine_options.of_cache_node = owner != nullptr;
+  auto opened = engine::Engine::Open(engine_options, std::move(storage), clock, callbacks.logger,
+                                     callbacks.on_progress, limit);
   if (!opened.ok()) return opened.status();
   engine = *std::move(opened);
   shortage_ = shortage;
@@ -479,12 +481,14 @@ void NodeParts::OpenOperations() {
   command_options.forwarder.catches_up_unconfirmed = owner == nullptr;
   command_options.forwarder.on_missed_quorum = [this] { staleness->OnMissedQuorum(); };
   command_options.writer.caches_only = owner != nullptr;
+  command_options.writer.holds_state = owner != nullptr && owner->holds_state;
   if (owner) command_options.writer.has_lease = owner->has_lease;
   commands.emplace(
       CommandExecutor::Ports{*engine, *replicator, network ? network->to_master() : no_network,
                              owner ? owner->callbacks : executor, clock,
                              [this] { return NotMaster(); }, *presence, *staleness},
       command_options);
+  if (options.is_private()) commands->writer().SetLockTerms(LockTerms::Unlimited());
   reader = std::make_shared<FreshReader>(*engine, *replicator, executor, clock, *staleness);
   transactions.emplace(
       Transactions::Ports{*engine, *commands, *reader, clock, *presence, *staleness});

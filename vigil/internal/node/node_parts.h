@@ -75,6 +75,7 @@ struct NodeOwner {
   std::function<std::string()> note;  // Returns Pong::note.
   std::function<void(NodeStatus&)> amend_status;
   std::function<bool()> has_lease;  // Returns false once the node must serve no client.
+  bool holds_state = false;         // See WriterOptions.
 };
 
 // NodeCallbacks: all the ways in which a node calls the application.

@@ -51,6 +51,10 @@ bool IsRenewalDue(absl::Duration left, absl::Duration ttl) {
 
 }  // namespace
 
+std::string PrefixOnCacheNode(std::string_view prefix, int database) {
+  return (kTablePrefix + std::to_string(database) + ":").append(prefix);
+}
+
 void RenewTtl(const StoreOrTransaction& target, std::string_view name, absl::Time expires_at,
               const TableOptions& options) {
   if (Transaction* const transaction = target.transaction) {

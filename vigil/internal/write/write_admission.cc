@@ -5,7 +5,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/reason.h"
-#include "engine/types/rule.h"
 #include "vigil/internal/write/ack.h"
 
 namespace vigil {
@@ -16,15 +15,6 @@ constexpr char kAdviceForPair[] =
     "go "
     "on alone after a restart with default_ack memory and max_staleness inf, but a failover then "
     "loses acknowledged writes";
-
-// An empty batch is allowed, because the master uses one to record the result of a refused write.
-bool IsAllowedInCacheNode(const Command& command) {
-  if (!command.names_rule()) return command.kind == Command::Kind::kCacheFills;
-  if (command.rule == internal::kBatchRule)
-    return command.value.empty() && command.arguments.empty();
-  const engine::Rule* const rule = engine::FindRule(command.rule);
-  return rule != nullptr && rule->has(engine::Rule::kOfCaches);
-}
 
 }  // namespace
 
@@ -43,10 +33,8 @@ absl::StatusOr<Epoch> WriteAdmission::Admit(const Command& command, OnFull on_fu
                                                                       OnFull on_full,
                                                                       const Deadline& deadline,
                                                                       bool from_source) {
-  if (options_.caches_only && !IsAllowedInCacheNode(command)) {
-    return absl::InvalidArgumentError(
-        "a CacheNode holds only caches; nothing was applied. Keys, locks, queues and transactions "
-        "need a group of ordinary nodes");
+  if (options_.caches_only) {
+    if (absl::Status s = CheckWriteOfCacheNode(command, options_.holds_state); !s.ok()) return s;
   }
   absl::StatusOr<Epoch> epoch = TryAdmit(command, from_source);
   const auto at_bound = [&] { return !epoch.ok() && engine::IsBackPressure(epoch.status()); };
@@ -80,6 +68,10 @@ absl::StatusOr<Epoch> WriteAdmission::TryAdmit(const Command& command, bool from
     return epoch;
   }
   if (absl::Status s = CheckLease(); !s.ok()) return s;
+  if (options_.caches_only && command.rule == "lock.acquire") {
+    const MutexLock lock(mu_);
+    if (absl::Status s = lock_terms_.Check(command, clock_.Mono()); !s.ok()) return s;
+  }
   // A master of version 0.8 gives the same answer.
   if (!terms.all_keep_intents && command.names_rule() && command.rule == "cache.guard")
     return absl::InvalidArgumentError("a node of the group does not know this operation");
@@ -183,6 +175,11 @@ absl::Status WriteAdmission::CheckLease() const {
   return engine::WithReason(
       Reason::kNoQuorum,
       absl::UnavailableError("the lease of this node's group has ended; nothing was applied"));
+}
+
+void WriteAdmission::SetLockTerms(const LockTerms& terms) {
+  const MutexLock lock(mu_);
+  lock_terms_ = terms;
 }
 
 bool WriteAdmission::AdmitsFills() const {

@@ -5,7 +5,7 @@
 //           ─▶ refuse_writes_when_isolated ─▶ max_unreplicated_*
 //
 // Thread-safety: thread-safe if the ReplicationPort is. It has no thread, and a write takes the
-// lock only if the write is refused.
+// lock only if the write is refused, or acquires a CacheNode's lock.
 // Lifetime: the arguments of the constructor must outlive it.
 #ifndef VIGIL_INTERNAL_WRITE_WRITE_ADMISSION_H_
 #define VIGIL_INTERNAL_WRITE_WRITE_ADMISSION_H_
@@ -21,6 +21,7 @@
 #include "engine/concurrency/mutex.h"
 #include "engine/concurrency/wait_meter.h"
 #include "engine/engine.h"
+#include "vigil/internal/write/cache_node_writes.h"
 #include "vigil/internal/write/command.h"
 #include "vigil/internal/write/replication_port.h"
 #include "vigil/internal/write/write_bounds.h"
@@ -43,7 +44,9 @@ struct WriterOptions {
   bool forwards = false;
   // If true, a master that cannot reach a quorum refuses all writes, whatever their Ack.
   bool refuses_when_isolated = false;
-  bool caches_only = false;  // If true, only the writes of caches are admitted.
+  // If true, only the writes of a CacheNode are admitted (cache_node_writes.h).
+  bool caches_only = false;
+  bool holds_state = false;  // If true, those writes include the shared state.
   Ack offer = Ack::kMemory;  // The initial value for SetOffer().
   // NodeOwner::has_lease, or empty.
   std::function<bool()> has_lease = {};
@@ -96,6 +99,8 @@ class WriteAdmission {
   bool caches_only() const { return options_.caches_only; }
   // Returns kUnavailable on the inner node of a CacheNode whose lease has ended.
   absl::Status CheckLease() const;
+  // Call Writer::SetLockTerms(), which also tells the engine.
+  void SetLockTerms(const LockTerms& terms);
   bool has_bounds() const { return bounds_.any(); }
 
   // Refuses writes for the given reason, or resumes them if `reason` is empty. See
@@ -132,6 +137,7 @@ class WriteAdmission {
   mutable Mutex mu_;
   RefusedWrites refused_ ABSL_GUARDED_BY(mu_);
   uint64_t deferred_fill_batches_ ABSL_GUARDED_BY(mu_) = 0;
+  LockTerms lock_terms_ ABSL_GUARDED_BY(mu_);
   std::string suspension_ ABSL_GUARDED_BY(mu_);
   std::atomic<bool> suspended_{false};  // True if suspension_ is not empty.
   std::atomic<bool> closed_{false};

@@ -122,6 +122,11 @@ class Writer {
   Epoch master_epoch() const { return port_.write_terms().epoch; }
   const ReplicationPort& port() const { return port_; }
   Procedures& procedures() { return procedures_; }
+  // Sets the terms on which the inner node of a CacheNode grants locks.
+  void SetLockTerms(const LockTerms& terms) {
+    if (terms.token_base != 0) engine_.SetTokenBase(terms.token_base);
+    admission_.SetLockTerms(terms);
+  }
   WriteAdmission& admission() { return admission_; }
   const WriteAdmission& admission() const { return admission_; }
 

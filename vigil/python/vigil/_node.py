@@ -63,8 +63,9 @@ class Node:
     and their forked children can use. Keys and values are buffers, or text that is encoded as UTF-8. A call raises
     Error after five seconds, or after its `timeout`. If the host hangs, that takes one second longer.
 
-    With a `registry`, or with `peers` even if that is empty, the node holds only caches, and refuses keys, locks and
-    queues. `registry` is a connection string of PostgreSQL. Without a registry, empty `peers` make the cache private,
+    With a `registry`, or with `peers` even if that is empty, the node is a CacheNode, and refuses keys and queues.
+    Its locks, rate limiters and messages need a registry without peers, or a private cache.
+    `registry` is a connection string of PostgreSQL. Without a registry, empty `peers` make the cache private,
     and cannot be combined with a `group` or a `secret`.
     """
 

@@ -7,6 +7,7 @@
 #include "vigil/redis/dispatch/service.h"
 #include "vigil/redis/lua/commands.h"
 #include "vigil/redis/recipes/groups.h"
+#include "vigil/redis/recipes/recipe_call.h"
 #include "vigil/redis/resp/text.h"
 #include "vigil/redis/types/groups.h"
 
@@ -21,6 +22,16 @@ void CacheNodeInfo(Call& call) {
     text += InfoText(status,
                      Is(name, "all") || Is(name, "everything") || Is(name, "default") ? "" : name);
   call.reply.Verbatim(absl::StrReplaceAll(text, {{"\n", "\r\n"}}));
+}
+
+// PUBLISH channel message. On other nodes the command runs in a transaction, which a CacheNode lacks.
+void CacheNodePublish(Call& call) {
+  const auto receivers = static_cast<int64_t>(call.service().channels().CountReceivers(call[1]));
+  const WriteOptions options{.timeout = call.session().options().write_timeout};
+  Await(call, call.service().cache_node()->async().Publish(call[1], call[2], options),
+        [receivers](absl::StatusOr<Receipt> sent) {
+          return ReplyTo(std::move(sent), [=](Reply& reply, auto&) { reply.Integer(receivers); });
+        });
 }
 
 }  // namespace
@@ -58,12 +69,18 @@ void AddAllCommands(CommandTable& table) {
   AddServerCommands(table);
 }
 
-void AddCacheNodeCommands(CommandTable& table) {
+void AddCacheNodeCommands(CommandTable& table, bool has_peers) {
   AddConnectionCommands(table);
   AddIntrospectionCommands(table);
   AddCacheCommands(table);
   AddTrackingCommands(table);
   table.Add("", {{"info", -1, kLoading | kStale | kDangerous, CacheNodeInfo}});
+  if (!has_peers) {
+    AddLockCommands(table);
+    AddRateCommands(table);
+    AddSubscribeCommands(table);
+    table.Add("", {{"publish", 3, kRecipeWrite | kPubSub | kNoMulti, CacheNodePublish}});
+  }
   table.RefuseAll(kCacheOnlyError);
 }
 

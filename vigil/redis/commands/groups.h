@@ -9,10 +9,12 @@ namespace vigil::redis {
 // Adds every command. This builds the table of a port that serves a node.
 void AddAllCommands(CommandTable& table);
 // Builds the table of a port that serves a CacheNode. Any other command gets kCacheOnlyError.
-void AddCacheNodeCommands(CommandTable& table);
+void AddCacheNodeCommands(CommandTable& table, bool has_peers);
 inline constexpr char kCacheOnlyError[] =
-    "CACHEONLY a node with the option peers holds only caches. Keys, locks, queues and "
-    "transactions need another node, with a data_dir or with members";
+    "CACHEONLY a CacheNode holds only caches. With a registry and without peers, it also has "
+    "locks, "
+    "rate limits and messages. Keys, queues and transactions need another node, with a data_dir or "
+    "with members";
 
 // These three groups also work on a port without a node, such as a sentinel's port.
 void AddConnectionCommands(CommandTable& table);     // AUTH, HELLO, CLIENT, ...

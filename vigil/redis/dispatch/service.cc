@@ -8,6 +8,7 @@
 #include "vigil/internal/access.h"
 #include "vigil/internal/hooks.h"
 #include "vigil/internal/option_text.h"
+#include "vigil/recipes/target.h"
 #include "vigil/redis/pubsub/notifications.h"
 
 namespace vigil {
@@ -70,11 +71,12 @@ RedisServerOptions WithDefaultAck(RedisServerOptions options, const Node* node) 
 Service::Service(Node* node, const RedisServerOptions& options, CacheNode* cache_node)
     : node_(node),
       cache_node_(cache_node),
+      store_(cache_node != nullptr ? &internal::StoreOf(*cache_node) : node),
       has_disk_(node != nullptr && !node->admin().GetOptions().data_dir.empty()),
       options_(std::make_shared<RedisServerOptions>(WithDefaultAck(options, node))),
       wants_events_(WantsEvents(options.notify_keyspace_events)),
       users_(acl::WithDefaultPassword({}, options.password)),
-      channels_(node) {
+      channels_(store_) {
   channels_.Configure(options);
 }
 

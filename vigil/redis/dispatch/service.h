@@ -64,6 +64,8 @@ class Service {
 
   Node* node() const { return node_; }
   CacheNode* cache_node() const { return cache_node_; }
+  // Returns the store of the locks, rate limiters and messages. Null on a sentinel's port.
+  Store* store() const { return store_; }
   Limits limits() const;
 
   CommandTable& commands() { return commands_; }
@@ -136,6 +138,7 @@ class Service {
  private:
   Node* const node_;
   CacheNode* const cache_node_;
+  Store* const store_;
   const bool has_disk_;
 
   Mutex change_mutex_;  // Serializes changes of the options.

@@ -39,7 +39,7 @@ inline constexpr std::string_view kShardPrefix = "__vigil__:shard:";
 class Channels {
  public:
   // If `node` is null, only PublishLocally() delivers messages.
-  explicit Channels(Node* node) : node_(node) {}
+  explicit Channels(Store* node) : node_(node) {}
 
   void Configure(const RedisServerOptions& options);
 
@@ -87,7 +87,7 @@ class Channels {
   // messages.
   void DisconnectAll() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
-  Node* const node_;
+  Store* const node_;
 
   mutable Mutex mutex_;
   std::array<std::map<std::string, Subscribers, std::less<>>, kTopics> topics_

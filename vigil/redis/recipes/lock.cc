@@ -34,7 +34,7 @@ std::optional<RemoteLock> LockToWrite(Call& call, LockOptions options = {}) {
   if (!AdmitWrite(call, options)) return std::nullopt;
   if (!IsQuorum(options.ack))
     return Refuse(call, "ERR a lock needs CLIENT ACK quorum or quorum-durable");
-  return RemoteLock(*call.service().node(), call[1], options);
+  return RemoteLock(*call.service().store(), call[1], options);
 }
 
 // LOCK.ACQUIRE name [TTL ms] [WAIT ms] [HOLDER text]
@@ -86,7 +86,7 @@ void LockStatusCommand(Call& call) {
     return call.reply.Error("ERR LOCK.STATUS needs CLIENT FRESHNESS local");
   LockOptions options;
   if (!AdmitWrite(call, options)) return;
-  call.session().Offload(call.reply, [lock = Lock(*call.service().node(), call[1], options)] {
+  call.session().Offload(call.reply, [lock = Lock(*call.service().store(), call[1], options)] {
     return ReplyTo(lock.status(), ReplyLockStatus);
   });
 }

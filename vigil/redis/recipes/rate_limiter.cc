@@ -21,7 +21,7 @@ void ReplyDecision(Reply& reply, const RateLimiter::Decision& decision) {
 std::optional<AsyncRateLimiter> LimiterToWrite(Call& call, RateLimiterOptions options) {
   if (!AdmitWrite(call, options)) return std::nullopt;
   options.ack = internal::WithoutOffer(options.ack);  // Like RateLimiter, wait for no disk.
-  return RateLimiter(*call.service().node(), call[1], options).async();
+  return RateLimiter(*call.service().store(), call[1], options).async();
 }
 
 // RATE.TAKE name key limit window [COST n]

@@ -72,7 +72,7 @@ bool AdmitUnlessStandby(Call& call) {
 
 bool AdmitWrite(Call& call) {
   if (!AdmitUnlessStandby(call)) return false;
-  return call.session().options().forward_writes ||
+  return call.session().options().forward_writes || call.service().cache_node() != nullptr ||
          call.service().node()->role().role == NodeRole::kMaster || Reject(call, kReadOnlyError);
 }
 
@@ -88,7 +88,10 @@ std::function<bool()> RightsCheckOf(Call& call) {
 
 std::string RecipeErrorOf(const absl::Status& status) {
   const std::string message(status.message());
-  if (absl::IsDeadlineExceeded(status) || absl::IsCancelled(status)) return "TIMEOUT " + message;
+  // A CacheNode that loses its group during a write returns kUnavailable.
+  if (absl::IsDeadlineExceeded(status) || absl::IsCancelled(status) ||
+      (absl::IsUnavailable(status) && MayHaveBeenApplied(status)))
+    return "TIMEOUT " + message;
   if (absl::IsNotFound(status)) return "NOJOB " + message;
   if (absl::IsResourceExhausted(status) && ReasonOf(status) == Reason::kNone)
     return "TRYAGAIN " + message;
