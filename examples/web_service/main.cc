@@ -1,4 +1,4 @@
-// A web service whose replicas share a cache. deployment.yaml and compose.yaml run it, and
+// A web service whose replicas share a cache, sessions, a rate limit and a job. deployment.yaml and compose.yaml run it, and
 // docs/deploying.md explains it. It listens on port 8080.
 //
 //   web_service shop      a replica, which caches the answers of the catalog
@@ -6,6 +6,12 @@
 //
 //   GET /product/ID    returns the product's price
 //   POST /product/ID   raises the price
+//   POST /login/USER   returns a session. Each user may log in five times a minute
+//   GET /session/ID    returns the session's user, or 401
+//   POST /logout/ID    ends the session
+//
+// One replica at a time sends the catalog a report each second. The sessions, the limit and the job
+// need REGISTRY without PEERS.
 //
 // All replicas have the same environment:
 //
@@ -14,7 +20,7 @@
 //   PEERS                 without a database: the name that lists the replicas, with Vigil's port
 //   VIGIL_SECRET          the replicas' secret
 //   VIGIL_SECOND_SECRET   a further secret, while one replaces another
-//   MAX_MEMORY_MIB        the memory limit for the entries
+//   MAX_MEMORY_MIB        the memory limit for the entries and the sessions
 #include <httplib.h>
 #include <signal.h>
 #include <vigil/postgres_registry.h>
@@ -22,10 +28,13 @@
 
 #include <atomic>
 #include <chrono>
+#include <condition_variable>
+#include <cstdint>
 #include <cstdlib>
 #include <iostream>
 #include <map>
 #include <mutex>
+#include <random>
 #include <string>
 #include <thread>
 
@@ -42,8 +51,8 @@ std::string Environment(const char* name) {
   return value != nullptr ? value : "";
 }
 
-void Reply(Response& response, const absl::StatusOr<std::string>& text) {
-  response.status = text.ok() ? 200 : 503;
+void Reply(Response& response, const absl::StatusOr<std::string>& text, int status = 200) {
+  response.status = text.ok() ? status : 503;
   response.set_content(text.ok() ? *text : text.status().ToString() + "\n", "text/plain");
 }
 
@@ -68,13 +77,51 @@ absl::Status Serve(httplib::Server& server, const sigset_t& stop) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::string> AskCatalog(const Request& request) {
+absl::StatusOr<std::string> AskCatalog(const std::string& method, const std::string& path) {
   httplib::Client catalog(Environment("CATALOG"));
   catalog.set_connection_timeout(2s);
-  const httplib::Result answer =
-      request.method == "POST" ? catalog.Post(request.path) : catalog.Get(request.path);
+  const httplib::Result answer = method == "POST" ? catalog.Post(path) : catalog.Get(path);
   if (!answer || answer->status != 200) return absl::UnavailableError("the catalog has failed");
   return answer->body;
+}
+
+std::string NewSessionId() {
+  std::random_device random;
+  std::string id;
+  while (id.size() < 32) id += "0123456789abcdef"[random() % 16];
+  return id;
+}
+
+void AddLogins(httplib::Server& server, vigil::CacheNode& node) {
+  const vigil::Table<std::string> sessions(node, "session:", {.ttl = 30min, .sliding = true});
+  const vigil::RateLimiter logins(node, "logins", {.limit = 5, .window = 1min});
+  server.Post(R"(/login/(\w+))", [=](const Request& request, Response& response) {
+    const std::string user = request.matches.str(1), id = NewSessionId();
+    const auto decision = logins.Take(user);
+    if (!decision.ok()) return Reply(response, decision.status());
+    if (!decision->allowed) return Reply(response, "Too many logins\n", 429);
+    const absl::Status stored = sessions.Set(id, user).status();
+    stored.ok() ? Reply(response, id + "\n") : Reply(response, stored);
+  });
+  server.Get(R"(/session/(\w+))", [=](const Request& request, Response& response) {
+    // Only kNotFound means that the user is logged out. After another error, the session may exist.
+    const absl::StatusOr<std::string> user = sessions.Get(request.matches.str(1));
+    absl::IsNotFound(user.status()) ? Reply(response, "Log in\n", 401) : Reply(response, user);
+  });
+  server.Post(R"(/logout/(\w+))", [=](const Request& request, Response& response) {
+    const absl::Status deleted = sessions.Delete(request.matches.str(1)).status();
+    deleted.ok() ? Reply(response, "OK\n") : Reply(response, deleted);
+  });
+}
+
+// A leader can stall beyond its lease, so the catalog also checks the fencing token.
+void SendReports(const std::stop_token& stop, uint64_t token) {
+  std::mutex mutex;
+  std::unique_lock lock(mutex);
+  for (std::condition_variable_any pause; !stop.stop_requested();) {
+    AskCatalog("POST", "/report/" + std::to_string(token)).IgnoreError();  // The next one follows.
+    pause.wait_for(lock, stop, 1s, [] { return false; });
+  }
 }
 
 absl::Status RunShop(const sigset_t& stop) {
@@ -97,14 +144,15 @@ absl::Status RunShop(const sigset_t& stop) {
 
   httplib::Server server;
   server.Get(kProductPath, [&](const Request& request, Response& response) {
-    Reply(response, products.Get(request.matches.str(1), [&] { return AskCatalog(request); }));
+    Reply(response,
+          products.Get(request.matches.str(1), [&] { return AskCatalog("GET", request.path); }));
   });
   server.Post(kProductPath, [&](const Request& request, Response& response) {
     // With a guard, the group invalidates even if this process dies after the change. This service
     // makes the change without one, too. If an old price is worse than an error, refuse the request.
     const std::string id = request.matches.str(1);
     const absl::StatusOr<vigil::ChangeGuard> guard = products.GuardChange(id);
-    const absl::StatusOr<std::string> changed = AskCatalog(request);
+    const absl::StatusOr<std::string> changed = AskCatalog("POST", request.path);
     // After an error the catalog may still make the change, so the guard stays open.
     if (guard.ok() && !changed.ok()) return Reply(response, changed);
     const auto began = std::chrono::steady_clock::now();
@@ -119,16 +167,26 @@ absl::Status RunShop(const sigset_t& stop) {
   server.Get("/metrics", [&](const Request&, Response& response) {
     response.set_content(vigil::Metrics(node.status()), vigil::kMetricsContentType);
   });
+  AddLogins(server, node);
+  const vigil::Subscription losses =
+      node.OnStartOver([] { std::cerr << "all users are logged out\n"; });
+  const std::jthread reporter([&](const std::stop_token& cancel) {
+    const absl::Status ended =
+        vigil::LeaderElection(node, "report").WhileLeader(SendReports, cancel);
+    if (!absl::IsCancelled(ended)) std::cerr << "no reports are sent: " << ended << "\n";
+  });
 
   if (absl::Status served = Serve(server, stop); !served.ok()) return served;
-  return node.Close();  // Gives up the vote, so that the other replicas keep their entries.
+  // Stops the job, and gives up the vote, so that the other replicas keep the entries and sessions.
+  return node.Close();
 }
 
 // Each answer has a number, so equal answers have come from the cache.
 absl::Status RunCatalog(const sigset_t& stop) {
   std::mutex mutex;
   std::map<std::string, int> prices;
-  long queries = 0;
+  long queries = 0, late_reports = 0;
+  uint64_t highest_token = 0;
   httplib::Server server;
   server.Get(kProductPath, [&](const Request& request, Response& response) {
     const std::lock_guard lock(mutex);
@@ -139,6 +197,20 @@ absl::Status RunCatalog(const sigset_t& stop) {
     const std::lock_guard lock(mutex);
     ++prices[request.path];
     Reply(response, "OK\n");
+  });
+  server.Post(R"(/report/(\d{1,19}))", [&](const Request& request, Response& response) {
+    const std::lock_guard lock(mutex);
+    const uint64_t token = std::stoull(request.matches.str(1));
+    const bool is_late = token < highest_token;
+    late_reports += is_late;
+    if (is_late) return Reply(response, "Another replica has taken over\n", 409);
+    highest_token = token;
+    Reply(response, "OK\n");
+  });
+  server.Get("/report", [&](const Request&, Response& response) {
+    const std::lock_guard lock(mutex);
+    Reply(response, "token " + std::to_string(highest_token) + ", refused " +
+                        std::to_string(late_reports) + "\n");
   });
   return Serve(server, stop);
 }

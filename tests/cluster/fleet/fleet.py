@@ -58,14 +58,18 @@ class Host:
         return (f"link set lo up\nlink set {device} up\naddress add {self.ip}/24 dev {device}\n"
                 f"address add {self.ipv6}/64 dev {device} nodad\n")
 
-    def request(self, method, path, port=8080):
-        """Returns the body and the headers. Every request must succeed, whatever the state of the group."""
+    def ask(self, method, path, port=8080):
+        """Returns the status, the body and the headers."""
         with contextlib.closing(http.client.HTTPConnection(self.ip, port, timeout=20)) as connection:
             connection.request(method, path)
             answer = connection.getresponse()
-            body = answer.read().decode().strip()
-            assert answer.status == 200, f"{method} {self.ip}{path}: {body}"
-            return body, answer.headers
+            return answer.status, answer.read().decode().strip(), answer.headers
+
+    def request(self, method, path, port=8080):
+        """Returns the body and the headers. Every request must succeed, whatever the state of the group."""
+        status, body, headers = self.ask(method, path, port)
+        assert status == 200, f"{method} {self.ip}{path}: {body}"
+        return body, headers
 
     def is_healthy(self):
         with contextlib.suppress(ConnectionError):

@@ -8,7 +8,11 @@ The cases mostly wait, so several run at a time, each in a sandbox of its own.
 
 import concurrent.futures
 import contextlib
+import http.client
+import itertools
 import os
+import random
+import re
 import signal
 import subprocess
 import sys
@@ -366,6 +370,87 @@ def within(seconds, what):
     yield
     print(f"  {what} after {(took := time.monotonic() - began):.1f} s")
     assert took < seconds, f"that is more than {seconds} s"
+
+
+class Users:
+    """Log in and out on all replicas in turn. Unless the group has started over, each answer must be right or a 503."""
+
+    STALENESS_SECONDS = 10
+
+    def __init__(self, fleet):
+        self.fleet, self.sessions, self.ended, self.has_ended = fleet, {}, {}, False
+        self.may_lose_sessions = False
+        self.running = concurrent.futures.ThreadPoolExecutor(1).submit(self.run)
+
+    def run(self):
+        for turn in itertools.takewhile(lambda _: not self.has_ended, itertools.count()):
+            # A replica that is being stopped or killed breaks the connection.
+            with contextlib.suppress(OSError, http.client.HTTPException):
+                self.act(random.choice(self.fleet.replicas), turn)
+            time.sleep(0.02)
+
+    def act(self, replica, turn):
+        if turn % 4 == 0 and (login := replica.ask("POST", f"/login/user{turn}"))[0] == 200:
+            self.sessions[login[1]] = time.monotonic()
+        if turn % 8 == 1 and self.sessions:
+            del self.sessions[session := random.choice(list(self.sessions))]
+            if replica.ask("POST", f"/logout/{session}")[0] == 200:
+                self.ended[session] = time.monotonic()
+        for known, wrong in (self.sessions, 401), (self.ended, 200):
+            if known:
+                age = time.monotonic() - known[session := random.choice(list(known))]
+                is_wrong = replica.ask("GET", f"/session/{session}")[0] == wrong and age > self.STALENESS_SECONDS
+                assert not is_wrong or (wrong == 401 and self.may_lose_sessions), f"{replica.ip} answers {wrong}"
+
+    def end(self):
+        self.has_ended = True
+        self.running.result()
+
+
+def reports(fleet):
+    """Returns the token of the last report. The catalog refuses a report once a newer leader has sent one."""
+    token, refused = map(int, re.findall(r"\d+", fleet.catalog.request("GET", "/report")[0]))
+    assert refused == 0, "two replicas have run the job at once, or a token has fallen"
+    return token
+
+
+def crash_loop(fleet):
+    for _ in range(4):
+        crashing = fleet.start(2)
+        time.sleep(random.uniform(0, 2))  # How long the bad release lives.
+        fleet.stop(crashing, signal.SIGKILL)
+
+
+@case("registry")
+def only_the_loss_of_the_group_logs_users_out(fleet):
+    fleet.use_registry()
+    fleet.scale(3)
+    users = Users(fleet)
+    session = fleet.replicas[0].request("POST", "/login/ann")[0]
+    assert [each.ask("POST", "/login/ann")[0] for each in fleet.replicas * 2] == [200] * 4 + [429] * 2
+    token = until(lambda: reports(fleet), "the job runs")
+    fleet.environment["PEERS"] = f"{fleet.replicas[0].ip}:7001"  # For vigil-cli.
+    assert f" {token} " in cli(fleet, "locks")
+    del fleet.environment["PEERS"]
+
+    for fault in (roll_out, lambda _: fleet.scale(1), crash_loop, lambda _: fleet.stop([fleet.master()], signal.SIGKILL)):
+        fleet.await_voters(3)
+        fault(fleet)
+        fleet.scale(3)
+        assert {each.request("GET", f"/session/{session}")[0] for each in fleet.replicas} == {"ann"}
+        until(lambda: reports(fleet) > token, "another replica has taken the job over")
+    assert not any(each.metric("cache_node_new_groups_total") for each in fleet.replicas)
+
+    fleet.await_voters(3)
+    users.may_lose_sessions = True
+    fleet.stop(fleet.replicas[1:], signal.SIGKILL)
+    [survivor] = fleet.replicas
+    survivor.await_log("all users are logged out")
+    token = reports(fleet)
+    assert survivor.ask("GET", f"/session/{session}")[0] == 401 and survivor.ask("POST", "/login/ann")[0] == 200
+    until(lambda: reports(fleet) > token, "the job runs in the new group")
+    users.end()
+    print(f"  {len(users.sessions)} sessions stayed, and {len(users.ended)} were logged out")
 
 
 @case("registry")
