@@ -237,9 +237,9 @@ TEST_F(Recipe, ThereWasAFailoverAndNobodyKnowsWhy) {
   node(kA).SetHealth(absl::UnavailableError("no connection to the database"));
   Await("explain", Says("became master in place of a.*application is unhealthy"));
   Await("events", Says("[+]new-master . took over from a"));
-  EXPECT_THAT(Cli("config set down_after 5s"), Says("c: OK"));
+  EXPECT_THAT(Cli("config set down_after 3s"), Says("c: OK"));
   for (size_t i : {kA, kB, kC}) {
-    EXPECT_EQ(node(i).admin().GetOptions().sentinel.down_after, absl::Seconds(5));
+    EXPECT_EQ(node(i).admin().GetOptions().sentinel.down_after, absl::Seconds(3));
   }
 
   // Regression test: a master that is stopped may take the report of its handover along. Then the

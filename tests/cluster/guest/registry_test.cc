@@ -78,7 +78,7 @@ TEST_F(CacheNodesWithARegistry, SayNoOkInAnOutageButKeepTheirEntries) {
 }
 
 TEST_F(CacheNodesWithARegistry, ShareTheirStateAndANewGroupKeepsItsLocksApart) {
-  options_.registry_lease = absl::Seconds(5);
+  options_.registry_lease = absl::Seconds(10);  // A closing master renews nothing.
   const TableOptions table{.ttl = absl::Hours(1), .timeout = absl::Minutes(1)};
   const LockOptions lock{.ttl = absl::Seconds(5)};
   auto first = Open(0);
