@@ -109,9 +109,10 @@ def replicas_beyond_the_limit_say_so_and_harm_nobody(fleet):
 
 
 @case("large")
-def a_hundred_replicas_invalidate_and_outlive_their_master(fleet):
+def seventy_replicas_invalidate_and_outlive_their_master(fleet):
     fleet.is_large = True
-    for count in range(50, 101, 5):  # Fifty start at once. Larger steps would then overload two cores.
+    fleet.use_registry()
+    for count in 60, 65, 70:  # Sixty found the group at once. About ninety replicas saturate two cores.
         fleet.scale(count)
     with keeping_entries(fleet):
         for kills in True, False:
@@ -546,13 +547,6 @@ def the_cache_is_warm_after_five_minutes_without_the_database(fleet):
         fleet.database.start()
         with within(30, "the group is back"):
             fleet.await_group()
-
-
-@case("large")
-def sixty_replicas_found_a_group_through_a_registry(fleet):
-    fleet.is_large = True
-    fleet.use_registry()
-    fleet.scale(60)
 
 
 def run_in_sandbox(name):
