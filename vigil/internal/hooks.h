@@ -281,10 +281,10 @@ struct InfoField {
 };
 std::vector<InfoField> InfoFields(const NodeStatus& status, std::string_view section);
 
-// If `status` comes from a procedure that popped elements and then missed its Ack, returns the
-// procedure's result. Otherwise returns nullopt. A replica's Redis port forwards LPOP to the master
-// as a procedure. The elements are removed even if the Ack is missed, so they would be lost unless
-// the port replies with them.
+// If `status` comes from a default pop or a procedure that popped elements and then missed its Ack,
+// returns the pop's tuple or the procedure's result. Otherwise returns nullopt. A replica's Redis port
+// forwards LPOP to the master as a procedure. The elements are removed even if the Ack is missed, so
+// they would be lost unless the port replies with them.
 std::optional<std::string> UnconfirmedResultOf(const absl::Status& status);
 
 // A store can be the *external replica* of another system, such as a Redis that it follows. That

@@ -47,19 +47,20 @@ struct AckOptions {
 
 // The options of a call that removes and returns elements, such as List().PopFront.
 //
-// An error never takes the place of elements that a pop has removed. So a pop that has been applied
-// ends in one of these ways:
+// The elements that a pop has removed always reach the caller. So a pop that has been applied ends in
+// one of these ways:
 //
 //   - With the default Ack, the call waits until the group has kept or undone the pop, even beyond
 //     `timeout` and Cancel(). It returns the elements, or kUnavailable with nothing applied.
+//   - If a default pop's node fails (NodeStatus::health), or its store closes without a quorum, the
+//     outcome is unknown. UnconfirmedValueOf() then returns the elements from the error.
 //   - With a named Ack, the call returns the elements at `timeout` at the latest, even if the pop
 //     has missed that Ack. The receipt then has a weaker Ack in `reached`, and a failover may bring
-//     the elements back. A default pop ends in that way only if its store is closed, or its node
-//     fails (NodeStatus::health), because nobody can then tell it more.
+//     the elements back.
 //
 // If a forwarded pop has no answer at `timeout` or when its node closes, the outcome is unknown and
-// the element may be lost. A moved element stays in its destination, and a stream entry stays
-// pending (docs/guarantees.md).
+// the element may be lost. A move, and a read of a stream's group, end at `timeout` as other writes do.
+// They lose nothing, because the element stays in its destination, or pending (docs/guarantees.md).
 struct PopOptions {
   // How long to wait for an element. May be infinite, and must be zero in a transaction. Waiters on
   // one node are served in order, but a new call may overtake them. The wait continues across a
@@ -68,6 +69,19 @@ struct PopOptions {
   Ack ack = Ack::kDefault;
   std::optional<Duration> timeout = {};
 };
+
+// Returns the value that a default pop has removed, if the pop has failed with an unknown outcome.
+// Returns nullopt for any other result. The group may hand these elements out again, or may never
+// do so. If the error has a receipt (ReceiptOf), Wait() on a store with a quorum tells which: it returns
+// OK if the group has kept the pop. Or process the elements at once, if a repetition is better than a
+// loss.
+//
+//   auto job = node->List("jobs").PopFront();
+//   if (auto unconfirmed = vigil::UnconfirmedValueOf(job)) SaveForLater(*unconfirmed);
+//
+// REQUIRES: T is the value type of a pop.
+template <typename T>
+std::optional<T> UnconfirmedValueOf(const absl::StatusOr<WriteResult<T>>& popped);
 
 struct MemberScanOptions {
   uint64_t cursor = 0;  // The cursor of the previous page, or 0 to start a scan.

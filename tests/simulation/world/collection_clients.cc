@@ -73,11 +73,11 @@ void CollectionClients::Consume(Process& process, const WaitLoop& loop) {
   const engine::MadeCall pop = Numbered(CallOnJobs("list.pop", /*back=*/false, /*count=*/1));
   Execute(process, pop, [this, &process, loop, pop](const Answer& answer) {
     if (!process.alive()) return;
-    DeliveredJobs::Answer got;
-    if (answer.ok()) {
-      engine::TupleReader jobs(answer->tuple.view());
-      got = {std::string(jobs.More() ? jobs.String() : ""), answer->receipt};
-    }
+    const std::string popped = answer.ok() ? std::string(answer->tuple.view())
+                                           : UnconfirmedResultOf(answer.status()).value_or("");
+    engine::TupleReader jobs(popped);
+    const DeliveredJobs::Answer got = {std::string(jobs.More() ? jobs.String() : ""),
+                                       answer.ok() ? answer->receipt : Receipt{}};
     world_.checks.jobs.OnAnswered(NameOf(engine::RequestOf(pop.mutation()).command()), got);
     if (const auto step = loop.After(answer, process.clock().Mono()))
       process.waits().Await(pop, *step, [this, &process, loop] { Consume(process, loop); });
@@ -124,9 +124,8 @@ void CollectionClients::Execute(Process& process, const Command& command, const 
                                 const Done& then) {
   // The checks know that a pop with a quorum's receipt is never undone. A default pop must have one.
   const bool needs_quorum = AwaitsFate(command) && IsQuorum(world_.profile.promised_default());
-  const Done done = [this, &process, needs_quorum, then](const Answer& answer) {
-    if (needs_quorum && answer.ok() && !IsQuorum(answer->receipt.reached) &&
-        process.engine().health().ok())
+  const Done done = [this, needs_quorum, then](const Answer& answer) {
+    if (needs_quorum && answer.ok() && !IsQuorum(answer->receipt.reached))
       world_.checks.Fail("jobs: a default pop has returned OK before its fate was known");
     then(answer);
   };

@@ -336,7 +336,8 @@ TEST(RedisGroup, APortThatClosesDeliversTheElementOfAPopThatAwaitsItsFate) {
   Node& master = test::Master(group);
   auto server = RedisServer::Start(master, {.port = 0}).value();
   ASSERT_TRUE(master.List("jobs").PushBack("only").ok());
-  for (const int replica : group.replicas()) group.Delay(group.master(), replica, absl::Seconds(2));
+  for (const int replica : group.replicas())
+    group.Delay(group.master(), replica, absl::Milliseconds(100));
   SocketClient popper(server->port());
   popper.Send("lpop jobs\r\n");
   ASSERT_TRUE(test::Eventually([&] { return master.List("jobs").Size().value_or(1) == 0; }));

@@ -524,17 +524,22 @@ TEST(OutputBuffer, TheErrorOfATransactionThatHasPoppedQuotesItsReply) {
   EXPECT_TRUE(output.Sendable().ends_with("Its reply was: +job\\r\\n\r\n"));
 }
 
-TEST(OutputBuffer, OnlyAFailoverThatHasUndoneADefaultPopReplacesItsElement) {
-  for (const absl::Status& end :
-       {absl::OkStatus(), absl::CancelledError(), absl::AbortedError("")}) {
+TEST(OutputBuffer, ADefaultPopIsConfirmedOrUndoneOrQuotedInAnError) {
+  const auto reply_after = [](const Receipt& receipt, const absl::Status& end) {
     OutputBuffer output;
     output.tail() += "+job\r\n";
-    output.Hold(
-        0, {{{1, 1, 7}, Ack::kMemory}, Ack::kQuorum, OutputBuffer::IfMissed::kSendUnlessUndone});
+    output.Hold(0, {receipt, Ack::kQuorum, OutputBuffer::IfMissed::kSendUnlessUndone});
     EXPECT_FALSE(output.CanHold(Ack::kQuorum));
     output.Release(end);
-    EXPECT_THAT(std::string(output.Sendable()),
-                StartsWith(absl::IsAborted(end) ? "-TRYAGAIN" : "+job"));
+    return std::string(output.Sendable());
+  };
+  const Receipt known{{1, 1, 7}, Ack::kMemory};
+  EXPECT_EQ(reply_after(known, absl::OkStatus()), "+job\r\n");
+  EXPECT_THAT(reply_after(known, absl::AbortedError("")), StartsWith("-TRYAGAIN"));
+  for (const std::string& unknown :
+       {reply_after(known, absl::CancelledError()), reply_after({}, absl::OkStatus())}) {
+    EXPECT_THAT(unknown, StartsWith("-TIMEOUT"));
+    EXPECT_TRUE(unknown.ends_with("Its reply was: +job\\r\\n\r\n"));
   }
 }
 

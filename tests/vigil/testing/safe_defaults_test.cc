@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <future>
 #include <string>
 #include <thread>
 #include <vector>
@@ -133,6 +134,51 @@ TEST(SafeDefaults, APopOnAMasterThatIsCutOffWaitsUntilTheFailoverHasUndoneIt) {
   group.Heal();
   caller.join();
   EXPECT_THAT(first.ToString(), AllOf(HasSubstr("UNAVAILABLE"), HasSubstr("nothing was applied")));
+}
+
+// Begins `pop` on `master`, and closes the node once the pop has emptied the key "jobs".
+template <typename Pop>
+auto PopWhileClosing(Node& master, Pop pop) {
+  auto popped = std::async(std::launch::async, pop);
+  EXPECT_TRUE(test::Eventually(
+      [&] { return absl::IsNotFound(master.Get("jobs", Freshness::Local()).status()); }));
+  master.Close().IgnoreError();
+  return popped.get();
+}
+
+TEST(SafeDefaults, ANodeThatClosesWaitsForTheFateOfItsPops) {
+  for (const bool blocks : {true, false}) {
+    testing::Group group(3, {.configure = [](Options& o) { o.sentinel.down_after = 10s; }});
+    Node& master = group[group.master()];
+    ASSERT_TRUE(master.List("jobs").PushBack("only").ok());
+    for (const int replica : group.replicas()) group.Delay(group.master(), replica, 50ms);
+    const auto job = PopWhileClosing(master, [&] {
+      return blocks ? master.List("jobs").PopFront()
+                    : test::ResultOf(master.async().List("jobs").PopFront());
+    });
+    ASSERT_EQ(job.status(), absl::OkStatus());
+    EXPECT_EQ(job->receipt.reached, Ack::kInSync);
+    EXPECT_EQ(UnconfirmedValueOf(job), std::nullopt);
+  }
+}
+
+TEST(SafeDefaults, APopWhoseNodeClosesWithoutAQuorumSaysNoOkButCarriesItsElements) {
+  const auto close_during = [](auto pop) {
+    testing::Group group(3, {.configure = [](Options& o) {
+                           o.sentinel.down_after = 10s;
+                           o.close_timeout = 200ms;
+                         }});
+    Node& master = group[group.master()];
+    EXPECT_TRUE(master.SortedSet("jobs").Add("only", 7).ok());
+    group.Isolate(group.master());
+    const auto popped = PopWhileClosing(master, [&] { return pop(master.SortedSet("jobs")); });
+    EXPECT_TRUE(absl::IsCancelled(popped.status()) && MayHaveBeenApplied(popped.status()));
+    return UnconfirmedValueOf(popped);
+  };
+  const ScoredMember only{"only", 7};
+  EXPECT_EQ(close_during([](auto jobs) { return jobs.PopMin(); }), only);
+  EXPECT_EQ(close_during([](auto jobs) { return jobs.PopMany(ScoreEnd::kMin, 2); }),
+            std::vector{only});
 }
 
 TEST(SafeDefaults, ASubscriberLearnsThatAFullSyncHasSkippedMessages) {

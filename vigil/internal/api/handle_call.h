@@ -20,9 +20,12 @@
 #include "engine/command/requests.h"
 #include "vigil/internal/access.h"
 #include "vigil/internal/api/deferred.h"
+#include "vigil/internal/hooks.h"
 #include "vigil/types/handle.h"
 
 namespace vigil {
+
+struct ScoredMember;
 
 auto TupleMembers(MaybeConst<MemberScanOptions> auto& s) {
   return std::tie(s.cursor, s.pattern, s.count);
@@ -62,6 +65,18 @@ template <typename T>
     in.Read(*result);
   }
   return result;
+}
+
+// Each type's source file instantiates this template for the values of its pops.
+template <typename T>
+std::optional<T> UnconfirmedValueOf(const absl::StatusOr<WriteResult<T>>& popped) {
+  const std::optional<std::string> tuple = UnconfirmedResultOf(popped.status());
+  if (!tuple) return std::nullopt;
+  internal::TupleReader in(*tuple);
+  // A pop of one element has a list of one as its tuple.
+  constexpr bool kIsOneElement = std::is_same_v<T, std::string> || std::is_same_v<T, ScoredMember>;
+  if (kIsOneElement && !in.More()) return std::nullopt;
+  return in.Read<T>();
 }
 
 // A command that converts to the return type of the calling method. Converting it to an

@@ -169,5 +169,7 @@ ReadOf<Target, std::vector<std::optional<absl::Time>>> HashHandle<Target>::Expir
 
 template class HashHandle<WriteCommands>;
 template class HashHandle<Async>;
+template std::optional<std::vector<std::optional<std::string>>> UnconfirmedValueOf(
+    const absl::StatusOr<WriteResult<std::vector<std::optional<std::string>>>>&);
 
 }  // namespace vigil

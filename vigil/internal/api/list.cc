@@ -117,5 +117,11 @@ WriteOf<Target, uint64_t> ListHandle<Target>::Trim(int64_t first, int64_t last,
 
 template class ListHandle<WriteCommands>;
 template class ListHandle<Async>;
+template std::optional<std::string> UnconfirmedValueOf(
+    const absl::StatusOr<WriteResult<std::string>>&);
+template std::optional<std::vector<std::string>> UnconfirmedValueOf(
+    const absl::StatusOr<WriteResult<std::vector<std::string>>>&);
+template std::optional<PoppedValues> UnconfirmedValueOf(
+    const absl::StatusOr<WriteResult<PoppedValues>>&);
 
 }  // namespace vigil

@@ -178,5 +178,11 @@ WriteOf<Target, uint64_t> SortedSetHandle<Target>::StoreRange(OneString source,
 
 template class SortedSetHandle<WriteCommands>;
 template class SortedSetHandle<Async>;
+template std::optional<ScoredMember> UnconfirmedValueOf(
+    const absl::StatusOr<WriteResult<ScoredMember>>&);
+template std::optional<std::vector<ScoredMember>> UnconfirmedValueOf(
+    const absl::StatusOr<WriteResult<std::vector<ScoredMember>>>&);
+template std::optional<PoppedMembers> UnconfirmedValueOf(
+    const absl::StatusOr<WriteResult<PoppedMembers>>&);
 
 }  // namespace vigil

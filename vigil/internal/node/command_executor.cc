@@ -12,6 +12,10 @@ namespace {
 
 constexpr engine::TransactionScope kReadOnly{.mode = engine::TransactionScope::Mode::kRead};
 
+[[gnu::cold, gnu::noinline]] absl::Status ClosingError() {
+  return absl::CancelledError("the node is being destroyed; nothing was applied");
+}
+
 absl::StatusOr<Outcome> OrStatus(const absl::Status& status, Outcome& outcome) {
   if (!status.ok()) return status;
   return std::move(outcome);
@@ -59,6 +63,9 @@ absl::Status CommandExecutor::Execute(const Command& command, Outcome& outcome) 
     return internal::NotADurationError(command);
   if (command.wait > absl::ZeroDuration()) return AwaitElement(command, outcome);
   if (command.kind == Command::Kind::kRead) return Read(command, outcome);
+  const InFlightCounter::Token counted = CountIfAwaitsFate(command);
+  if (counted && forwarder_->draining()) [[unlikely]]
+    return ClosingError();
   if (forwarder_->has_predecessors()) {
     return AwaitOrForward(command, ApplyInOrder(command, {.on_full = OnFull::kWait}, outcome),
                           outcome);
@@ -133,9 +140,8 @@ AsyncOperation CommandExecutor::Begin(const Command& command, Done<Outcome> done
                                       AckDelivery delivery) {
   if (internal::HasNotADuration(command)) [[unlikely]]
     return OperationOf(internal::NotADurationError(command));
-  if (forwarder_->draining()) {
-    return OperationOf(absl::CancelledError("the node is being destroyed; nothing was applied"));
-  }
+  InFlightCounter::Token counted = CountIfAwaitsFate(command);
+  if (forwarder_->draining()) return OperationOf(ClosingError());
   auto permit = acks_->AcquirePermit(delivery);
   if (!permit.ok()) return OperationOf(permit.status());
   Outcome outcome;
@@ -161,7 +167,8 @@ AsyncOperation CommandExecutor::Begin(const Command& command, Done<Outcome> done
   }
   if (written->awaits_fate) {
     assert(delivery == AckDelivery::kPosted);
-    AnswerAtFate(*std::move(permit), command, *written, std::move(outcome), std::move(done));
+    AnswerAtFate(*std::move(permit), std::move(counted), command, *written, std::move(outcome),
+                 std::move(done));
     return OperationOf(absl::OkStatus());
   }
   auto answer = [done = std::move(done), command,
@@ -178,10 +185,12 @@ AsyncOperation CommandExecutor::AnswerAtAck(AckWaiter::Permit permit, const Writ
                                          std::move(done), delivery));
 }
 
-void CommandExecutor::AnswerAtFate(AckWaiter::Permit permit, const Command& pop,
-                                   const Written& written, Outcome outcome, Done<Outcome> done) {
+void CommandExecutor::AnswerAtFate(AckWaiter::Permit permit, InFlightCounter::Token counted,
+                                   const Command& pop, const Written& written, Outcome outcome,
+                                   Done<Outcome> done) {
   auto answer = [this, command = CopyCommand(pop), outcome = std::move(outcome),
-                 done = std::move(done)](const absl::StatusOr<Receipt>& receipt) mutable {
+                 done = std::move(done),
+                 counted = std::move(counted)](const absl::StatusOr<Receipt>& receipt) mutable {
     // The operation was admitted before, so its second permit is exempt from the limit.
     auto again = absl::IsDeadlineExceeded(receipt.status())
                      ? acks_->AcquirePermit(AckDelivery::kInline)
@@ -218,6 +227,12 @@ void CommandExecutor::SetBounds(const WriteBounds& bounds) {
 void CommandExecutor::OnCommitMoved() {
   acks_->Moved();
   server_.Moved();
+}
+
+void CommandExecutor::Drain(MonoTime deadline) {
+  forwarder_->Drain(deadline);
+  pops_.AwaitNone(deadline);
+  forwarder_->Drain(deadline);  // A pop whose master was replaced has moved there meanwhile.
 }
 
 void CommandExecutor::Close() {

@@ -31,6 +31,7 @@
 #include "vigil/internal/node/replicator_port.h"
 #include "vigil/internal/read/data_presence.h"
 #include "vigil/internal/read/recent_reads.h"
+#include "vigil/internal/tasks/in_flight_counter.h"
 #include "vigil/internal/write/ack_waiter.h"
 #include "vigil/internal/write/writer.h"
 
@@ -85,6 +86,9 @@ class CommandExecutor {
   // Completes the asynchronous and forwarded writes whose wait for an Ack has ended. Call this when
   // the commit index or the epoch has changed.
   void OnCommitMoved();
+  // Refuses new asynchronous calls, forwarded writes and default pops. Waits until those that were
+  // forwarded, and the pops that await their fate, have ended, or until `deadline`.
+  void Drain(MonoTime deadline);
   // Refuses new writes, and ends blocking and forwarded writes with kCancelled. The error has a
   // receipt if the write was applied. This unblocks a callback that is waiting in a write. Does not
   // wait for the callback thread. Idempotent.
@@ -119,8 +123,13 @@ class CommandExecutor {
                               Outcome& outcome);
   absl::StatusOr<Receipt> BlockFor(PendingAck& ack, MonoTime deadline);
   // Like AnswerAtAck(), but for a pop that awaits its fate (AwaitsFate()).
-  void AnswerAtFate(AckWaiter::Permit permit, const Command& pop, const Written& written,
-                    Outcome outcome, Done<Outcome> done);
+  void AnswerAtFate(AckWaiter::Permit permit, InFlightCounter::Token counted, const Command& pop,
+                    const Written& written, Outcome outcome, Done<Outcome> done);
+  // Call this before checking whether the node drains. Drain() then waits for each pop that may have
+  // been applied.
+  InFlightCounter::Token CountIfAwaitsFate(const Command& command) {
+    return AwaitsFate(command) ? pops_.Add() : nullptr;
+  }
   absl::Status Read(const Command& command, Outcome& outcome);
   // Implements Execute() for a command that waits for an element, such as a blocking pop.
   absl::Status AwaitElement(const Command& command, Outcome& outcome);
@@ -134,6 +143,8 @@ class CommandExecutor {
   StalenessLimit& staleness_;
   ReplicatorPort port_;
   Writer writer_;
+  // The default pops that have begun on this node, and may still have to await their fate.
+  InFlightCounter pops_;
   // These three objects are shared with the AsyncOperation handles that can cancel an operation.
   const std::shared_ptr<Forwarder> forwarder_;
   const std::shared_ptr<AckWaiter> acks_;

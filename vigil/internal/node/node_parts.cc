@@ -175,14 +175,14 @@ absl::Status NodeParts::Start(const OpenStorage& open_storage, const Limit& limi
   return absl::OkStatus();
 }
 
-// Stops only the forwarding of new writes. This node must still be able to apply writes, because it
-// may become master during the wait and then has to apply its forwarded writes itself.
+// Stops only default pops, and the forwarding of new writes. This node must still be able to apply
+// writes, because it may become master during the wait and then has to apply its forwarded writes itself.
 absl::Duration NodeParts::DrainWrites() {
   const absl::Duration half = options.close_timeout / 2;
   const MonoTime begun = clock.Mono();
   // Invalidations come first, because resending one is a new write.
   if (started_) caches_drained.Update(caches->Drain(half / 2));
-  if (started_) commands->forwarder().Drain(begun + half);
+  if (started_) commands->Drain(begun + half);
   return drained_for_ = std::min(clock.Mono() - begun, half);
 }
 

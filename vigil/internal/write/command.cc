@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "absl/strings/cord.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/reason.h"
 #include "engine/types/rule.h"
 #include "engine/types/signature.h"
 #include "vigil/internal/hooks.h"
@@ -12,6 +14,18 @@ namespace vigil {
 namespace {
 
 constexpr char kPoppedPayload[] = "vigil/popped";
+
+absl::Status UnconfirmedPopError(const absl::Status& missed, const Outcome& popped) {
+  absl::Status error(
+      missed.code(),
+      absl::StrCat(
+          "the pop has removed elements, but its store closed or failed before the pop was "
+          "confirmed: the outcome is unknown. UnconfirmedValueOf() returns the elements (",
+          missed.message(), ")"));
+  missed.ForEachPayload([&](auto name, const absl::Cord& bytes) { error.SetPayload(name, bytes); });
+  error.SetPayload(kPoppedPayload, absl::Cord(std::string(popped.tuple.view())));
+  return engine::WithUnknownOutcome(std::move(error));
+}
 
 // Decodes `bytes` into a command that takes ownership of them. Returns null if bytes remain after
 // the last member of Command that this version knows.
@@ -136,6 +150,7 @@ absl::Status Conclude(const Command& command, const absl::StatusOr<Receipt>& rec
     outcome.tuple.append(*answer.result);
   }
   if (!IsPop(command)) return missed;
+  if (AwaitsFate(command)) return UnconfirmedPopError(missed, outcome);
   outcome.receipt = ReceiptOf(missed).value_or(Receipt{});
   return absl::OkStatus();
 }

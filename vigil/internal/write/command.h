@@ -62,10 +62,10 @@ bool UsesAnyKey(const Command& command);
 // Completes `outcome` and returns the status for the caller. `receipt` is the result of waiting for
 // the write to become as durable as the caller asked for (its Ack).
 //
-// If that wait failed, its error is normally returned. A pop that has removed elements returns OK
-// instead. The removal may still be committed, so the elements would be lost if the caller did not
-// receive them. A transaction that contains a pop does return the error, because the caller must
-// learn that its other writes are unconfirmed. See also AwaitsFate().
+// If that wait failed, its error is normally returned. A pop's removal may still be committed, so its
+// elements must reach the caller. A pop with a named Ack therefore returns OK, and the error of a
+// default pop carries the elements (UnconfirmedResultOf()). A transaction that contains a pop returns
+// the error, because the caller must learn that its other writes are unconfirmed.
 //
 // The keys and values that `command` points to are not read, and may already have been freed.
 absl::Status Conclude(const Command& command, const absl::StatusOr<Receipt>& receipt,

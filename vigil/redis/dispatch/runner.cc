@@ -121,7 +121,7 @@ RunResult RunResult::PoppedBefore(const absl::Status& status, const Plan& plan) 
                       .pending = !alone,
                       .popped = true},
           .one_write = alone,
-          .has_missed_ack = receipt.has_value()};
+          .has_missed_ack = true};
 }
 
 Plan OwnedRun::MakePlan() const {

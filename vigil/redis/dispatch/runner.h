@@ -48,7 +48,7 @@ struct RunResult {
   CommitResult applied = {};
   bool outcome_unknown = false;  // True if the transaction may have been applied despite `error`.
   bool one_write = false;        // The result of Plan::has_one_write().
-  bool has_missed_ack = false;   // True if PoppedBefore() knows the write's record.
+  bool has_missed_ack = false;   // True if PoppedBefore() delivers the elements.
   // True if the transaction failed because a script called INFO. It must then be rerun with a
   // snapshot of the node's status (Context::shown).
   bool needs_shown = false;

@@ -66,13 +66,15 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
                        session_->HandOff()};
   }
 
-  // Nobody will learn the fate of a pop whose reply is held, so its element is sent now or lost. Asio
-  // tries a write at once.
-  void CloseForGood() {
-    IfOpen([this] {
+  // First answers a pop whose reply is held, because its element exists only in that reply. Blocks
+  // until the pop's fate is known, or until `deadline`. Asio tries a write at once.
+  void CloseForGood(absl::Time deadline) {
+    IfOpen([&] {
       OutputBuffer& output = session_->output();
       if (writing_ || !output.held() || !output.last().awaits_fate()) return;
-      output.Release(absl::CancelledError());
+      const OutputBuffer::Write& pop = output.last();
+      output.Release(
+          loop_.service_.node()->Wait(pop.receipt, pop.ack, deadline - SteadyNow()).status());
       Write();
     });
     Close();
@@ -257,16 +259,16 @@ absl::Status EventLoop::Start() {
   return absl::OkStatus();
 }
 
-std::vector<MovedClient> EventLoop::Stop() {
+std::vector<MovedClient> EventLoop::Stop(absl::Time deadline) {
   if (!thread_) return {};
   std::vector<std::shared_ptr<Connection>> detached;
-  asio::post(io_, [this, &detached] {
+  asio::post(io_, [this, &detached, deadline] {
     stopping_ = true;
     for (const auto& connection : std::exchange(connections_, {})) {
       if (connection->Detach()) {
         detached.push_back(connection);
       } else {
-        connection->CloseForGood();
+        connection->CloseForGood(deadline);
       }
     }
     work_.reset();

@@ -28,12 +28,13 @@ class EventLoop {
  public:
   // Throws std::system_error if the process is out of file descriptors.
   explicit EventLoop(Service& service) : service_(service) {}
-  ~EventLoop() { Stop(); }
+  ~EventLoop() { Stop(absl::InfinitePast()); }
 
   absl::Status Start();
   // Stops the loop, and waits for its thread to finish the pending handlers. Returns the
-  // connections that can be handed to another server, and closes the others.
-  std::vector<MovedClient> Stop();
+  // connections that can be handed to another server, and closes the others. Until `deadline`
+  // (SteadyNow()), it waits for the fate of the pops whose replies are held.
+  std::vector<MovedClient> Stop(absl::Time deadline);
 
   asio::io_context& io() { return io_; }
   // Starts serving a connection. `tls` is null for a connection without TLS.

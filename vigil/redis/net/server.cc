@@ -136,8 +136,10 @@ class AsioServer {
         listener.pause.cancel();
       }
     });
+    // A healthy group confirms a pop much sooner, even if a replica has just fallen silent.
+    const absl::Time deadline = SteadyNow() + absl::Seconds(1);
     for (const auto& loop : loops_) {
-      for (MovedClient& client : loop->Stop()) {
+      for (MovedClient& client : loop->Stop(deadline)) {
         if (moved_ != nullptr) moved_->push_back(std::move(client));
       }
     }

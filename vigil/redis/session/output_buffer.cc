@@ -26,7 +26,8 @@ void OutputBuffer::Hold(size_t begin, const Write& write) {
 void OutputBuffer::Release(const absl::Status& status) {
   const auto failed = [&](const HeldReply& reply) {
     if (reply.begin == reply.end || reply.if_missed == IfMissed::kSend) return false;
-    if (reply.if_missed == IfMissed::kSendUnlessUndone) return absl::IsAborted(status);
+    // A forwarded pop may have ended without a receipt. Then the wait proves nothing.
+    if (reply.if_missed == IfMissed::kSendUnlessUndone && last_.receipt.index == 0) return true;
     return !status.ok() || reply.epoch != last_.receipt.epoch;
   };
   if (std::any_of(holds_.begin(), holds_.end(), failed)) {
@@ -35,9 +36,10 @@ void OutputBuffer::Release(const absl::Status& status) {
     for (const HeldReply& reply : holds_) {
       if (!failed(reply)) continue;
       replaced.append(tail_, copied, reply.begin - copied);
-      replaced.append(reply.if_missed == IfMissed::kSendUnlessUndone ? kUndoneReply
-                                                                     : kUnacknowledgedReply);
-      if (reply.if_missed == IfMissed::kKeepWaiting) {
+      const bool is_undone =
+          reply.if_missed == IfMissed::kSendUnlessUndone && absl::IsAborted(status);
+      replaced.append(is_undone ? kUndoneReply : kUnacknowledgedReply);
+      if (!is_undone && reply.if_missed != IfMissed::kFail) {
         replaced += ". Its reply was: " +
                     absl::CHexEscape(tail_.substr(reply.begin, reply.end - reply.begin));
       }

@@ -28,8 +28,9 @@ class OutputBuffer {
     // The reply is sent anyway. This is for a command that has only popped, with a named Ack: the
     // element is already removed, and at worst a failover restores it.
     kSend,
-    // The reply waits until the outcome of the write is known, and becomes an error only if a failover
-    // has undone the write. This is for a command that has only popped, with the default Ack.
+    // The reply waits until the outcome of the write is known, and becomes an error if a failover has
+    // undone the write. If the wait ends earlier, because the node closes, the error quotes the reply.
+    // This is for a command that has only popped, with the default Ack.
     kSendUnlessUndone,
     // The reply waits until the outcome of the write is known. This is for a transaction that has
     // popped and also written. An error would lose the element, and the normal reply would falsely
