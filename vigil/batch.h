@@ -5,6 +5,10 @@
 //                                .Increment("account:1", -100)
 //                                .Increment("account:2", 100));
 //
+// A batch also takes the writes of collections whose results the caller does not need in between:
+//
+//   for (const std::string& timeline : timelines) batch.SortedSet(timeline).Add(post, time);
+//
 // The operations are applied in order, and each sees the effects of the earlier ones. If an
 // operation fails or its condition does not hold, no operation is applied. (Other keys are evicted
 // only if that makes enough room for the batch. They stay evicted if a concurrent writer then uses
@@ -28,8 +32,10 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "vigil/items.h"
 #include "vigil/operation.h"
@@ -66,6 +72,13 @@ struct BatchRenameOptions {
   int database = 0;
 };
 
+// These are defined in types/batch_handles.h.
+class BatchHash;
+class BatchList;
+class BatchSet;
+class BatchSortedSet;
+class BatchStream;
+
 // Each method adds an operation that behaves like the Node method of the same name. Node::Write
 // validates the operations and returns their errors.
 class Batch {
@@ -82,6 +95,14 @@ class Batch {
   Batch& ExpireAt(OneString key, absl::Time at, const BatchCondition& condition = {});
   Batch& Persist(OneString key, const KeyOptions& options = {});
   Batch& Publish(OneString channel, OneString message);
+
+  // These return handles, whose methods add writes of a collection. To use a handle, include
+  // vigil/vigil.h or vigil/types/batch_handles.h.
+  BatchHash Hash(const KeyName& key);
+  BatchList List(const KeyName& key);
+  BatchSet UnorderedSet(const KeyName& key);
+  BatchSortedSet SortedSet(const KeyName& key);
+  BatchStream Stream(const KeyName& key);
 
   // These change nothing, but the batch fails unless the key has this version (0: does not exist),
   // exists, or does not exist. A key that the batch itself has changed before has the version
@@ -101,6 +122,9 @@ class Batch {
   Ack fence_ack_ = Ack::kMemory;
   std::string commands_;
   std::vector<Version> versions_;  // For each epoch, the highest version that a condition names.
+  // The functions that decode the results of the writes of collections, by the operation's number.
+  std::vector<std::pair<size_t, void (*)(std::string_view, OperationResult&)>> decoders_;
+  absl::Status refusal_;  // If not OK, every Write returns this error, and sends nothing.
 };
 
 }  // namespace vigil

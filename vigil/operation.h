@@ -14,6 +14,7 @@
 #include "absl/time/time.h"
 #include "vigil/ack.h"  // IWYU pragma: export
 #include "vigil/duration.h"
+#include "vigil/types/stream_values.h"
 
 namespace vigil::internal {
 struct Access;  // Gives the library access to the private members of the API's classes.
@@ -301,13 +302,16 @@ struct ChangeResult {
   Receipt receipt;
 };
 
-// The result of one operation of a batch.
+// The result of one operation of a batch. types/batch_handles.h says which fields the writes of
+// collections set.
 struct OperationResult {
   bool applied = false;  // False if there was nothing to delete, expire or persist.
   int64_t integer = 0;   // The value after an Increment.
   double real = 0;       // The value after an IncrementFloat.
   uint64_t size = 0;     // The size of the value after an Append or SetRange.
   absl::Time expires_at = absl::InfiniteFuture();  // The key's expiry after an Increment.
+  uint64_t count = 0;
+  StreamId id = {};
 };
 
 struct BatchResult {

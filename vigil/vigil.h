@@ -33,6 +33,7 @@
 #include "vigil/status.h"                // IWYU pragma: export
 #include "vigil/store.h"                 // IWYU pragma: export
 #include "vigil/transaction.h"           // IWYU pragma: export
+#include "vigil/types/batch_handles.h"   // IWYU pragma: export
 #include "vigil/types/bitmap.h"          // IWYU pragma: export
 #include "vigil/types/geo.h"             // IWYU pragma: export
 #include "vigil/types/hash.h"            // IWYU pragma: export

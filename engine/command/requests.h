@@ -186,12 +186,6 @@ inline void Outcome::ReadInto(SizeResult& result) const {
   result = {As<OperationResult>().size, receipt};
 }
 template <>
-inline void Outcome::ReadInto(BatchResult& result) const {
-  for (TupleReader in(tuple.view()); !in.done();)
-    TupleReader(in.String()).Read(result.results.emplace_back());
-  result.receipt = receipt;
-}
-template <>
 inline void Outcome::ReadInto(CallResult& result) const {
   TupleReader in(tuple.view());
   const bool changed = in.Bool();

@@ -87,6 +87,8 @@ struct Access {
     return command;
   }
   static auto& FenceAck(MaybeConst<Batch> auto& batch) { return batch.fence_ack_; }
+  static auto& Decoders(MaybeConst<Batch> auto& batch) { return batch.decoders_; }
+  static auto& Refusal(MaybeConst<Batch> auto& batch) { return batch.refusal_; }
 
   static WriteCommands& BlockingTarget(const Handle& handle) { return *handle.blocking_; }
   static bool IsBlocking(const Handle& handle) { return handle.blocking_ != nullptr; }

@@ -21,7 +21,9 @@ class BatchTest : public ::testing::Test {
   absl::Status Decide(const std::vector<Mutation>& mutations) {
     const absl::Status status =
         write_.Run({.rule = internal::kBatchRule, .value = CommandsOf(mutations)});
-    results_ = write_.outcome.As<BatchResult>().results;
+    results_.clear();
+    for (internal::TupleReader in(write_.outcome.tuple.view()); !in.done();)
+      internal::TupleReader(in.String()).Read(results_.emplace_back());
     return status;
   }
   void Store(const std::string& key, std::string_view value) {

@@ -298,6 +298,34 @@ TEST_F(Api, ABatchExpiresAfterADurationAsAStoreDoes) {
   EXPECT_LE(node_->TimeToLive("k").value(), absl::Minutes(61));
 }
 
+TEST_F(Api, ABatchWritesCollectionsAndReturnsTheResultOfEachOperation) {
+  Batch batch;
+  batch.Hash("h").SetMany({{"a", "1"}, {"b", "2"}}).Hash("h").Increment("a", -3);
+  batch.Increment("n", 4).Hash("h").IncrementFloat("b", 0.5).Hash("h").Remove("none");
+  batch.List({"l", {.database = 1}}).PushMany(ListEnd::kBack, {"x", "y", "z"});
+  batch.List({"l", {.database = 1}}).Trim(0, 0).UnorderedSet("s").Add("m");
+  batch.SortedSet("z").Add("m", 2).SortedSet("z").Increment("m", 3);
+  batch.Stream("x").Add({{"f", "v"}}, {.id = StreamId{7, 1}}).Expire("x", absl::Hours(1));
+  const std::vector<OperationResult> got = node_->Write(batch).value().results;
+  ASSERT_EQ(got.size(), 12u);
+  const std::pair<size_t, uint64_t> counts[] = {{0, 2}, {4, 0}, {5, 3}, {6, 2},
+                                                {7, 1}, {8, 1}, {9, 0}};
+  for (const auto& [nth, count] : counts) EXPECT_EQ(got[nth].count, count) << nth;
+  EXPECT_EQ(got[1].integer, -2);
+  EXPECT_EQ(got[2].integer, 4);
+  EXPECT_EQ(got[3].real, 2.5);
+  EXPECT_EQ(got[9].real, 5);
+  EXPECT_EQ(got[10].id, (StreamId{7, 1}));
+  for (size_t nth = 0; nth < got.size(); ++nth) EXPECT_EQ(got[nth].applied, nth != 4) << nth;
+  EXPECT_EQ(node_->List("l", {.database = 1}).Range().value(), std::vector<std::string>{"x"});
+}
+
+TEST_F(Api, ABatchThatMeetsAnotherTypeWritesNoCollection) {
+  const auto written = node_->Write(Batch().UnorderedSet("k").Add("m").List("k").PushBack("x"));
+  EXPECT_EQ(ReasonOf(written.status()), Reason::kWrongType);
+  EXPECT_FALSE(node_->Exists("k").value());
+}
+
 TEST_F(Api, AHandleOwnsAKeyOfAnyLength) {
   for (const size_t bytes : {0, 64, 65}) {
     const std::vector<HashHandle<>> copies = {node_->Hash(std::string(bytes, 'k'))};

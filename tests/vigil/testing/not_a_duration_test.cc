@@ -42,6 +42,7 @@ void ExpectEveryStoreToRefuse(Store& store) {
       store.Expire("k", kNaN).status(),
       store.async().Expire("k", kNaN).Then(ignore).status(),
       store.Write(Batch().Expire("k", kNaN)).status(),
+      store.Write(Batch().Hash("hash").Set("field", "v", {.ttl = kNaN})).status(),
       store.Key("k").GetAndExpire(kNaN).status(),
       store.Hash("hash").Expire({"field"}, kNaN).status(),
       store.List("list").PopFront({.wait = kNaN}).status(),

@@ -145,9 +145,12 @@ Deferred<Receipt> Async::SetMany(Items<std::pair<std::string_view, std::string_v
 }
 
 Deferred<BatchResult> Async::Write(const Batch& batch, const WriteOptions& given) {
+  if (const absl::Status& refusal = internal::Access::Refusal(batch); !refusal.ok())
+    return [refusal](Done<BatchResult>) { return OperationOf(refusal); };
   WriteOptions options = given;
   options.ack = Hooks(*this).Resolve(given.ack);
-  return Defer<BatchResult>(*this, CommandOfBatch(batch, options, Hooks(*this).default_timeout()));
+  return Defer<BatchResult>(*this, CommandOfBatch(batch, options, Hooks(*this).default_timeout()),
+                            BatchDecoder(batch));
 }
 
 Deferred<Receipt> Async::Update(Items<KeyName> keys, Body body, const TransactOptions& options) {

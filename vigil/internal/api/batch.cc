@@ -1,5 +1,6 @@
 #include "vigil/batch.h"
 
+#include "engine/command/duration_check.h"
 #include "vigil/internal/access.h"
 
 namespace vigil {
@@ -52,9 +53,7 @@ Batch& Batch::Rename(OneString key, OneString new_key, const BatchRenameOptions&
 }
 
 Batch& Batch::Expire(OneString key, Duration ttl, const BatchCondition& condition) {
-  // A batch has no errors before it is written. Every master refuses this Set, and the whole batch.
-  if (ttl == internal::kNotADuration)
-    return Set(key, "", {.ttl = ttl, .database = condition.database});
+  refusal_.Update(internal::CheckDuration("ttl", ttl));
   return AddTo(*this, internal::ExpireRequest(
                           key, ttl, absl::InfiniteFuture(),
                           {.if_version = condition.if_version, .database = condition.database}));

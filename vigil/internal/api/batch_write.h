@@ -4,9 +4,12 @@
 
 #include <string_view>
 #include <utility>
+#include <vector>
 
+#include "absl/status/statusor.h"
 #include "engine/command/command.h"
 #include "vigil/batch.h"
+#include "vigil/internal/access.h"
 #include "vigil/items.h"
 
 namespace vigil {
@@ -17,6 +20,16 @@ namespace vigil {
 // REQUIRES: options.ack is not Ack::kDefault.
 internal::Command CommandOfBatch(const Batch& batch, WriteOptions options,
                                  absl::Duration default_timeout);
+
+// Decodes the outcome of a batch. A BatchDecoder may outlive its batch.
+class BatchDecoder {
+ public:
+  explicit BatchDecoder(const Batch& batch) : decoders_(internal::Access::Decoders(batch)) {}
+  absl::StatusOr<BatchResult> operator()(const internal::Outcome& outcome) const;
+
+ private:
+  std::vector<std::pair<size_t, void (*)(std::string_view, OperationResult&)>> decoders_;
+};
 
 // Returns the batch that implements SetMany for `entries`.
 Batch BatchOf(Items<std::pair<std::string_view, std::string_view>> entries,

@@ -10,17 +10,14 @@
 
 namespace vigil {
 
-// Converts the outcome of a command to the result of its call.
-template <typename T>
-using Decoder = absl::StatusOr<T> (*)(const internal::Outcome&);
-
 template <typename T>
 absl::StatusOr<T> DecodeAs(const internal::Outcome& outcome) {
   return outcome.AsStatusOr<T>();
 }
 
-template <typename T>
-Deferred<T> Defer(Async& async, const internal::Command& command, Decoder<T> decode = DecodeAs<T>) {
+// `decode` converts the outcome of the command to the result of its call.
+template <typename T, typename Decoder = absl::StatusOr<T> (*)(const internal::Outcome&)>
+Deferred<T> Defer(Async& async, const internal::Command& command, Decoder decode = DecodeAs<T>) {
   return [&hooks = Hooks(async), copy = CopyCommand(command), decode](Done<T> done) {
     if (!done) return hooks.Call(*copy, nullptr);
     return hooks.Call(*copy, [decode, done = std::move(done)](

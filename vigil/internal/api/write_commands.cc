@@ -115,10 +115,14 @@ absl::StatusOr<Receipt> WriteCommands::SetMany(
 }
 
 absl::StatusOr<BatchResult> WriteCommands::Write(const Batch& batch, const WriteOptions& given) {
+  if (!Access::Refusal(batch).ok()) return Access::Refusal(batch);
   WriteOptions options = given;
   options.ack = Access::Resolve(*this, given.ack);
-  return Access::Execute<BatchResult>(
-      *this, internal::Request(CommandOfBatch(batch, options, default_timeout_)));
+  internal::Outcome outcome;
+  const absl::Status written =
+      Access::Execute(*this, CommandOfBatch(batch, options, default_timeout_), outcome);
+  if (!written.ok()) return written;
+  return BatchDecoder(batch)(outcome);
 }
 
 }  // namespace vigil
