@@ -51,6 +51,18 @@ class GrpcWriter {
     return Add(std::move(message), options, /*waits=*/false);
   }
 
+  // Like Put(), but lets messages that wait for their turn travel as one. If the last queued message is
+  // not being written, `merge(last, message)` may append `message` to it, and return true.
+  template <typename Merge>
+  bool PutMerged(Out message, Merge merge) {
+    {
+      MutexLock lock(mu_);
+      if (closed_) return false;
+      if (queue_.size() > (writing_ ? 1 : 0) && merge(queue_.back().message, message)) return true;
+    }
+    return Put(std::move(message));
+  }
+
   // Like Put(), but blocks until HasRoom(). The polling thread never blocks here, because it is the
   // thread that drains the queue.
   bool Send(Out message, grpc::WriteOptions options = {}) {

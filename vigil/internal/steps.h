@@ -133,6 +133,7 @@ class HookedAsync : public Async {
   virtual std::shared_ptr<CacheService> caches() const = 0;
   // Returns the node's name. Empty for a client or a private store.
   virtual std::string name() const { return {}; }
+  virtual bool is_cache_node() const { return false; }
 
   // Runs `machine` to its end, without the callback thread. `cancel` ends it with kCancelled.
   void Run(StepMachine& machine, const std::stop_token& cancel);

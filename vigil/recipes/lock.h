@@ -41,7 +41,7 @@ namespace vigil {
 
 struct LockOptions {
   // The duration of the holder's lease. If the holder dies, a waiter gets the lock after 1 to 1.2
-  // times the ttl. Without a waiter, the master frees the lock within about twice the ttl. A holder
+  // times the ttl. Without a waiter, the master frees the lock within the ttl and two seconds. A holder
   // keeps the lock through an outage of half the ttl, so make the ttl several times as long as a
   // failover. Range: 100 ms to 24 hours.
   Duration ttl = absl::Seconds(10);
@@ -84,7 +84,8 @@ class [[nodiscard]] LockGuard {
   //
   // The write waits for the lock's Ack (a quorum) as well as for its own Ack. Without a quorum, a
   // master that is cut off from its group could accept the write although the lock already has a
-  // new holder. Fenced() and key() need a lock on a Node or a Client, because a CacheNode takes no batch.
+  // new holder. Write the batch to the store that holds the lock. If that is a CacheNode, every
+  // store refuses the batch with kInvalidArgument.
   Batch Fenced() const;
   // Returns a key whose version equals token() until the lock is released or acquired again. To get
   // the same protection as Fenced(), a transaction with a quorum Ack can read this key and compare

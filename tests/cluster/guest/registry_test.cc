@@ -115,6 +115,24 @@ TEST_F(CacheNodesWithARegistry, ShareTheirStateAndANewGroupKeepsItsLocksApart) {
   EXPECT_GT(next.token(), old.token());
 }
 
+TEST_F(CacheNodesWithARegistry, NeverTellAClientThatASessionIsMissing) {
+  const auto node = OpenReady(0);
+  const TableOptions table{.ttl = absl::Hours(1)};
+  ASSERT_EQ(Table<int>(*node, "s:", table).Set("ann", 1).status(), absl::OkStatus());
+  const auto client =
+      Client::Connect({.addresses = {absl::StrCat("127.0.0.1:", ports_[0])}}).value();
+  const Table<int> sessions(*client, "s:", table);
+  for (const absl::Status& refused :
+       {sessions.Get("ann").status(), sessions.ForEach([](auto, auto&) {}),
+        sessions.Modify("ann", [](int&) {}).status(), sessions.Delete("ann").status(),
+        client->Exists("s:ann").status(), client->GetMany({"s:ann"}).status(),
+        client->KeyCount().status(), client->Hash("h").Size().status(),
+        client->Watch({.prefix = "s:", .initial = true}, [](auto&) {}).status()})
+    EXPECT_THAT(refused.ToString(), HasSubstr("need a vigil::Node"));
+  EXPECT_EQ(Cache<int>(*client, "c").Get("k", [] { return 7; }).value(), 7);
+  EXPECT_EQ(client->Subscribe("news", [](auto) {}).status(), absl::OkStatus());
+}
+
 TEST_F(CacheNodesWithARegistry, RefuseTheSharedStateWhileTheyAlsoHavePeers) {
   options_.peers = {absl::StrCat("127.0.0.1:", ports_[0])};
   const auto node = Open(0);

@@ -84,8 +84,10 @@ TEST_F(SharedState, OtherWritesAreRefusedWithAnErrorThatNamesNode) {
 
   const auto other = Node::Open({}).value();
   const auto log_out = [&](Transaction& t) { return sessions_.In(t).Delete("a").status(); };
-  EXPECT_THAT(other->Update({sessions_.key("a")}, log_out).status().ToString(),
-              HasSubstr("need a vigil::Node"));
+  for (const absl::Status& refused : {other->Update({sessions_.key("a")}, log_out).status(),
+                                      other->Write(guard.Fenced().Set("k", "v")).status(),
+                                      Begun(other->async().Write(guard.Fenced())).get().status()})
+    EXPECT_THAT(refused.ToString(), HasSubstr("need a vigil::Node"));
 }
 
 TEST_F(SharedState, AWriteThatOutlastsTheLeaseHasAnUnknownOutcome) {

@@ -78,6 +78,7 @@ class ReplaceableStore::AsyncCalls final : public HookedAsync {
     return backend_.Accept(std::move(done));
   }
   std::shared_ptr<CacheService> caches() const override { return backend_.caches(); }
+  bool is_cache_node() const override { return true; }
 
  private:
   static constexpr absl::Duration kPollPeriod = absl::Milliseconds(100);

@@ -137,8 +137,9 @@ void NodeImpl::BeginServing() {
         has_caught_up ? parts->now->Here() : parts->now->Ask(absl::ZeroDuration())));
   };
   parts_->callbacks.executor.Begin();
-  parts_->admin_server.Open(*this, {parts_->commands->turns().get(), &*parts_->changes,
-                                    &*parts_->engine, &parts_->callbacks.executor, &parts_->clock});
+  parts_->admin_server.Open(
+      *this, {parts_->commands->turns().get(), &*parts_->changes, &*parts_->engine,
+              &parts_->callbacks.executor, &parts_->clock, parts_->owner != nullptr});
 }
 
 void NodeImpl::operator delete(NodeImpl* node, std::destroying_delete_t) {

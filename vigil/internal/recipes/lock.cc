@@ -185,6 +185,12 @@ KeyName LockGuard::key() const { return {holder_->owner_, {kProtectedDatabase}};
 Batch LockGuard::Fenced() const {
   Batch batch = Batch().Check(key().name, token(), {key().database});
   internal::Access::FenceAck(batch) = holder_->commands_.options.ack;
+  // On any other store, the check would fail as if the lock were lost.
+  if (recipes::HooksOf(holder_->store_).is_cache_node()) {
+    internal::Access::Refusal(batch) = absl::InvalidArgumentError(
+        "the lock is on a CacheNode; nothing was applied. Fenced writes need a vigil::Node, which "
+        "also holds the lock");
+  }
   return batch;
 }
 absl::Status LockGuard::Release() { return holder_->Release(); }

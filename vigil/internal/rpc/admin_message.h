@@ -4,6 +4,7 @@
 #ifndef VIGIL_INTERNAL_RPC_ADMIN_MESSAGE_H_
 #define VIGIL_INTERNAL_RPC_ADMIN_MESSAGE_H_
 
+#include <algorithm>
 #include <compare>
 #include <cstdint>
 #include <optional>
@@ -41,6 +42,12 @@ inline constexpr size_t kRequestBytesMax = 1 << 20;
 // The maximum size of the values in one reply. It keeps a client from making the node copy all its
 // data at once.
 inline constexpr size_t kValuesBytesMax = 16 << 20;
+
+// Returns a time-out a little shorter than the caller's, so that the node's own error reaches the
+// caller in time.
+inline absl::Duration TimeoutOfNode(absl::Duration of_caller) {
+  return of_caller - std::min(of_caller / 10, absl::Milliseconds(200));
+}
 
 struct Empty {};
 

@@ -15,6 +15,25 @@
 #include "vigil/internal/write/write_errors.h"
 
 namespace vigil::admin {
+namespace {
+
+absl::Status NotOpenError() {
+  return absl::UnavailableError("the node is starting or closing; nothing was changed");
+}
+
+absl::Status NoThreadError() {
+  return absl::UnavailableError(
+      "the node has no thread for another call of a client; nothing was changed; try again");
+}
+
+bool TryPost(Executor& pool, std::function<void()> task) {
+  // The maximum number of tasks that may wait for a thread of one pool. The limit bounds memory,
+  // because the requests of each task take up to kRequestBytesMax.
+  constexpr size_t kWaitingMax = 32;
+  return pool.waiting() < kWaitingMax && pool.TryPost(std::move(task)).ok();
+}
+
+}  // namespace
 
 AdminServer::AdminServer(std::function<NodeReport()> report, std::function<bool()> live,
                          std::function<bool()> ready)
@@ -64,6 +83,11 @@ bool AdminServer::Await(uint64_t call, const AwaitRequest<kAccess>& request,
 absl::Status AdminServer::Poll(uint64_t call, ChangesRequest request, const Node& node) {
   if (const RoleView view = node.role(); view.role != NodeRole::kMaster)
     return NotMasterError(view);
+  const auto watches_keys = [](const WatchOptions& watch) {
+    return watch.kinds != static_cast<uint32_t>(ChangeKind::kPublished);
+  };
+  if (parts_.is_cache_node && std::ranges::any_of(request.watches, watches_keys))
+    return NodeCalls::NoKeysError();
   const auto done = [this, call](std::vector<ChangeBatch> batches) {
     from_changes_.Pass([&] { calls_.Answer(call, ChangesReply{std::move(batches)}); });
   };
@@ -81,14 +105,9 @@ AdminServer::SharedReservation AdminServer::NewReservation() const {
 
 void AdminServer::Serve(Request request, absl::Duration timeout, Answer answer,
                         SharedReservation reservation) {
-  // The maximum number of requests that may wait for a thread of one pool. The limit bounds memory,
-  // because each waiting request takes up to kRequestBytesMax.
-  constexpr size_t kWaitingMax = 32;
   if (reservation == nullptr) reservation = NewReservation();
   Node* const node = node_;
-  if (node == nullptr) {
-    return answer(absl::UnavailableError("the node is starting or closing; nothing was changed"));
-  }
+  if (node == nullptr) return answer(NotOpenError());
   const uint64_t call = calls_.Add(std::move(answer));
   if (call == 0) return;
   Executor& pool = PoolFor(request);
@@ -106,20 +125,48 @@ void AdminServer::Serve(Request request, absl::Duration timeout, Answer answer,
       if (absl::Status s = Poll(call, std::move(each), *node); !s.ok()) calls_.Answer(call, s);
       return true;
     } else {
-      if (pool.waiting() >= kWaitingMax) return false;
-      return pool
-          .TryPost(
-              [this, call,
-               calls = NodeCalls{*node, *parts_.engine, *suspended_, run_, timeout, reservation},
-               own = std::move(each)] { calls_.Answer(call, calls.Answer(own)); })
-          .ok();
+      return TryPost(pool, TaskFor(call, std::move(each), *node, timeout, reservation));
     }
   };
-  if (std::visit(begin, request)) return;
-  calls_.Answer(
-      call,
-      absl::UnavailableError(
-          "the node has no thread for another call of a client; nothing was changed; try again"));
+  if (!std::visit(begin, request)) calls_.Answer(call, NoThreadError());
+}
+
+void AdminServer::ServeReads(std::vector<Read> reads) {
+  Node* const node = node_;
+  if (node == nullptr) {
+    for (const Read& read : reads) read.answer(NotOpenError());
+    return;
+  }
+  for (Executor* const pool : {&reads_, &queries_}) {
+    std::vector<uint64_t> calls;
+    std::vector<std::function<void()>> tasks;
+    for (Read& read : reads) {
+      if (!read.answer || &PoolFor(read.request) != pool) continue;
+      const uint64_t call = calls_.Add(std::exchange(read.answer, nullptr));
+      if (call == 0) continue;
+      calls.push_back(call);
+      tasks.push_back(
+          TaskFor(call, std::move(read.request), *node, read.timeout, std::move(read.reservation)));
+    }
+    auto run_all = [all = std::move(tasks)]() mutable {
+      // Free each task at once, because it holds its reply's share of the budget.
+      for (std::function<void()>& task : all) std::exchange(task, nullptr)();
+    };
+    if (calls.empty() || TryPost(*pool, std::move(run_all))) continue;
+    for (const uint64_t call : calls) calls_.Answer(call, NoThreadError());
+  }
+}
+
+std::function<void()> AdminServer::TaskFor(uint64_t call, Request request, Node& node,
+                                           absl::Duration timeout, SharedReservation reservation) {
+  return [this, call, own = std::move(request),
+          calls = NodeCalls{node, *parts_.engine, *suspended_, parts_.is_cache_node, run_, timeout,
+                            std::move(reservation)}] {
+    const auto execute = [&]<typename R>(const R& each) {
+      if constexpr (std::is_invocable_v<NodeCalls, R>) calls_.Answer(call, calls.Answer(each));
+    };
+    std::visit(execute, own);
+  };
 }
 
 Executor& AdminServer::PoolFor(const Request& request) {

@@ -19,6 +19,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -53,6 +54,7 @@ class AdminServer {
     // These two must outlive the server. The executor has one thread.
     Executor* executor = nullptr;
     const Clock* clock = nullptr;
+    bool is_cache_node = false;
   };
 
   // `report` returns the node's view of its group. `live` and `ready` answer health checks for the
@@ -67,6 +69,16 @@ class AdminServer {
   // Does not block. `answer` is called on any thread, under no lock.
   void Serve(Request request, absl::Duration timeout, Answer answer,
              SharedReservation reservation = nullptr);
+  // Like Serve(), but one thread of each pool executes its share of `reads`. That saves a wake-up
+  // for each read.
+  // REQUIRES: IsShortRead() is true for each request.
+  struct Read {
+    Request request;
+    absl::Duration timeout;
+    Answer answer;
+    SharedReservation reservation;
+  };
+  void ServeReads(std::vector<Read> reads);
   // Returns an empty share of the memory budget for unsent replies, to be passed to Serve(). A
   // transport keeps the share until the reply has been sent.
   SharedReservation NewReservation() const;
@@ -79,6 +91,9 @@ class AdminServer {
 
  private:
   Executor& PoolFor(const Request& request);
+  // Returns the task that executes `request` on `node`, and answers `call`.
+  std::function<void()> TaskFor(uint64_t call, Request request, Node& node, absl::Duration timeout,
+                                SharedReservation reservation);
   absl::StatusOr<Reply> CheckHealth(const HealthRequest& request) const;
   template <Access kAccess>
   bool Await(uint64_t call, const AwaitRequest<kAccess>& request, absl::Duration timeout);

@@ -4,12 +4,14 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
@@ -21,6 +23,7 @@
 #include "replication/net/grpc_service.h"
 #include "replication/net/grpc_unary.h"
 #include "vigil/internal/rpc/admin_server.h"
+#include "vigil/internal/rpc/grpc_read_stream.h"
 #include "vigil/internal/rpc/removed_commands.h"
 #include "vigil/internal/rpc/wire.h"
 
@@ -47,35 +50,130 @@ absl::Status ExplainToClient(const GrpcConnection& connection, const absl::Statu
                                {"this node does not use", "this client does not use"}})};
 }
 
+// The streams of reads, one for each node. A stream is opened when a unary read has shown that a
+// connection works, and is closed when the unary calls give that connection up. Thread-safe.
+class ReadStreams {
+ public:
+  explicit ReadStreams(replication::GrpcLoop& loop) : loop_(loop) {}
+
+  // Returns the read's number, which no unary call has. Returns 0 if ReadStream::TrySend fails.
+  uint64_t TrySend(const std::string& address, Request& request, absl::Duration timeout,
+                   ReadStream::Done& done) {
+    std::shared_ptr<ReadStream> stream;
+    uint64_t number = 0;
+    {
+      MutexLock lock(mu_);
+      const auto it = current_.find(address);
+      if (it == current_.end()) return 0;
+      stream = it->second;
+      number = ++numbers_;
+    }
+    return stream->TrySend(number, request, timeout, done) ? number : 0;
+  }
+
+  void Cancel(uint64_t number) {
+    MutexLock lock(mu_);
+    for (const auto& [address, stream] : current_) stream->Cancel(number);
+    for (const auto& stream : retired_) stream->Cancel(number);
+  }
+
+  // Call this when a unary call on `connection`, which began at `began`, was answered.
+  void OnAnswered(const GrpcConnection& connection, MonoTime began, bool is_short_read) {
+    MutexLock lock(mu_);
+    std::erase_if(retired_, [](const auto& stream) { return stream->has_ended(); });
+    if (const auto it = current_.find(connection.address()); it != current_.end()) {
+      const ReadStream& stream = *it->second;
+      if (began < stream.made_at()) return;  // The call may have used a former connection.
+      if (stream.Uses(connection) && (!stream.has_ended() || stream.is_unimplemented())) return;
+      Retire(connection.address());
+    }
+    if (is_short_read && !closed_)
+      current_[connection.address()] = std::make_shared<ReadStream>(loop_, connection);
+  }
+
+  // As UnaryChannel::Disconnect.
+  void Disconnect(const std::string& address, const GrpcConnection* only = nullptr) {
+    MutexLock lock(mu_);
+    const auto it = current_.find(address);
+    if (it != current_.end() && (only == nullptr || it->second->Uses(*only))) Retire(address);
+  }
+
+  void Close() {
+    std::vector<std::shared_ptr<ReadStream>> all;
+    {
+      MutexLock lock(mu_);
+      closed_ = true;
+      while (!current_.empty()) Retire(current_.begin()->first);
+      all = retired_;
+    }
+    for (const auto& stream : all) stream->Close();
+    for (const auto& stream : all) stream->AwaitEnd();
+    MutexLock lock(mu_);
+    retired_.clear();
+  }
+
+ private:
+  void Retire(const std::string& address) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    const auto it = current_.find(address);
+    if (it == current_.end()) return;
+    retired_.push_back(it->second);
+    it->second->Retire();
+    current_.erase(it);
+  }
+
+  replication::GrpcLoop& loop_;
+  Mutex mu_;
+  std::map<std::string, std::shared_ptr<ReadStream>> current_ ABSL_GUARDED_BY(mu_);
+  std::vector<std::shared_ptr<ReadStream>> retired_ ABSL_GUARDED_BY(mu_);
+  uint64_t numbers_ ABSL_GUARDED_BY(mu_) = uint64_t{1} << 62;
+  bool closed_ ABSL_GUARDED_BY(mu_) = false;
+};
+
 class GrpcAdminTransport final : public AdminTransport {
  public:
   GrpcAdminTransport(replication::GrpcLoop& loop, const replication::Credentials& credentials,
                      size_t message_bytes_max)
-      : resolver_(loop.resolver()), channel_(loop, credentials, message_bytes_max) {}
+      : resolver_(loop.resolver()),
+        streams_(loop),
+        channel_(loop, credentials, message_bytes_max) {}
   ~GrpcAdminTransport() override { Close(); }
 
   uint64_t Call(const std::string& address, Request request, absl::Duration timeout,
                 std::function<void(RpcResult)> done) override {
+    if (IsShortRead(request)) {
+      if (const uint64_t call = streams_.TrySend(address, request, timeout, done)) return call;
+    }
     const std::string path = PathOf(request);
     std::string bytes = EncodeRequest(request);
-    return channel_.Call(address, path, std::move(bytes), timeout,
-                         [this, like = std::move(request), done = std::move(done)](
-                             const GrpcConnection& used, const UnaryResult& result) {
-                           done(Conclude(used, like, result));
-                         });
+    return channel_.Call(
+        address, path, std::move(bytes), timeout,
+        [this, like = std::move(request), began = SystemClock().Mono(), done = std::move(done)](
+            const GrpcConnection& used, const UnaryResult& result) {
+          done(Conclude(used, like, began, result));
+        });
   }
-  void Cancel(uint64_t call) override { channel_.Cancel(call); }
+  void Cancel(uint64_t call) override {
+    streams_.Cancel(call);
+    channel_.Cancel(call);
+  }
   std::vector<std::string> List(const std::string& address) override {
     return resolver_.List(address, SystemClock().Mono());
   }
-  void Disconnect(const std::string& address) override { channel_.Disconnect(address); }
-  void Close() override { channel_.Close(); }
+  void Disconnect(const std::string& address) override {
+    streams_.Disconnect(address);
+    channel_.Disconnect(address);
+  }
+  void Close() override {
+    channel_.Close();
+    streams_.Close();
+  }
 
  private:
-  RpcResult Conclude(const GrpcConnection& connection, const Request& like,
+  RpcResult Conclude(const GrpcConnection& connection, const Request& like, MonoTime began,
                      const UnaryResult& result) {
     if (result.reply.ok() || !result.refusal.ok()) {
       connection.Reached();
+      CatchBadAlloc([&] { streams_.OnAnswered(connection, began, IsShortRead(like)); });
       return {Fate::kAnswered,
               result.reply.ok() ? DecodeReply(like, *result.reply) : result.refusal};
     }
@@ -95,13 +193,16 @@ class GrpcAdminTransport final : public AdminTransport {
       connection.Failed();
       failure.tentative |= !failed_endpoints_.contains(connection.NextEndpoint());
     }
-    if (!result.cancelled) channel_.Disconnect(connection.address(), &connection);
+    if (result.cancelled) return failure;
+    streams_.Disconnect(connection.address(), &connection);
+    channel_.Disconnect(connection.address(), &connection);
     return failure;
   }
 
   replication::Resolver& resolver_;
   Mutex mu_;
   std::set<std::string> failed_endpoints_ ABSL_GUARDED_BY(mu_);
+  ReadStreams streams_;
   replication::UnaryChannel channel_;
 };
 
@@ -114,13 +215,9 @@ using replication::UnaryMethod;
 // The size limit for requests that need no authentication, and for reflection requests.
 constexpr size_t kSmallRequestBytesMax = 4 << 10;
 
-// Returns a timeout a little shorter than the caller's, so that the node's own error reaches the
-// caller in time.
 absl::Duration TimeoutOf(const grpc::ServerContext& context) {
   if (context.deadline() == std::chrono::system_clock::time_point::max()) return absl::Minutes(1);
-  const absl::Duration left =
-      absl::FromChrono(context.deadline() - std::chrono::system_clock::now());
-  return left - std::min(left / 10, absl::Milliseconds(200));
+  return TimeoutOfNode(absl::FromChrono(context.deadline() - std::chrono::system_clock::now()));
 }
 
 // Returns true if a witness (a monitoring process without data) may make `request`. A witness may
@@ -233,6 +330,7 @@ std::unique_ptr<GrpcService> MakeAdminService(AdminServer& server, Authenticator
   auto service = std::make_unique<GrpcService>();
   for (const Request& like : AllRequests())
     service->AddUnary(PathOf(like), MakeMethod(like, server, authenticator, removed));
+  AddReadStream(*service, server, authenticator, removed);
   for (const char* version : {"v1", "v1alpha"}) {
     service->AddStream(
         absl::StrCat("/grpc.reflection.", version, ".ServerReflection/ServerReflectionInfo"),

@@ -23,6 +23,18 @@ absl::Status CheckPlainRead(const Node& node) { return node.KeyCount({-1}).statu
 
 }  // namespace
 
+bool NodeCalls::IsQueryOfKeys(const QueryRequest& request) {
+  const SharedCommand& read = request.command;
+  return read != nullptr && read->rule != kObserveRule && read->rule != engine::kInspectRule &&
+         read->key.database < kProtectedDatabase;
+}
+
+absl::Status NodeCalls::NoKeysError() {
+  return absl::InvalidArgumentError(
+      "for a client, a group of CacheNodes holds only caches. Use its tables through a "
+      "CacheNode. Other keys, collections and transactions need a vigil::Node");
+}
+
 NodeCalls::Result NodeCalls::operator()(const StatusRequest&) const { return node.status(); }
 
 NodeCalls::Result NodeCalls::operator()(const GetRequest& request) const {

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <type_traits>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -17,6 +18,9 @@
 namespace vigil::admin {
 
 class SuspendedTransactions;
+
+template <typename T, typename... Types>
+inline constexpr bool kIsOneOf = (std::is_same_v<T, Types> || ...);
 
 struct NodeCalls {
   using Result = absl::StatusOr<Reply>;
@@ -31,8 +35,20 @@ struct NodeCalls {
     return Empty{};
   }
 
+  // A CacheNode keeps its tables under other names than a client would ask for. So the answer
+  // kNotFound could deny a value that exists.
+  template <typename Request>
+  static bool ReadsKeys(const Request& request) {
+    if constexpr (std::is_same_v<Request, QueryRequest>) return IsQueryOfKeys(request);
+    return kIsOneOf<Request, GetRequest, GetManyRequest, InspectRequest, ScanRequest,
+                    KeyCountRequest, DryRunRequest>;
+  }
+  static bool IsQueryOfKeys(const QueryRequest& request);
+  static absl::Status NoKeysError();
+
   template <typename Request>
   Result Answer(const Request& request) const {
+    if (is_cache_node && ReadsKeys(request)) return NoKeysError();
     bool any_age = false;
     if constexpr (requires { request.any_age; }) any_age = request.any_age;
     const AnyAge exempt(any_age ? &node : nullptr);
@@ -59,6 +75,7 @@ struct NodeCalls {
   Node& node;
   engine::Engine& engine;
   SuspendedTransactions& suspended;
+  bool is_cache_node;
   uint64_t run;  // Identifies this start of the node (PollReply::run).
   absl::Duration timeout;
   // This call's share of the memory budget for unsent replies. A call reserves room here before it
