@@ -419,8 +419,9 @@ TEST(Simulation, CacheNodesWithARegistryAreNeverTwoGroups) {
   RunSeeds(24, {"registry"}, [&](const Outcome& outcome) {
     for (const auto& [kind, count] : outcome.faults) counts[kind] += count;
   });
-  for (const char* kind : {"lost_group", "registry_outage", "handover_for_registry",
-                           "lost_registry_answer", "session_read", "session_of_another_group"})
+  for (const char* kind :
+       {"lost_group", "registry_outage", "handover_for_registry", "lost_registry_answer",
+        "session_read", "session_of_another_group", "modified", "message_received"})
     EXPECT_GT(counts[kind], 0u) << kind;
 }
 

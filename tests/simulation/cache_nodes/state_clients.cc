@@ -14,6 +14,31 @@ constexpr int64_t kCallsPerGroup = 5;
 // Process::kMaxStaleness, on a clock that runs slow.
 constexpr absl::Duration kSessionStaleness = absl::Milliseconds(1700);
 
+// Adds one to a counter, as Table::Modify would.
+class CountingCall final : public TransactionPath::Call {
+ public:
+  explicit CountingCall(std::function<void(const absl::Status&, uint64_t count)> done)
+      : done_(std::move(done)) {
+    keys = {KeyName(key_, {kProtectedDatabase})};
+  }
+
+  void OnRunBegins() override {}
+  absl::Status Body(Transaction& transaction) override {
+    const auto stored = transaction.Get(key_, {kProtectedDatabase});
+    count_ = stored ? std::stoull(std::string(stored->data)) + 1 : 1;
+    const SetOptions options{.ttl = absl::Hours(24), .database = kProtectedDatabase};
+    return transaction.Set(key_, absl::StrCat(count_), options).status();
+  }
+  void OnApplied(const Position&) override {}
+  void OnProposed(const Position&) override {}
+  void OnDone(const absl::StatusOr<Receipt>& receipt) override { done_(receipt.status(), count_); }
+
+ private:
+  const std::string key_ = absl::StrCat(internal::kTablePrefix, "count");
+  const std::function<void(const absl::Status&, uint64_t)> done_;
+  uint64_t count_ = 0;
+};
+
 }  // namespace
 
 void StateClients::Start(Pod& pod) {
@@ -28,6 +53,9 @@ void StateClients::Next(Pod& pod) {
     const uint64_t kind = rests_ ? UINT64_MAX : world_.random.Uniform(8);
     if (kind < 2) LogIn(pod);
     if (kind == 2) Limit(pod);
+    if (kind == 4) Modify(pod);
+    if (kind == 5) messages_.Publish(pod);
+    messages_.Receive(pod);
     if (!sessions_.empty()) {
       Session& session = sessions_[world_.random.Uniform(sessions_.size())];
       if (kind == 3) LogOut(pod, session);
@@ -94,6 +122,22 @@ void StateClients::LogOutOfLatest(Pod& pod) {
 void StateClients::ReadLatest(Pod& pod) {
   for (size_t n = std::min(kLatestSessions, sessions_.size()); n > 0; --n)
     Read(pod, sessions_[sessions_.size() - n]);
+}
+
+void StateClients::Modify(Pod& pod) {
+  if (!pod.CheckReadable().ok()) return;
+  std::set<uint64_t>& counts = counts_[pod.lineage()];
+  const uint64_t before = counts.empty() ? 0 : *counts.rbegin();
+  const auto call = std::make_shared<CountingCall>(
+      [=, this, &counts](const absl::Status& status, uint64_t count) {
+        if (absl::IsInvalidArgument(status)) Fail("a Modify is refused: " + status.ToString());
+        if (!status.ok()) return;
+        ++world_.faults["modified"];
+        if (count <= before || !counts.insert(count).second) Fail("a group has lost a Modify");
+      });
+  call->ack = internal::kOfferedAck;
+  call->deadline = pod.node().clock().Mono() + absl::Seconds(2);
+  pod.node().transactions().Update(call);
 }
 
 void StateClients::Limit(Pod& pod) {

@@ -1,8 +1,10 @@
 // StateClients: the application's use of the shared state, in each pod with a registry and no peers.
-// It logs users in and out, counts against one rate limit, and contends for one lock.
+// It logs users in and out, modifies a counter, counts against one rate limit, and contends for one
+// lock. It also sends and receives messages (state_messages.h).
 //
 //   - No session is found once its logout has returned OK and max_staleness has passed, in any group.
 //   - No session is missing in the group that has acknowledged its login, once max_staleness has passed.
+//   - No group loses a Modify that has returned OK, or lets two of them see the same value.
 //   - No group allows more calls than the limit.
 //   - No two pods hold the lock at once, each by its own clock, and tokens rise across all groups.
 //
@@ -17,10 +19,12 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 
 #include "tests/simulation/cache_nodes/pod.h"
+#include "tests/simulation/cache_nodes/state_messages.h"
 #include "vigil/internal/recipes/contender.h"
 
 namespace vigil::simulation {
@@ -59,6 +63,7 @@ class StateClients {
   void LogIn(Pod& pod);
   void LogOut(Pod& pod, Session& session);
   void Read(Pod& pod, const Session& session);
+  void Modify(Pod& pod);
   void Limit(Pod& pod);
   void Contend(Pod& pod);
   void Run(Pod& pod, const std::shared_ptr<recipes::Contender>& contender, const CallStep& step);
@@ -76,6 +81,8 @@ class StateClients {
   const recipes::LockCommands lock_{
       "l", {.ttl = absl::Seconds(20), .ack = internal::kRecipeAck, .timeout = absl::Seconds(2)}};
   std::deque<Session> sessions_;
+  std::map<Lineage, std::set<uint64_t>> counts_;  // The values that Modify has returned.
+  StateMessages messages_{world_, [this](const std::string& what) { Fail(what); }};
   std::map<Lineage, int64_t> allowed_;
   std::shared_ptr<Holder> holder_;  // The last one.
   uint64_t grants_ = 0;
