@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "sentinel/detection/quiet.h"
 #include "sentinel/protocol/event_names.h"
 
 namespace vigil::sentinel {
@@ -19,13 +20,15 @@ void Gossip::SendPings(const Opinion& opinion, const std::optional<HandoverReque
   GiveTurns(now);
   for (Instance& peer : topology_.instances()) {
     if (peer.own) continue;
+    const Instance* const voucher = VoucherFor(peer);
     // If this node has something to report, it pings in every period instead of round-robin.
-    const bool watched = topology_.Watches(peer) || !claimed_by.empty() ||
+    const bool watched = (topology_.Watches(peer) && voucher == nullptr) || !claimed_by.empty() ||
                          ((handover || awaited) && topology_.IsNamed(peer));
     const bool owes_answer =
         !peer.sdown && peer.ping.sent > 0 && peer.detector.quiet_since() <= peer.ping.sent_at;
-    if (!watched && !owes_answer && !peer.sdown) peer.detector.ExtendDeadline(now);
-    const bool failed = owes_answer && peer.ping.settled >= peer.ping.sent;
+    if (!watched && !owes_answer && !peer.sdown)
+      peer.detector.ExtendDeadline(voucher ? voucher->detector.quiet_since() : now);
+    const bool failed = owes_answer && (voucher || peer.ping.settled >= peer.ping.sent);
     const bool repeats = (watched || failed) && now >= peer.ping.sent_at + options_.ping_period();
     if (now < peer.ping.due && !repeats) continue;
     peer.ping.due = watched ? now + options_.ping_period() : MonoTime::InfiniteFuture();
@@ -40,7 +43,8 @@ void Gossip::SendPings(const Opinion& opinion, const std::optional<HandoverReque
                         .reported = last_failover_.report.epoch,
                         .founders = topology_.founders(),
                         .address = address,
-                        .claimed_by = claimed_by},
+                        .claimed_by = claimed_by,
+                        .quiet = quiet_},
                    options_.ping_timeout());
   }
   discovery_.SendProbes({.epoch = election_.voter().epoch(),
@@ -48,6 +52,12 @@ void Gossip::SendPings(const Opinion& opinion, const std::optional<HandoverReque
                          .introduction = topology_.IntroductionForProbes(),
                          .address = address},
                         now);
+}
+
+const Instance* Gossip::VoucherFor(const Instance& peer) const {
+  if (!quiet_ || !peer.quiet || !IsSteadyReplica(peer, topology_)) return nullptr;
+  const Instance* const master = topology_.Find(topology_.newest_master());
+  return master == nullptr || master->own ? nullptr : master;
 }
 
 // Called when this sentinel's opinion of the master has changed. A member sends the new opinion to
@@ -62,14 +72,16 @@ void Gossip::OnNewOpinion(MonoTime now) {
 void Gossip::GiveTurn(bool to_reader) {
   Instance* next = nullptr;
   for (Instance& peer : topology_.instances()) {
-    if (peer.own || topology_.IsReader(peer) != to_reader || topology_.Watches(peer)) continue;
+    if (peer.own || topology_.IsReader(peer) != to_reader) continue;
+    if (topology_.Watches(peer) && VoucherFor(peer) == nullptr) continue;
     if (next == nullptr || peer.ping.sent < next->ping.sent) next = &peer;
   }
   if (next != nullptr) Refresh(*next);
 }
 
 void Gossip::GiveTurns(MonoTime now) {
-  if (now >= member_turn_ + (streaming_ ? options_.turn_period() : options_.ping_period())) {
+  const bool is_healthy = streaming_ || quiet_;
+  if (now >= member_turn_ + (is_healthy ? options_.turn_period() : options_.ping_period())) {
     member_turn_ = now;
     GiveTurn(/*to_reader=*/false);
   }
@@ -113,6 +125,7 @@ void Gossip::OnPing(const Question& question, MonoTime now) {
     if (IsMember(topology_.configuration(), peer->name, question.id))
       LearnOpinion(*peer, ping.epoch, ping.opinion, now);
     peer->ping.opinion_outdated = peer->ping.sent;
+    peer->quiet = ping.quiet;
     // Count only pings that address this node by name, and not probes of a seed address.
     if (!question.to.empty()) peer->ping.received_at = now;
     if (peer->sdown) peer->ping.returning_until = now + options_.down_after;

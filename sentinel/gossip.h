@@ -2,15 +2,18 @@
 // each sentinel's opinion, the highest epoch and the report of the last failover. This class sends
 // and answers them, and enters what they say into the Topology.
 //
-// Members ping each other in every period. But no election waits for a read replica or a joining
-// node, and such a node's replication stream already shows that its master is alive. So all other
-// pings go round-robin, in *turns*, as in SWIM (Das et al., 2002). The load then grows linearly
-// with the group:
+// The master and the other members ping each other in every period. But no election waits for a read
+// replica or a joining node, and such a node's replication stream already shows that its master is
+// alive. In a quiet group, the master also vouches for the members (quiet.h). So all other pings go
+// round-robin, in *turns*, as in SWIM (Das et al., 2002). The load then grows linearly with the group:
 //
-//   from \ to        a member                             a read replica
-//   a member         each, in every ping_period           one in every turn_period
-//   any other node   one in every turn_period; without a  one in every fourth
-//                    good stream, in every ping_period    turn_period
+//   from \ to          a member                                 a read replica
+//   the master         each, in every ping_period               one in every turn_period
+//   another member     the master, in every ping_period. One    one in every turn_period
+//                      other in every turn_period; unless
+//                      both are quiet, in every ping_period
+//   any other node     one in every turn_period; without a      one in every fourth
+//                      good stream, in every ping_period        turn_period
 //
 // A peer that fails its turn is pinged again until it answers or is down, but with only one ping in
 // flight. A member that is slow to answer 32 read replicas must not get even more pings.
@@ -43,6 +46,8 @@ class Gossip {
   // Set while this node has no vote, and gets a replication stream from a master that seems
   // healthy.
   void set_streaming(bool streaming) { streaming_ = streaming; }
+  // Set while the group is quiet (quiet.h).
+  void set_quiet(bool quiet) { quiet_ = quiet; }
   // Set while a forced recovery that an operator has requested from this node is in progress.
   void set_recovers(bool recovers) { recovers_ = recovers; }
   // Sends the pings that are due. A member notifies the others at once if `opinion` has changed.
@@ -69,6 +74,8 @@ class Gossip {
   const Discovery& discovery() const { return discovery_; }
 
  private:
+  // Returns the master if it vouches for `peer`, which then need not be watched. Otherwise returns null.
+  const Instance* VoucherFor(const Instance& peer) const;
   void OnNewOpinion(MonoTime now);
   void OutbidRival(const replication::MemberView& rival, MonoTime now);
   void PingBack(Instance& peer, MonoTime now);
@@ -84,6 +91,7 @@ class Gossip {
   Outbox& outbox_;
   Opinion last_sent_;
   bool streaming_ = false;
+  bool quiet_ = false;
   bool recovers_ = false;
   // When a member, and when a read replica, was last given a turn.
   MonoTime member_turn_{INT64_MIN};

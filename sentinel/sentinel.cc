@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "sentinel/detection/quiet.h"
 #include "sentinel/detection/readiness.h"
 #include "sentinel/protocol/event_names.h"
 #include "sentinel/unavailability.h"
@@ -197,6 +198,9 @@ void Sentinel::Evaluate(MonoTime now) {
   }
   established_ = established_ || IsEstablished(topology_, now) ||
                  (options_.members_move && IsCaughtUpSpare(topology_, options_.max_voters));
+  // A member that has just started needs the pings of all others (readiness.h).
+  gossip_.set_quiet(established_ && !tilt_.active() && !handover_.running() &&
+                    IsQuiet(topology_, options_, now));
 }
 
 // A node without a vote treats its replication stream as the master's heartbeat, and pings less

@@ -9,6 +9,7 @@
 #ifndef VIGIL_SENTINEL_DETECTION_FAILURE_DETECTOR_H_
 #define VIGIL_SENTINEL_DETECTION_FAILURE_DETECTOR_H_
 
+#include <algorithm>
 #include <cstdint>
 
 #include "absl/time/time.h"
@@ -49,9 +50,10 @@ class FailureDetector {
     deadline_ = now + down_after_;
   }
 
-  // Restarts the time-out at `now`, because the peer has not been pinged and so owes no answer.
+  // Lets the time-out begin no earlier than `from`, because the peer has not been pinged and so owes no
+  // answer.
   // REQUIRES: the peer is not down.
-  void ExtendDeadline(MonoTime now) { deadline_ = now + down_after_; }
+  void ExtendDeadline(MonoTime from) { deadline_ = std::max(deadline_, from + down_after_); }
 
   // Changes the time-out. A peer that is up gets the whole new time-out from `now`, because it may
   // have been pinged less often so far. A peer that is down stays down until it answers.

@@ -102,6 +102,7 @@ struct Instance {
   bool rival = false;
   // True if the peer suspects this node of running on a copy of a member's data_dir (Pong::doubts).
   bool doubts = false;
+  bool quiet = false;  // Ping::quiet of the peer's last ping.
 
   // The seed address at which the peer is dialled instead of `address` (discovery.h), or empty.
   std::string route = {};
@@ -239,7 +240,8 @@ class Topology {
   // True if the group has recorded its members, and this node is a read replica or is still
   // joining.
   bool only_follows() const;
-  // True if the peer is pinged in every period. Other peers are pinged round-robin (gossip.h).
+  // True if the peer is pinged in every period, unless the group is quiet. Other peers are pinged
+  // round-robin (gossip.h).
   bool Watches(const Instance& peer) const {
     return peer.rival || peer.doubts || !(IsReader(peer) || only_follows());
   }

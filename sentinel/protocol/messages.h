@@ -78,6 +78,8 @@ struct Ping {
   std::optional<WitnessVote> witness_vote = {};  // Set if the caller is a witness.
   // An address in another group, which counts a node of the callee's group as its own.
   std::string claimed_by = {};
+  // True if the caller is a member, and sees the whole group healthy (quiet.h).
+  bool quiet = false;
 };
 
 struct Pong {

@@ -168,7 +168,7 @@ VIGIL_PROTO_FIELDS(v1::WitnessVote, F(quorum),
 VIGIL_PROTO_FIELDS(v1::Ping, F(epoch), F(opinion), F(introduction), F(awaited), F(handover),
                    F(reported), F(founders, ReadFounders, WriteFounders),
                    F(address, replication::ReadWord), F(witness_vote),
-                   F(claimed_by, replication::ReadWord))
+                   F(claimed_by, replication::ReadWord), F(quiet))
 VIGIL_PROTO_FIELDS(v1::VoteRequest, F(pre), F(number))
 VIGIL_PROTO_FIELDS(v1::Question, F(group), F(from), F(id), F(to), F(protocol), F(leap),
                    F(caches_only), ONE_OF(ping, value.body, Ping),
