@@ -8,8 +8,7 @@
 namespace vigil::replication {
 namespace {
 
-// How often a node probes the freshness of its data. Each probe costs the master one ReadIndex
-// round (read_index.h), which in a small group is cheaper than the heartbeats.
+// How often a node probes the freshness of its data.
 constexpr absl::Duration kProbePeriod = absl::Seconds(1);
 // The timeout of a freshness probe. It is much longer than kProbePeriod, because a probe completes
 // only when this node has caught up with the master's log as of the probe.
@@ -117,7 +116,9 @@ void CoreDriver::WatchDisk(MonoTime now, bool stalled) {
 void CoreDriver::ProbeFreshness(MonoTime now) {
   if (now - probed_at_ < kProbePeriod || core_.is_isolated()) return;
   probed_at_ = now;
-  Step(ReadAsked{.token = 0, .deadline = now + kProbeTimeout});
+  // If the previous probe has not succeeded, the node's reads may be waiting for this one.
+  const bool is_routine = now - publisher_.snapshot().fresh_as_of() < 1.5 * kProbePeriod;
+  Step(ReadAsked{.token = 0, .deadline = now + kProbeTimeout, .is_routine = is_routine});
 }
 
 void CoreDriver::Step(Event event, MonoTime now) {

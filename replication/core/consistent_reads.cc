@@ -9,7 +9,7 @@ namespace vigil::replication {
 void ConsistentReads::Add(const ReadAsked& event, const Source& source, MonoTime now) {
   source_ = source;
   const uint64_t read = AwaitReadIndex(kOwnReads, event.token, now, event.deadline);
-  if (source_.epoch) request_(read, now);
+  if (source_.epoch) request_(read, event.is_routine, now);
 }
 
 void ConsistentReads::Add(const CommitAsked& event, const Source& source, Actions& actions) {
@@ -35,7 +35,8 @@ void ConsistentReads::Add(const RecordAsked& event, const Source& source) {
 // because that replica enforces its own.
 void ConsistentReads::AddChained(LinkId link, MonoTime now) {
   if (relay_.TakeReads(link))
-    request_(AwaitReadIndex(link, Token{0}, now, MonoTime::InfiniteFuture()), now);
+    request_(AwaitReadIndex(link, Token{0}, now, MonoTime::InfiniteFuture()), /*is_routine=*/false,
+             now);
 }
 
 uint64_t ConsistentReads::AwaitReadIndex(LinkId reader, Token token, MonoTime now,
@@ -96,7 +97,7 @@ void ConsistentReads::SetSource(const Source& source, MonoTime now, Actions& act
     waiter.read = reads_ = read;
     waiter.index.reset();
   }
-  if (reads_ == read && source_.epoch) request_(read, now);
+  if (reads_ == read && source_.epoch) request_(read, /*is_routine=*/false, now);
 }
 
 void ConsistentReads::OnReadIndex(uint64_t read, uint64_t index) {

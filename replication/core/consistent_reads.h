@@ -34,8 +34,9 @@ class ConsistentReads {
     LinkId link = 0;
     friend bool operator==(const Source&, const Source&) = default;
   };
-  // Asks the source for a read index that covers all reads with sequence numbers up to `read`.
-  using RequestReadIndex = std::function<void(uint64_t read, MonoTime now)>;
+  // Asks the source for a read index that covers all reads with sequence numbers up to `read`. See
+  // ReadAsked for `is_routine`, which describes the newest of these reads.
+  using RequestReadIndex = std::function<void(uint64_t read, bool is_routine, MonoTime now)>;
 
   // `relay` must outlive this object.
   ConsistentReads(Relay& relay, RequestReadIndex request)

@@ -67,10 +67,18 @@ void MasterRole::OnPaused(absl::Duration pause, MonoTime now) {
   if (pause < options_.link_timeout) core_.DiscountSilence(pause, now);
 }
 
-void MasterRole::OnTick(MonoTime now, Actions& actions) {
-  // Evaluate the isolation timeout as of the next tick, so that isolation is never detected late.
-  isolated_ = core_.IsIsolated(now + options_.tick(), options_.isolation_timeout);
+void MasterRole::OnTick(uint64_t last, MonoTime now, Actions& actions) {
+  // Look one tick ahead if a record has waited for so long, so that a partition loses the writes of
+  // at most one timeout. Otherwise that would only punish a replica's short pause between heartbeats.
+  const absl::Duration timeout = options_.isolation_timeout;
+  if (core_.commit() >= last) all_committed_at_ = now;
+  const MonoTime next_tick = now + options_.tick();
+  isolated_ = core_.IsIsolated(next_tick - all_committed_at_ > timeout ? next_tick : now, timeout);
   CountReplicas(now, actions);
+  // Routine reads share one round in each heartbeat interval, which takes the heartbeat's place.
+  const absl::Duration round_period = std::min(options_.heartbeat, kRoutineDelayMax);
+  if (unsent_round_ != 0 && now - round_sent_at_ >= round_period - options_.tick() / 2)
+    SendRound(now, actions);
   const std::vector<NodeId> lagging = core_.ExcludeLaggingReplicas(now);
   for (const auto& [link, replica] : links_) {
     if (std::ranges::count(lagging, replica.id) == 0) continue;
@@ -162,7 +170,8 @@ void MasterRole::OnAck(LinkId link, const ReplicaAck& ack, uint64_t last, MonoTi
   core_.OnAck(replica.id, ack, now);
   // Resume writes without waiting for a tick, which would prolong every failover.
   if (lacks_replicas_) CountReplicas(now, actions);
-  if (ack.epoch == core_.epoch()) RequestReadIndex(link, ack.read, last, actions);
+  if (ack.epoch == core_.epoch())
+    RequestReadIndex(link, ack.read, ack.read - ack.routine_reads, last, now, actions);
 }
 
 void MasterRole::OnDrain(const DrainRequest& request, Actions& actions) {
@@ -185,9 +194,18 @@ void MasterRole::OnDrain(const DrainRequest& request, Actions& actions) {
   }
 }
 
-void MasterRole::RequestReadIndex(LinkId reader, uint64_t read, uint64_t last, Actions& actions) {
+void MasterRole::RequestReadIndex(LinkId reader, uint64_t read, uint64_t awaited, uint64_t last,
+                                  MonoTime now, Actions& actions) {
+  const bool may_defer = core_.reads().MayDefer(reader, awaited);
   const uint64_t round = core_.reads().Ask(reader, read, last);
-  if (round != 0) actions.push_back(AskRound{round});
+  if (round == 0) return;
+  unsent_round_ = round;
+  if (!may_defer) SendRound(now, actions);
+}
+
+void MasterRole::SendRound(MonoTime now, Actions& actions) {
+  actions.push_back(AskRound{std::exchange(unsent_round_, 0)});
+  round_sent_at_ = now;
 }
 
 }  // namespace vigil::replication

@@ -41,7 +41,7 @@ class MasterRole {
   // Call this before OnTick() if this node has not run for `pause`.
   void OnPaused(absl::Duration pause, MonoTime now);
   // Updates isolated(), good_replicas() and lacks_replicas().
-  void OnTick(MonoTime now, Actions& actions);
+  void OnTick(uint64_t last, MonoTime now, Actions& actions);
   // Updates only good_replicas() and lacks_replicas().
   void CountReplicas(MonoTime now, Actions& actions);
 
@@ -66,7 +66,10 @@ class MasterRole {
   // `last` is the end of the log. REQUIRES: `link` is in links().
   void OnAck(LinkId link, const ReplicaAck& ack, uint64_t last, MonoTime now, Actions& actions);
   // Begins a ReadIndex round for the reads of `reader` up to the number `read`.
-  void RequestReadIndex(LinkId reader, uint64_t read, uint64_t last, Actions& actions);
+  // `awaited` is the number of the reader's newest read that is not routine, or 0. If nobody waits,
+  // the round is left for the next heartbeat.
+  void RequestReadIndex(LinkId reader, uint64_t read, uint64_t awaited, uint64_t last, MonoTime now,
+                        Actions& actions);
   void OnDrain(const DrainRequest& request, Actions& actions);
 
   const MasterCore& core() const { return core_; }
@@ -87,6 +90,8 @@ class MasterRole {
   bool lacks_replicas() const { return lacks_replicas_; }
 
  private:
+  void SendRound(MonoTime now, Actions& actions);
+
   const Options& options_;
   MasterCore core_;
   std::map<LinkId, Follower> links_;
@@ -97,6 +102,9 @@ class MasterRole {
   bool interim_;
   std::string preferred_;
   const bool witnessed_;
+  uint64_t unsent_round_ = 0;  // The newest ReadIndex round, or 0 if it has been sent.
+  MonoTime round_sent_at_;
+  MonoTime all_committed_at_;  // The last tick at which the whole log was committed.
   bool isolated_ = false;
   int good_replicas_ = 0;
   bool lacks_replicas_;

@@ -20,6 +20,14 @@ uint64_t ReadIndex::Ask(LinkId reader, uint64_t read, uint64_t last) {
   return round_;
 }
 
+bool ReadIndex::MayDefer(LinkId reader, uint64_t awaited) const {
+  const auto asked = asked_.find(reader);
+  return awaited <= (asked == asked_.end() ? 0 : asked->second) &&
+         std::ranges::none_of(pending_, [reader](const Pending& pending) {
+           return pending.answer.reader == reader;
+         });
+}
+
 void ReadIndex::OnEcho(NodeId from, uint64_t round) {
   // Ignore a round that this master has not started. It must have come from another master.
   if (round > round_) return;

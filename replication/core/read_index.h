@@ -45,6 +45,9 @@ class ReadIndex {
   // Registers the reads of `reader` numbered up to `read`. `last` is the end of the log. Returns
   // the number of the new round, or 0 if these reads were already registered.
   uint64_t Ask(LinkId reader, uint64_t read, uint64_t last);
+  // Returns true if the round for the next Ask() of `reader` may be put off. `awaited` is the number
+  // of its newest read that somebody waits for. That read may be new, or may move to the new round.
+  bool MayDefer(LinkId reader, uint64_t awaited) const;
   // Records that a replica has echoed `round` in this epoch. Only echoes from members count.
   void OnEcho(NodeId from, uint64_t round);
   // Drops the reads of `reader`, whose stream has ended.

@@ -14,7 +14,7 @@ namespace vigil::replication {
 namespace {
 
 // The replica answers a heartbeat if its last acknowledgement is at least this old. The value is
-// half the default heartbeat interval.
+// below the default heartbeat interval of every version.
 constexpr absl::Duration kAnswerAfter = absl::Milliseconds(50);
 // A stream that has delivered this much carries large packets, because no MTU is higher.
 constexpr size_t kStarvedBelowBytes = 64 << 10;
@@ -138,8 +138,10 @@ void ReplicaCore::Abort(std::string_view why, MonoTime now, Actions& actions) {
 
 void ReplicaCore::OnTick(const LogProgressed& progress, MonoTime now, Actions& actions) {
   if (!following()) return;
-  const bool is_reader = state_.configurations.At(progress.last).IsReader(state_.id);
-  const absl::Duration heartbeat = (is_reader ? kReaderHeartbeats : 1) * options_.heartbeat;
+  // A joining node has no vote either. Until it has the group's configuration, it cannot tell.
+  const Configuration& group = state_.configurations.At(progress.last);
+  const bool lacks_vote = group.version > 0 && group.Find(state_.id) == nullptr;
+  const absl::Duration heartbeat = (lacks_vote ? kReaderHeartbeats : 1) * options_.heartbeat;
   // An overdue heartbeat suggests that records are stuck in the network ahead of it. Stop assuming
   // so after link_timeout, when the master has had enough time to deliver them.
   const absl::Duration silence = now - upstream_.heard();
@@ -181,7 +183,11 @@ void ReplicaCore::OnTick(const LogProgressed& progress, MonoTime now, Actions& a
   // Acknowledge a finished resync here, because no LogProgressed arrives if the new log ends at the
   // same index as the old one.
   const bool switched = std::exchange(stream_.switched, false);
-  if (welcomed && (switched || now - acked_ >= heartbeat)) Acknowledge(progress, now, actions);
+  // The answer to the master's heartbeat serves as this node's heartbeat, and that may come half a tick
+  // late.
+  const bool is_due = now - acked_ >= heartbeat + options_.tick() / 2 ||
+                      (stream_.has_unsent_read && now - acked_ >= kRoutineDelayMax);
+  if (welcomed && (switched || is_due)) Acknowledge(progress, now, actions);
 }
 
 // --- Messages
@@ -439,10 +445,13 @@ FollowedLog ReplicaCore::Followed(uint64_t last) const {
   return {epoch(), last, stream_.commit, CompletesQuorum(last)};
 }
 
-void ReplicaCore::RequestReadIndex(uint64_t read, const LogProgressed& progress, MonoTime now,
-                                   Actions& actions) {
+void ReplicaCore::RequestReadIndex(uint64_t read, bool is_routine, const LogProgressed& progress,
+                                   MonoTime now, Actions& actions) {
   assert(linked());
   stream_.read = read;
+  stream_.has_unsent_read = true;
+  if (is_routine) return;
+  stream_.awaited_read = read;
   // The request for a read index travels in an acknowledgement. Right after a resync, wait for the
   // next regular acknowledgement, because `progress` may still describe the old log.
   if (!stream_.switched) Acknowledge(progress, now, actions);
@@ -456,6 +465,7 @@ void ReplicaCore::Acknowledge(const LogProgressed& progress, MonoTime now, Actio
   }
   acked_ = now;
   stream_.owes_ack = false;
+  stream_.has_unsent_read = false;
   stream_.bytes_since_ack = 0;
   stream_.acked_durable = progress.durable;
   const bool starved = stream_.bytes < kStarvedBelowBytes && !HasCaughtUp(progress.last);
@@ -468,7 +478,8 @@ void ReplicaCore::Acknowledge(const LogProgressed& progress, MonoTime now, Actio
                              .read = stream_.read,
                              .seen = stream_.seen,
                              .leaving = options_.leaving,
-                             .starved = starved}});
+                             .starved = starved,
+                             .routine_reads = stream_.read - stream_.awaited_read}});
 }
 
 }  // namespace vigil::replication

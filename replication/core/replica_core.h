@@ -119,7 +119,7 @@ class ReplicaCore {
 
   // Asks the master for the read index of this node's reads up to the number `read`. REQUIRES:
   // linked().
-  void RequestReadIndex(uint64_t read, const LogProgressed& progress, MonoTime now,
+  void RequestReadIndex(uint64_t read, bool is_routine, const LogProgressed& progress, MonoTime now,
                         Actions& actions);
   // Returns the master's last answer on this stream as (read, index). The reads numbered up to
   // `read` must see the log up to `index`.
@@ -170,9 +170,11 @@ class ReplicaCore {
     uint64_t master_last = 0;
     uint64_t master_held = 0;
     uint64_t sync_requested = 0;
-    uint64_t seen = 0;   // The number of Records messages read, for ReplicaAck::seen.
-    uint64_t round = 0;  // The ReadIndex round to echo.
-    uint64_t read = 0;   // The number of the newest read that needs a read index.
+    uint64_t seen = 0;          // The number of Records messages read, for ReplicaAck::seen.
+    uint64_t round = 0;         // The ReadIndex round to echo.
+    uint64_t read = 0;          // The number of the newest read that needs a read index.
+    uint64_t awaited_read = 0;  // The number of the newest read that is not routine.
+    bool has_unsent_read = false;
     std::pair<uint64_t, uint64_t> read_index;
     // True if a resync has replaced the log, and no LogProgressed has reported the new log's end
     // yet.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cassert>
+#include <functional>
 #include <utility>
 #include <variant>
 
@@ -63,7 +64,7 @@ ReplicationCore::ReplicationCore(const Options& options, MemberState state, uint
       state_(std::move(state)),
       log_{.last = last, .held = last, .durable = last},
       replica_(options_, nonce, state_),
-      reads_(relay_, [this](uint64_t read, MonoTime now) { RequestReadIndex(read, now); }) {
+      reads_(relay_, std::bind_front(&ReplicationCore::RequestReadIndex, this)) {
   // Forget an epoch whose record did not reach the disk.
   state_.history.TrimTo(last);
 }
@@ -193,7 +194,7 @@ void ReplicationCore::On(const Ticked& event, MonoTime now) {
   if (master_) {
     if (!master_->drain().paused()) master_->membership().OnTick(log_.last, now, actions_);
     if (event.pause > absl::ZeroDuration()) master_->OnPaused(event.pause, now);
-    master_->OnTick(now, actions_);
+    master_->OnTick(log_.last, now, actions_);
     AdvanceCheck(now);
     if (checks_timeouts) master_->CloseSilentLinks(now, actions_);
   } else {
@@ -608,9 +609,11 @@ ConsistentReads::Source ReplicationCore::ReadSource() const {
   return {};
 }
 
-void ReplicationCore::RequestReadIndex(uint64_t read, MonoTime now) {
-  if (master_) return master_->RequestReadIndex(kOwnReads, read, log_.last, actions_);
-  replica_.RequestReadIndex(read, log_, now, actions_);
+void ReplicationCore::RequestReadIndex(uint64_t read, bool is_routine, MonoTime now) {
+  if (master_)
+    return master_->RequestReadIndex(kOwnReads, read, is_routine ? 0 : read, log_.last, now,
+                                     actions_);
+  replica_.RequestReadIndex(read, is_routine, log_, now, actions_);
 }
 
 void ReplicationCore::AdvanceReads(MonoTime now) {

@@ -148,7 +148,7 @@ class ReplicationCore {
   void SettleDroppedRecords();
 
   ConsistentReads::Source ReadSource() const;
-  void RequestReadIndex(uint64_t read, MonoTime now);
+  void RequestReadIndex(uint64_t read, bool is_routine, MonoTime now);
   void AdvanceReads(MonoTime now);
   void AdvanceReadsByReceipt();
 

@@ -233,8 +233,8 @@ size_t ConnectionTable::ConnectionsMax() const {
                   CountAuthenticated() + (scarce_ ? kUsualOfOneHost : kUnauthenticatedMax));
 }
 
-// Replication streams and the pings between voters are not idle for a second, so they stay. If busy
-// connections were closed, each would return at once and displace the next.
+// Replication streams and the pings to and from a master are not idle for a second, so they stay.
+// Other pings reconnect when they need to. If busy connections were closed, each would return at once and displace the next.
 ConnectionTable::Connection* ConnectionTable::ChooseIdlest() {
   Connection* idlest = nullptr;
   Connection* newest = nullptr;

@@ -105,6 +105,8 @@ struct ReplicationBegun {
 struct ReadAsked {
   Token token;
   MonoTime deadline;
+  // True if nobody waits for the answer. The request and its round then travel with heartbeats.
+  bool is_routine = false;
 };
 // A reader has read in `epoch`, and may have seen records up to `index`. The core answers once
 // these records are committed in that epoch.

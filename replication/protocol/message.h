@@ -74,6 +74,8 @@ struct ReplicaAck {
   // True if the replica has not caught up, and this stream has delivered almost no data so far. A
   // replica stays starved if the network drops large packets.
   bool starved = false;
+  // How many of the last reads up to `read` have ReadAsked::is_routine.
+  uint64_t routine_reads = 0;
 
   friend bool operator==(const ReplicaAck&, const ReplicaAck&) = default;
 };

@@ -112,12 +112,21 @@ struct Options {
 
 // The heartbeat interval of a read replica's stream, as a multiple of Options::heartbeat. A longer
 // interval is safe because isolation_timeout ignores read replicas, and link_timeout is at least
-// ten heartbeats.
+// three of these intervals.
 inline constexpr int kReaderHeartbeats = 2;
 
-// Returns a heartbeat interval such that five heartbeats fit into `timeout`, within fixed bounds.
+// A routine read (ReadAsked::is_routine) waits about this long at most for a heartbeat to carry its
+// request, and as long again for its round. Both together are far below the least max_staleness.
+inline constexpr absl::Duration kRoutineDelayMax = absl::Milliseconds(350);
+
+// Returns a heartbeat interval such that three heartbeats fit into `timeout`, within fixed bounds. A
+// replica can then pause for about two thirds of an isolation_timeout without isolating its master.
 inline absl::Duration HeartbeatFor(absl::Duration timeout) {
-  return std::clamp(timeout / 5, absl::Milliseconds(5), absl::Seconds(1));
+  return std::clamp(timeout / 3, absl::Milliseconds(5), absl::Seconds(1));
+}
+
+inline absl::Duration LinkTimeoutFor(absl::Duration down_after, absl::Duration heartbeat) {
+  return std::max(down_after, 3 * kReaderHeartbeats * heartbeat);
 }
 
 }  // namespace vigil::replication

@@ -23,9 +23,10 @@ std::string TooOld(const std::string& name, uint32_t of_node, uint32_t of_group)
 
 std::string UnfinishedUpgrade(uint32_t of_group) {
   if (of_group >= kOldestProtocol) return {};
-  return absl::StrCat("the group still uses protocol ", of_group,
-                      ", which is older than version 0.5. Finish the upgrade with 0.5 first: start "
-                      "0.5 on all nodes, and run `vigil-cli upgrade finish`. Then upgrade to 0.6");
+  return absl::StrCat(
+      "the group still uses protocol ", of_group,
+      ", so an earlier upgrade is unfinished. Start the version of Vigil that last ran "
+      "on all nodes, and run `vigil-cli upgrade finish`. Then upgrade again");
 }
 
 }  // namespace vigil::replication

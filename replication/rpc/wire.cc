@@ -26,7 +26,7 @@ VIGIL_PROTO_FIELDS(v1::Hello, F(protocol), F(group, ReadWord), F(name, ReadWord)
                    F(unverified), F(rollback_ms), AS(zone, opened.zone, ReadSentence),
                    AS(max_voters, opened.max_voters), F(keeps_intents))
 VIGIL_PROTO_FIELDS(v1::Ack, F(epoch), F(held), F(durable), F(formed), F(round), F(read), F(seen),
-                   F(leaving), F(starved))
+                   F(leaving), F(starved), F(routine_reads))
 VIGIL_PROTO_FIELDS(v1::RewindKeys, F(records), F(more))
 VIGIL_PROTO_FIELDS(v1::DigestReport, F(epoch), F(round), F(id), F(digest), F(unverified))
 void VisitProto(const v1::Reauthenticating&, auto& /*value*/, auto&& /*visit*/) {}

@@ -61,6 +61,25 @@ TEST_F(MasterReads, WaitForAReplicaThatHasPromisedNobodyElse) {
   EXPECT_EQ(a.Answer(kRead)->asked, At(70)) << "as fresh as when it was asked";
 }
 
+TEST_F(MasterReads, RoutineOnesShareARoundAtTheNextHeartbeat) {
+  Echo(kLinkOfB, AskRead());
+  EXPECT_EQ(Find<AskRound>(a.Step(ReadAsked{43, kForever, /*is_routine=*/true})), nullptr);
+  a.Receive(kLinkOfC, ReplicaAck{.epoch = E(2), .formed = true, .read = 1, .routine_reads = 1});
+  EXPECT_EQ(Find<AskRound>(a.actions), nullptr);
+  a.TickAt(120);
+  EXPECT_EQ(Find<AskRound>(a.actions), nullptr);
+  a.TickAt(170);
+  ASSERT_NE(Find<AskRound>(a.actions), nullptr);
+  Echo(kLinkOfB, Find<AskRound>(a.actions)->round);
+  EXPECT_EQ(a.Outcome(43), ReadOutcome::kConfirmed);
+  EXPECT_NE(Find<SendReadIndex>(a.actions), nullptr);
+}
+
+TEST_F(MasterReads, ARoutineOneDoesNotDelayAnEarlierReadInTheSameMessage) {
+  a.Receive(kLinkOfC, ReplicaAck{.epoch = E(2), .formed = true, .read = 2, .routine_reads = 1});
+  EXPECT_NE(Find<AskRound>(a.actions), nullptr);
+}
+
 TEST_F(MasterReads, AnEchoThatIsUnformedOrOfAnotherEpochDoesNotCount) {
   const uint64_t round = AskRead();
   Echo(kLinkOfB, round, /*formed=*/false);
@@ -172,6 +191,16 @@ TEST_F(ReplicaReads, AskTheMasterAtOnce) {
   ASSERT_NE(ack, nullptr);
   EXPECT_EQ(ack->ack.read, 1u);
   EXPECT_EQ(b.Answer(kRead), nullptr);
+}
+
+TEST_F(ReplicaReads, ARoutineOneTravelsWithTheNextAcknowledgement) {
+  b.Step(ReadAsked{kRead, kForever});
+  EXPECT_EQ(Find<SendAck>(b.Step(ReadAsked{43, kForever, /*is_routine=*/true})), nullptr);
+  b.TickAt(400);
+  const auto* ack = Find<SendAck>(b.actions);
+  ASSERT_NE(ack, nullptr);
+  EXPECT_EQ(ack->ack.read, 2u);
+  EXPECT_EQ(ack->ack.routine_reads, 1u);
 }
 
 TEST_F(ReplicaReads, WaitUntilTheLogIsThere) {

@@ -774,8 +774,8 @@ TEST_F(ReplicaTest, AnswersAHeartbeatSoThatNoTickHasTo) {
   Receive(Continue(), 0);
   EXPECT_NE(Find<SendAck>(Receive(Records{.epoch = E(3)}, 99)), nullptr);
   EXPECT_EQ(Find<SendAck>(Receive(Records{.epoch = E(3)}, 100)), nullptr);
-  EXPECT_EQ(Find<SendAck>(Tick(150)), nullptr);
-  EXPECT_NE(Find<SendAck>(Tick(200)), nullptr);
+  EXPECT_EQ(Find<SendAck>(Tick(223)), nullptr) << "the next heartbeat may be half a tick late";
+  EXPECT_NE(Find<SendAck>(Tick(224)), nullptr);
 }
 
 TEST_F(ReplicaTest, ASilentMasterIsGivenUp) {
@@ -855,8 +855,8 @@ TEST_F(ReplicaTest, AcknowledgesProgressAndGivesHeartbeats) {
   EXPECT_EQ(ack->ack.held, 27u);
   EXPECT_EQ(ack->ack.durable, 26u);
   EXPECT_TRUE(ack->ack.formed);
-  EXPECT_EQ(Find<SendAck>(Tick(109)), nullptr);
-  EXPECT_NE(Find<SendAck>(Tick(110)), nullptr);
+  EXPECT_EQ(Find<SendAck>(Tick(134)), nullptr);
+  EXPECT_NE(Find<SendAck>(Tick(135)), nullptr);
 }
 
 TEST_F(ReplicaTest, SyncsTheRequestedRecordsThatItHolds) {
@@ -947,7 +947,7 @@ TEST_F(ReplicaTest, DoesNotFollowAGroupFromBeforeVersion05) {
   Receive(welcome);
   EXPECT_EQ(Find<Persist>(actions), nullptr);
   EXPECT_NE(Find<CloseLink>(actions), nullptr);
-  EXPECT_NE(core.refusal().find("Finish the upgrade with 0.5 first"), std::string::npos);
+  EXPECT_NE(core.refusal().find("an earlier upgrade is unfinished"), std::string::npos);
 }
 
 TEST_F(ReplicaTest, StoppedInMidSyncItDropsWhatIsStaged) {

@@ -480,6 +480,17 @@ TEST(Mastering, ASilentReplicaIsClosedAndAMasterAloneIsIsolated) {
   EXPECT_TRUE(core->is_master()) << "isolated is not deposed";
 }
 
+// The default heartbeat and a pause of 300 ms add up to 467 ms.
+TEST(Mastering, AMasterWhoseLogWasCommittedBearsASilenceOfTheWholeTimeout) {
+  TestMaster core;
+  core.Receive(1, HelloOf("b"));
+  core.Receive(1, ReplicaAck{.epoch = E(2), .held = 11, .formed = true});
+  core.TickAt(500);
+  EXPECT_FALSE(core->is_isolated());
+  core.TickAt(501);
+  EXPECT_TRUE(core->is_isolated());
+}
+
 // The disk or the machine delayed this node, so it has not read the replica's messages yet.
 TEST(Mastering, AStalledMasterDoesNotTimeOutItsReplicas) {
   TestMaster core;

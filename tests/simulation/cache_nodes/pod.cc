@@ -98,7 +98,7 @@ void Pod::Tick() {
     observer_.BeforeAction(*this, action);
     std::visit([this](const auto& each) { Perform(each); }, action);
   }
-  PlanTick(Formation::kTick + world_.random.Between({}, absl::Milliseconds(1)));
+  PlanTick(formation_.tick_period() + world_.random.Between({}, absl::Milliseconds(1)));
 }
 
 void Pod::Perform(const Formation::SendProbe& action) {

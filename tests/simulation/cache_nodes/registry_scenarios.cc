@@ -43,6 +43,10 @@ void Orchestrator::RunWithRegistry() {
   if (const uint64_t grants = fleet_.state().grants(); ok() && OneIn(3))
     Await(absl::Minutes(2), "nobody gets the lock",
           [&] { return fleet_.state().grants() > grants; });
+  // Replicas watch the registry while the lease is about to end, as it may be after a fault.
+  const size_t swaps = fleet_.registry.swaps();
+  Await(kDefaultRegistryLease / 2, "the group does not renew its lease",
+        [&] { return fleet_.registry.swaps() > swaps; });
   if (!ok()) return;
   RunFor(absl::Seconds(3));
   if (fleet_.registry.connections() > 1) fleet_.Fail("a settled group holds several connections");

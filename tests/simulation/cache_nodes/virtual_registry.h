@@ -49,6 +49,7 @@ class VirtualRegistry {
   void SetBack() { values_.resize(1 + world_.random.Uniform(values_.size())); }
   void CopyFrom(const VirtualRegistry& other) { values_ = other.values_; }
   size_t connections() const { return connected_.size(); }
+  size_t swaps() const { return values_.size() - 1; }
 
   Faults faults;
 

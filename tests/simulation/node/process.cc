@@ -317,7 +317,7 @@ replication::Options Process::MemberOptions() const {
   to.founds_alone = FoundsAlone() && !grows_without_join;
   to.isolation_timeout = profile.down_after / 2;
   to.heartbeat = replication::HeartbeatFor(to.isolation_timeout);
-  to.link_timeout = std::max(profile.down_after, 10 * to.heartbeat);
+  to.link_timeout = replication::LinkTimeoutFor(profile.down_after, to.heartbeat);
   to.protocol = protocol_;
   to.check_period = profile.check_period;
   to.min_replicas_to_write = profile.min_replicas_to_write;

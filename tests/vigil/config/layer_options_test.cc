@@ -42,15 +42,15 @@ TEST(MakeReplicationOptions, TheHeartbeatFollowsTheShortestTimeOutUpToASecond) {
     options.sentinel.down_after = absl::Milliseconds(down_after_ms);
     options.min_replicas_max_lag = absl::Milliseconds(max_lag_ms);
     const replication::Options made = MakeReplicationOptions(options);
-    EXPECT_GE(made.link_timeout, 10 * made.heartbeat);
+    EXPECT_GE(made.link_timeout, 6 * made.heartbeat);
     EXPECT_LE(made.tick(), absl::Milliseconds(100));
     return absl::ToInt64Milliseconds(made.heartbeat);
   };
-  EXPECT_EQ(heartbeat_ms(50, 10'000), 5);
-  EXPECT_EQ(heartbeat_ms(1'000, 10'000), 100);
-  EXPECT_EQ(heartbeat_ms(5'000, 10'000), 500);
+  EXPECT_EQ(heartbeat_ms(50, 10'000), 8);
+  EXPECT_EQ(heartbeat_ms(1'000, 10'000), 166);
+  EXPECT_EQ(heartbeat_ms(5'000, 10'000), 833);
   EXPECT_EQ(heartbeat_ms(30'000, 10'000), 1'000);
-  EXPECT_EQ(heartbeat_ms(30'000, 1'000), 200);
+  EXPECT_EQ(heartbeat_ms(30'000, 1'000), 333);
 }
 
 TEST(MakeReplicationOptions, TheZoneIsTheLabelOfThatName) {

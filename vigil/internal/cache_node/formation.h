@@ -140,8 +140,10 @@ class Formation {
   Formation(uint64_t id, MonoTime now, size_t fleet_probes_max = kFleetProbesMax,
             const std::optional<Registration::Options>& registry = std::nullopt);
 
-  // Call this every kTick, and execute the actions in order. `list` is called when a survey begins.
+  // Call this every tick_period(), and execute the actions in order. `list` is called when a survey begins.
   std::vector<Action> Tick(const InnerNodeFacts& node, ListPeers list, MonoTime now);
+  // A node that is ready only watches deadlines that are seconds away.
+  absl::Duration tick_period() const { return ready() && !is_closing_ ? 2 * kTick : kTick; }
   void OnProbed(uint64_t request, const std::string& address, const sentinel::AskResult& result);
   // See Registration::OnAnswered(). REQUIRES: the node has a registry.
   void OnRegistryAnswered(uint64_t request, const absl::StatusOr<RegistryCall::Answer>& answer,

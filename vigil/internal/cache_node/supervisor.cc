@@ -102,19 +102,24 @@ void Supervisor::Run() {
     const MutexLock lock(mu_);
     changed_.NotifyAll();
     if (!has_ticked && leave_by_) return;
-    if (runs) changed_.WaitUntil(mu_, backend_.clock().Mono() + Formation::kTick);
+    if (runs) changed_.WaitUntil(mu_, backend_.clock().Mono() + formation_.tick_period());
   }
 }
 
 bool Supervisor::Tick() {
   backend_.reporter().Retry();
   backend_.executor().Retry();
+  const auto has_passed = [now = backend_.clock().Mono()](MonoTime& last, absl::Duration period) {
+    if (now - last < period) return false;
+    last = now;
+    return true;
+  };
   InnerNodeFacts facts;
   if (NodeParts* const parts = inner_.parts()) {
     backend_.set_free_memory(parts->engine->free_memory());
     // A report costs several packets, and the eviction policy is content with one a second.
-    parts->ReportReads(/*only_if_full=*/++ticks_ % (absl::Seconds(1) / Formation::kTick) != 0);
-    if (options_.peers.empty() && ticks_ % (absl::Seconds(2) / Formation::kTick) == 0)
+    parts->ReportReads(/*only_if_full=*/!has_passed(reported_at_, absl::Seconds(1)));
+    if (options_.peers.empty() && has_passed(address_checked_at_, absl::Seconds(2)))
       names_->FindOwnAddress({});
     // A node whose address is gone counts as failed. The only voter would never notice otherwise.
     if (!names_->HasLost(parts->options.members.front().address)) facts = inner_.facts();

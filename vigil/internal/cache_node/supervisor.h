@@ -63,9 +63,9 @@ class Supervisor {
   // Shared with the tasks of the callback thread.
   const std::shared_ptr<Listeners<>> start_over_listeners_ = std::make_shared<Listeners<>>();
   replication::Resolver resolver_;
-  std::optional<PeerNames> names_;          // Unset in a private node. Used only by the thread.
-  std::optional<RegistryCaller> registry_;  // Used only by the thread, and after its end.
-  int64_t ticks_ = 0;                       // Used only by the thread.
+  std::optional<PeerNames> names_;             // Unset in a private node. Used only by the thread.
+  std::optional<RegistryCaller> registry_;     // Used only by the thread, and after its end.
+  MonoTime reported_at_, address_checked_at_;  // Used only by the thread.
 
   // The inner node's threads take this lock, so it is never held during a call of that node.
   mutable Mutex mu_;

@@ -93,7 +93,7 @@ replication::Options MakeReplicationOptions(const Options& options) {
   to.isolation_timeout = options.isolation_timeout.value_or(down_after / 2);
   to.heartbeat = replication::HeartbeatFor(
       std::min<absl::Duration>(to.isolation_timeout, to.min_replicas_max_lag));
-  to.link_timeout = std::max(down_after, 10 * to.heartbeat);
+  to.link_timeout = replication::LinkTimeoutFor(down_after, to.heartbeat);
   return to;
 }
 
