@@ -232,11 +232,13 @@ void CacheClaim(Invocation& op) {
 // Adds, increments, touches or deletes an entry, depending on whether it is present. An entry
 // counts as present while it has a fresh value of version 0. For kAdd, the command's value is the
 // value to store.
-// Keys: the entry, then its cache. Arguments: CacheUpdateKind, the increment or the time to live.
+// Keys: the entry, then its cache. Arguments: CacheUpdateKind, the increment or the time to live,
+// and optionally the load index of an entry that the sender has seen invalidated by a tag.
 // Result: whether the entry was present, the new number.
 void CacheUpdateEntry(Invocation& op) {
   using enum CacheUpdateKind;
   const int64_t code = op.in.Integer(), number = op.in.Integer();
+  const auto outdated = op.in.Read<std::optional<uint64_t>>();
   const auto kind = static_cast<CacheUpdateKind>(code);
   const KeyRef key = op.Locate();
   const KeyRef cache = op.Locate(1);
@@ -247,11 +249,9 @@ void CacheUpdateEntry(Invocation& op) {
   CacheEntry entry;
   const auto value = entry.DecodeHeader(op.Peek(key));
   const bool is_present = value && entry.kind == CacheEntry::Kind::kValue && entry.version == 0 &&
-                          op.now() < entry.fresh_until && MarkOfKey(op, cache) <= entry.load_index;
-  // Refuse an entry with tags. Whether a tag was invalidated cannot be checked here, because the
-  // buckets with the tags' marks are not locked.
-  if (is_present && !entry.tags.empty())
-    op.Fail(absl::InvalidArgumentError("an entry with tags can only be set or invalidated"));
+                          op.now() < entry.fresh_until &&
+                          MarkOfKey(op, cache) <= entry.load_index &&
+                          (entry.tags.empty() || outdated != entry.load_index);
   int64_t sum = 0;
   if (is_present && kind == kIncrement &&
       (!absl::SimpleAtoi(std::string(*value), &sum) || __builtin_add_overflow(sum, number, &sum)))
@@ -269,11 +269,13 @@ void CacheUpdateEntry(Invocation& op) {
     entry.value = std::to_string(sum);
   } else {
     const WallTime end{op.now().ms + std::min(number, kDurationMsMax)};
-    entry = {.fresh_until = end,
-             .expires_at = end,
-             .value = std::string(kind == kAdd ? op.value() : *value)};
+    if (kind == kAdd) entry = {};
+    entry.fresh_until = entry.expires_at = end;
+    entry.value = kind == kAdd ? op.value() : *value;
   }
-  entry.load_index = kOwnIndex;
+  // The marks of tags are not locked here, so a tag may be invalidated already. An entry with tags
+  // therefore keeps its load index, by which each read notices that.
+  if (entry.tags.empty()) entry.load_index = kOwnIndex;
   op.Set(key, entry.Encode(), entry.cell_expiry());
   LeaveMark(op, key);
 }
@@ -284,7 +286,7 @@ constexpr Rule kCacheRules[] = {
      OperationKind::kDelete},
     {"cache.set", "ii", kCacheWrite, CacheSet, OperationKind::kSet},
     {"cache.fill", "ii", kCacheWrite, CacheFill, OperationKind::kSet},
-    {"cache.update", "ii", kCacheWrite, CacheUpdateEntry, OperationKind::kSet},
+    {"cache.update", "ii(i)", kCacheWrite, CacheUpdateEntry, OperationKind::kSet},
     {"cache.claim", "iiib", kCacheWrite, CacheClaim, OperationKind::kSet},
     {"cache.guard", "", kCacheWrite | Rule::kOnMaster, CacheGuard, OperationKind::kSet},
 };

@@ -181,7 +181,13 @@ TEST_F(RedisCache, AnUpdateDependsOnThePresentValue) {
       {"cache.update c n exists", ":0"},
       {"cache.update c n delete", ":0"},
       {"cache.set c n 1 tag t", "+OK"},
-      {"cache.update c n incrby 1", "-ERR an entry with tags"},
+      {"cache.update c n incrby 1", ":2"},
+      {"cache.update c n exists", ":1"},
+      {"cache.update c n delete", ":1"},
+      {"cache.set c n 1 tag t", "+OK"},
+      {"cache.invalidatetag c t", "+OK"},
+      {"cache.update c n exists", ":0"},
+      {"cache.update c n add 3600000 5", ":1"},
       {"cache.update c n add 1", "-ERR syntax"},
       {"cache.update c n other 1", "-ERR syntax"}};
   for (const auto& [command, reply] : steps)

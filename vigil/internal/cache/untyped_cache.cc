@@ -402,6 +402,34 @@ void UntypedCache::CountAnswers(uint64_t hits, uint64_t misses) const {
   handle_->ref->cache->answers.Add(NamedCache::kMiss, misses);
 }
 
+namespace {
+
+// What this node's data say about the tags of an entry.
+struct TagsOfEntry {
+  std::vector<uint64_t> hashes = {};
+  // The entry's load index, if nothing but the invalidation of a tag keeps it from being present.
+  std::optional<uint64_t> outdated = {};
+};
+
+TagsOfEntry LookUpTags(const CacheHandle& handle, std::string_view key) {
+  const auto look_up = [&](const CacheBackend& backend) -> TagsOfEntry {
+    const engine::CacheReader* const data = backend.data();
+    if (data == nullptr) return {};
+    const WallTime now = backend.clock().Wall();
+    const engine::CacheReader::Header entry = data->FindHeader(key, now);
+    TagsOfEntry tags{{entry.tags.data(), entry.tags.data() + entry.tags.size()}};
+    if (data->MarkOfTags(tags.hashes) > entry.load_index && now < entry.fresh_until &&
+        data->Mark({engine::CacheScope::kCache, handle.ref->cache->hash}) <= entry.load_index)
+      tags.outdated = entry.load_index;
+    return tags;
+  };
+  if (handle.store != nullptr) return look_up(handle.ref->service->backend());
+  const auto inner = handle.cache_node().inner();
+  return inner ? look_up(*inner) : TagsOfEntry{};
+}
+
+}  // namespace
+
 Deferred<UntypedCache::Updated> UntypedCache::DeferUpdate(std::string_view key, int64_t kind,
                                                           int64_t number,
                                                           std::string_view value) const {
@@ -424,10 +452,12 @@ Deferred<UntypedCache::Updated> UntypedCache::DeferUpdate(std::string_view key, 
           absl::UnavailableError("this node has yet to copy its group's entries")));
     }
     // Refuse the update while the master has not received an invalidation of the entry. The master
-    // might otherwise base the update on an invalidated value. It refuses an entry with tags anyway.
+    // might otherwise base the update on an invalidated value.
+    const TagsOfEntry tags = LookUpTags(handle, name.name);
     const auto is_invalidated = [&](CacheCore& core) {
-      return core.invalidations().HasFailed(engine::MarkId::Of(name.name).hash) ||
-             core.invalidations().HasFailed(handle.ref->cache->hash);
+      const auto has_failed = [&](uint64_t hash) { return core.invalidations().HasFailed(hash); };
+      return has_failed(engine::MarkId::Of(name.name).hash) ||
+             has_failed(handle.ref->cache->hash) || std::ranges::any_of(tags.hashes, has_failed);
     };
     if (!deletion && handle.ref->service->WithCore(is_invalidated))
       return OperationOf(
@@ -440,6 +470,8 @@ Deferred<UntypedCache::Updated> UntypedCache::DeferUpdate(std::string_view key, 
                      .ack = handle.ResolveAck(),
                      .timeout = handle.ref->timeout},
                     kind, number);
+    // A master of version 0.8 refuses this argument, as it refuses every update of such an entry.
+    if (tags.outdated) request.AddArguments(tags.outdated);
     request.AddKey(CacheKey::OfCache(handle.name));
     return backend.Begin(request.command(), [deletion, done = std::move(done)](
                                                 const absl::StatusOr<Outcome>& outcome) mutable {

@@ -78,6 +78,7 @@ void AddCacheNodeCommands(CommandTable& table, bool has_peers) {
   if (!has_peers) {
     AddLockCommands(table);
     AddRateCommands(table);
+    AddTableCommands(table);
     AddSubscribeCommands(table);
     table.Add("", {{"publish", 3, kRecipeWrite | kPubSub | kNoMulti, CacheNodePublish}});
   }

@@ -11,6 +11,7 @@ void AddQueueCommands(CommandTable& table);
 void AddLockCommands(CommandTable& table);
 void AddRateCommands(CommandTable& table);
 void AddCacheCommands(CommandTable& table);
+void AddTableCommands(CommandTable& table);  // Only for the port of a CacheNode.
 
 }  // namespace vigil::redis
 
