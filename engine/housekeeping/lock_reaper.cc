@@ -39,14 +39,17 @@ bool LockReaper::Advance() {
 LockReaper::HeartbeatObservation LockReaper::Visit(HeartbeatObservation last) const {
   const uint64_t gate = log_.gate();
   if (last.gate != gate) last = {};
-  if (clock_.Mono() < last.free_at) return last;
-  internal::Request reap({.rule = "lock.reap", .key = {key_, {kProtectedDatabase}}}, last.beat);
+  // No holder has the beat 0, so until the time is up the command only reads the beat.
+  const bool is_due = clock_.Mono() >= last.free_at;
+  internal::Request reap({.rule = "lock.reap", .key = {key_, {kProtectedDatabase}}},
+                         is_due ? last.beat : 0);
   const std::string owner =
       internal::kOwnerPrefix + key_.substr(std::string_view(internal::kLockPrefix).size());
   reap.AddKey({owner, {kProtectedDatabase}});
   const auto [beat, ttl] = execute_(reap.command(), gate)
                                .value_or(internal::Outcome{})
                                .As<std::pair<uint64_t, absl::Duration>>();
+  if (!is_due && beat == last.beat) return last;
   return {gate, beat, clock_.Mono() + ttl};
 }
 

@@ -56,6 +56,14 @@ TEST_F(LockReaping, TheLocksOfDeadHoldersGoAfterTheirTtlAndOthersStay) {
   EXPECT_FALSE(Renew("250"));
 }
 
+TEST_F(LockReaping, TheTtlCountsFromTheLastRenewal) {
+  Acquire("x");
+  Pass(2);
+  ASSERT_TRUE(Renew("x"));
+  EXPECT_EQ(Pass(10), 2u);
+  EXPECT_EQ(Pass(1), 0u);
+}
+
 TEST_F(LockReaping, ALockOfAnUnknownFormatStaysAndHoldsUpNoOther) {
   Acquire("new");
   Acquire("old");
