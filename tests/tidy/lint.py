@@ -69,6 +69,8 @@ def commands(root: pathlib.Path, paths: list[str], flags: Flags) -> list[list[st
     headers = "|".join(re.escape(path) for path in paths if path.endswith(".h"))
     found = []
     for path in paths:
+        if path.endswith(".h") and path[:-2] + ".cc" in paths:
+            continue  # Its source file includes it first, and that run reports about it.
         if path.endswith(CPP):
             language = "c++-header" if path.endswith(".h") else "c++"
             # -w, because the compiler's own warnings are the concern of the builds.

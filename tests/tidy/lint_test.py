@@ -15,6 +15,7 @@ EXEMPT = {"vigil/old.h": BAD_CPP, "vigil/old.cc": BAD_CPP, "docs/old.py": "impor
 CLEAN = {
     "vigil/user.cc": '#include "vigil/old.h"\n',
     "vigil/user.h": '#include "vigil/old.h"\n',
+    "vigil/with_source.cc": '#include "vigil/with_source.h"\n',
     "docs/user.py": "import old\nprint(old.count)\n",
     "tests/untyped_test.py": "def untyped(a): return a\n" + BAD_TYPE,
     "tests/testdata/bad.h": BAD_CPP,
@@ -23,6 +24,7 @@ CLEAN = {
 SEEDED = [
     ("vigil/new.cc", BAD_CPP, "misc-redundant-expression"),
     ("vigil/included_nowhere.h", BAD_CPP, "misc-redundant-expression"),
+    ("vigil/with_source.h", BAD_CPP, "misc-redundant-expression"),
     ("tests/vigil/new_test.cc", BAD_CPP, "misc-redundant-expression"),
     ("tests/support/new.h", BAD_CPP, "misc-redundant-expression"),
     ("vigil/not_alone.cc", "Unknown unknown;\n", "unknown type name"),
