@@ -5,7 +5,7 @@
  *   if (vigil_open("data_dir /var/lib/shop", &node, &error) != VIGIL_OK)
  *     fprintf(stderr, "%s\n", vigil_error_message(error));
  *
- * Get, set and delete are calls. Everything else is a Redis command, sent through the
+ * Get, set, delete and the caches have calls. Everything else is a Redis command, sent through the
  * socket that vigil_connect returns. docs/c.md has examples.
  *
  * Processes: by default the node runs in this process, and no other process can open its data_dir.
@@ -19,7 +19,8 @@
  * except for `options`, `receipt`, `error`, and a key or a value of size 0. No C++ exception leaves
  * the library.
  * Ownership: the library keeps no pointer that it is given.
- * Threads: any thread may call any function at any time, but not a signal handler.
+ * Threads: any thread may call any function at any time, but not a signal handler. A vigil_load or
+ * a vigil_guard takes one call at a time, and no object may be destroyed during one of its calls.
  * Exit: call vigil_close. C's exit() does so, but **a Go program never calls exit()**, and neither
  * does _exit() or a fatal signal. Then the last writes with the Ack "memory" are lost.
  * A shared node does not end with this process, and so loses nothing.
@@ -40,21 +41,26 @@ extern "C" {
 enum {
   VIGIL_OK = 0,
   VIGIL_CANCELLED = 1, /* the node is closed, or was closed during a write */
+  VIGIL_UNKNOWN = 2,   /* the loader of a cache has failed */
   VIGIL_INVALID_ARGUMENT = 3,
   VIGIL_DEADLINE_EXCEEDED = 4, /* a write may or may not take effect */
   VIGIL_NOT_FOUND = 5,
   VIGIL_PERMISSION_DENIED = 7,
   VIGIL_RESOURCE_EXHAUSTED = 8, /* memory is full, or the disk is behind */
   VIGIL_FAILED_PRECONDITION = 9,
-  VIGIL_ABORTED = 10,     /* the write of a receipt was lost; or a lock is taken */
-  VIGIL_INTERNAL = 13,    /* the disk has failed */
-  VIGIL_UNAVAILABLE = 14, /* there is no master, or no host; try again */
+  VIGIL_ABORTED = 10,      /* the write of a receipt was lost; or a lock is taken */
+  VIGIL_OUT_OF_RANGE = 11, /* the limit of a guard had passed */
+  VIGIL_INTERNAL = 13,     /* the disk has failed */
+  VIGIL_UNAVAILABLE = 14,  /* there is no master, or no host; try again */
   VIGIL_DATA_LOSS = 15
 };
 
 typedef struct vigil_node vigil_node;
 typedef struct vigil_options vigil_options;
 typedef struct vigil_error vigil_error;
+typedef struct vigil_cache vigil_cache;
+typedef struct vigil_load vigil_load;
+typedef struct vigil_guard vigil_guard;
 
 /* Returns the library's version, such as "0.9.0". The string is static. */
 const char* vigil_version(void);
@@ -84,6 +90,11 @@ void vigil_error_destroy(vigil_error* error);
  *   ttl        for vigil_set: the time to live, such as 90s; by default there is no expiry
  *   freshness  for gets: local (data of any age), linearizable, a maximum age such as 500ms, or the
  *              receipt of a write that the get must see; by default the node's max_staleness
+ *
+ * An entry of a cache takes only these options:
+ *
+ *   ttl        replaces the cache's ttl or not_found_ttl; with 0s the entry is not cached
+ *   tag        a tag for vigil_cache_invalidate_tag; each vigil_options_set adds one, up to 64
  */
 
 /* Returns a new options object, or NULL if the process is out of memory. */
@@ -112,9 +123,9 @@ void vigil_options_destroy(vigil_options* options);
  *                       warnings go to standard error.
  *
  * The option `registry` or `peers` selects a CacheNode (vigil/cache_node.h), which holds no plain keys.
- * Use the CACHE commands through vigil_connect; vigil_get, vigil_set and vigil_delete are refused. Such
- * a node takes the options of CacheNodeOptions, and so neither data_dir nor members. Like the CACHE
- * commands, these options are a preview (docs/compatibility.md).
+ * Use vigil_cache_open; vigil_get, vigil_set and vigil_delete are refused. Such a node takes the
+ * options of CacheNodeOptions, and so neither data_dir nor members. Like the calls of a cache, these
+ * options are a preview (docs/compatibility.md).
  *
  *   registry postgresql://shop@db/shop    a connection string (vigil/postgres_registry.h)
  *   registry_lease 20s
@@ -169,6 +180,16 @@ int vigil_delete(vigil_node* node, const vigil_options* options, const char* key
 /* Stores the node's metrics in `*text`, in Prometheus' format. Free the text with vigil_free. */
 int vigil_metrics(vigil_node* node, char** text, vigil_error** error);
 
+/* Copies the node's persisted data to the new directory `directory`, while reads and writes go on.
+ * VIGIL_OK means that the backup is complete and synced. The call gives up after an hour, or when
+ * the node closes. VIGIL_FAILED_PRECONDITION means that the node has no data_dir, or that the
+ * directory is not empty or has no parent. Admin::Backup (vigil/admin.h) lists the other errors. */
+int vigil_backup(vigil_node* node, const char* directory, vigil_error** error);
+/* Restores a backup to the data_dir that `lines` names, which must be missing or empty. `lines` has
+ * the options with which the node will be opened, without those that say where it runs.
+ * RestoreBackup (vigil/backup.h) has the details and the errors. */
+int vigil_restore(const char* backup, const char* lines, vigil_error** error);
+
 /* Stores in `*socket` a new connection to the node that speaks Redis' protocol, for any Redis
  * client that can use a descriptor. The socket is blocking and close-on-exec, and the caller must
  * close it. The connection ends when the node or its host ends. Its writes wait for default_ack, or
@@ -178,21 +199,90 @@ int vigil_connect(vigil_node* node, int* socket, vigil_error** error);
 /* Like vigil_connect, but waits up to `timeout_ms` for a host. */
 int vigil_connect_within(vigil_node* node, uint32_t timeout_ms, int* socket, vigil_error** error);
 
-/* --- The host. Like shared nodes, these functions are a preview (docs/compatibility.md). */
+/* --- Caches. They keep the promises of vigil/cache.h, and are a preview (docs/compatibility.md).
+ * A cache, a load and a guard may be destroyed in any order, also after vigil_close. Each function
+ * that destroys accepts NULL. */
+
+/* Opens the cache `name`, whose entries all nodes of the group share, in any language. On failure
+ * `*cache` is NULL. A shared node is refused with VIGIL_FAILED_PRECONDITION.
+ *
+ * `lines` has the format of vigil_open. The options are those of vigil/cache_options.h, except for
+ * `version`: ttl, jitter, stale_while_revalidate, stale_if_error, not_found_ttl, timeout (at most
+ * 1m), abandon_load_after, once_per_group, ack, max_staleness and source_lag. */
+int vigil_cache_open(vigil_node* node, const char* name, const char* lines, vigil_cache** cache,
+                     vigil_error** error);
+void vigil_cache_destroy(vigil_cache* cache);
+
+/* Reads an entry. After a miss, one caller on this node gets a *load*, and the others wait for it.
+ *
+ *   VIGIL_OK                      `*value` is a copy of the value, as for vigil_get
+ *   VIGIL_NOT_FOUND, and a load   ask your source, end `*load` with its answer, and destroy it
+ *   VIGIL_NOT_FOUND, and no load  a loader has said that the source has no such key
+ *   VIGIL_UNKNOWN                 the load that this call has waited for has failed
+ *   VIGIL_DEADLINE_EXCEEDED       that load has not ended within the cache's timeout
+ *
+ * Otherwise `*value` and `*load` are NULL. A load, and a call that waits, each use two descriptors.
+ * A loader must not read its own key, because it would wait for itself until the timeout. */
+int vigil_cache_get(vigil_cache* cache, const char* key, size_t key_size, char** value,
+                    size_t* value_size, vigil_load** load, vigil_error** error);
+/* Reads a value that is not stale, or returns VIGIL_NOT_FOUND. It neither loads nor waits for a load. */
+int vigil_cache_get_if_present(vigil_cache* cache, const char* key, size_t key_size, char** value,
+                               size_t* value_size, vigil_error** error);
+
+/* The next three functions end a load, on any thread. A further one is VIGIL_FAILED_PRECONDITION.
+ *
+ * Gives the loaded value to the callers that wait. It is cached unless the key, one of its tags or the
+ * cache has been invalidated since the load began. An error does not make the caller's value wrong. */
+int vigil_load_finish(vigil_load* load, const vigil_options* options, const char* value,
+                      size_t value_size, vigil_error** error);
+/* Says that the source has no such key. That answer is cached for not_found_ttl. */
+int vigil_load_not_found(vigil_load* load, const vigil_options* options, vigil_error** error);
+/* Says that the source has failed. Returns what the callers that wait get: VIGIL_OK with a stale
+ * value if the cache's options allow one, and otherwise VIGIL_UNKNOWN with `message`. */
+int vigil_load_fail(vigil_load* load, const char* message, char** value, size_t* value_size,
+                    vigil_error** error);
+/* Frees a load. If the load has not ended, a caller that waits takes it over at once. So call this
+ * where a panic or an exception cannot skip it, as with Go's defer. A load that is neither ended nor
+ * destroyed holds its key until abandon_load_after. */
+void vigil_load_destroy(vigil_load* load);
+
+/* Each of the four writes discards the matching entries, and their loads that have begun on any node.
+ * After VIGIL_OK no node that is in sync serves the old value. If the group does not confirm a write,
+ * the call fails, but this node no longer serves the old value, and delivers an invalidation later. */
+int vigil_cache_set(vigil_cache* cache, const vigil_options* options, const char* key,
+                    size_t key_size, const char* value, size_t value_size, vigil_error** error);
+int vigil_cache_invalidate(vigil_cache* cache, const char* key, size_t key_size,
+                           vigil_error** error);
+int vigil_cache_invalidate_tag(vigil_cache* cache, const char* tag, vigil_error** error);
+int vigil_cache_clear(vigil_cache* cache, vigil_error** error);
+
+/* --- A guard keeps caches right even if this process dies between a change of the source and its
+ * invalidation (vigil/change_guard.h). Add what the change outdates, open the guard, change the source,
+ * and finish the guard. All caches of a guard must belong to one node. */
+
+/* Returns an empty guard, or NULL if the process is out of memory. */
+vigil_guard* vigil_guard_create(void);
+int vigil_guard_add_key(vigil_guard* guard, vigil_cache* cache, const char* key, size_t key_size,
+                        vigil_error** error);
+int vigil_guard_add_tag(vigil_guard* guard, vigil_cache* cache, const char* tag,
+                        vigil_error** error);
+int vigil_guard_add_cache(vigil_guard* guard, vigil_cache* cache, vigil_error** error);
+/* After VIGIL_OK the group invalidates within two seconds after a change that comes within
+ * `limit_ms`. After an error, do not change the source. The timeout and ack are the first cache's. */
+int vigil_guard_open(vigil_guard* guard, uint32_t limit_ms, vigil_error** error);
+/* Invalidates, and closes the guard. Call it once the change has been committed or rolled back.
+ * VIGIL_OUT_OF_RANGE means that it has invalidated, but after the limit. If the group does not
+ * confirm the call, the group invalidates by itself. */
+int vigil_guard_finish(vigil_guard* guard, vigil_error** error);
+/* Frees a guard. An open guard that is not finished invalidates without waiting, and stays in force
+ * until its limit, because a commit that has failed may still take effect. */
+void vigil_guard_destroy(vigil_guard* guard);
+
+/* --- The host. Like shared nodes, this function is a preview (docs/compatibility.md). */
 
 /* Closes the host of a data_dir or socket_dir, if there is one, and waits until its data are
  * synced. A process that is still attached will start a new host. */
 int vigil_stop_host(const char* directory, vigil_error** error);
-
-/* The Python package calls these two functions for the file in which it keeps failed writes of
- * caches while the host is away. The first makes sure that `cache` is cleared if a reboot loses the
- * file. The second cancels that for all caches. Applications do not call them. */
-int vigil_journal_add_fallback(const char* file, const char* cache, vigil_error** error);
-int vigil_journal_remove_fallback(const char* file, vigil_error** error);
-
-/* The main() of the program vigil-host, which must be in the folder of this library. It takes
- * control of the whole process, so applications do not call it. */
-int vigil_host_main(int count, char** arguments);
 
 #ifdef __cplusplus
 }

@@ -3,24 +3,50 @@
     go_test.py LIBRARY
 """
 
-import os
-import pathlib
-import subprocess
+import http.client
 import sys
 import unittest
 
+import go_programs
 import programs
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-LIBRARY = pathlib.Path(sys.argv[1])
+
+def request(address, method, path, body=None):
+    connection = http.client.HTTPConnection(address)
+    try:
+        connection.request(method, path, body)
+        response = connection.getresponse()
+        return response.read() if response.status == 200 else response.status
+    finally:
+        connection.close()
 
 
 class Go(programs.ProgramTest):
-    def test_the_example_keeps_its_last_write(self):
-        subprocess.run(["go", "build", "-o", "count", ROOT / "examples/visits.go"], cwd=self.directory, check=True,
-                       env=dict(os.environ, GOCACHE=str(self.directory / "cache"), CGO_CFLAGS=f"-I{ROOT}",
-                                CGO_LDFLAGS=f"-L{LIBRARY.parent} -Wl,-rpath,{LIBRARY.parent} -lvigil-c"))
-        self.assertEqual([self.finish(self.start("./count")) for _ in range(2)], ["visit 1\n", "visit 2\n"])
+    def test_two_replicas_of_the_example_share_their_cache(self):
+        go_programs.run_go(self.directory, ["build", "-o", "shop"], "examples/go_service/main.go")
+        peers = programs.free_addresses(2)
+        options = f"VIGIL_OPTIONS=group shop\nsecret {'s' * 32}\npeers {','.join(peers)}\nlisten "
+        replicas = [self.start("env", options + each, "./shop", "-http", "127.0.0.1:0") for each in peers]
+        a, b = (each.stdout.readline().split()[-1] for each in replicas)
+
+        def prices():
+            return [request(each, "GET", "/prices/tea") for each in (a, b)]
+
+        # A change is refused until the replicas have formed their group.
+        programs.until(lambda: all(request(each, "PUT", "/prices/milk", "1") == b"" for each in (a, b)))
+        self.assertEqual(prices(), [404, 404])
+        self.assertEqual(request(a, "PUT", "/prices/tea", "990"), b"")
+        programs.until(lambda: prices() == [b"990"] * 2)  # A replica that is not in sync may lag.
+        (self.directory / "tea.price").write_text("1090")
+        self.assertEqual(request(a, "GET", "/prices/tea"), b"990")
+        self.assertEqual(request(b, "POST", "/imported"), b"")
+        programs.until(lambda: prices() == [b"1090"] * 2)
+        for each in replicas:
+            each.terminate()
+            self.finish(each)
+
+    def test_a_loader_that_panics_blocks_no_key(self):
+        go_programs.run_go(self.directory, ["test"], "tests/install/loader_test.go")
 
 
 if __name__ == "__main__":

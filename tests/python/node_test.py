@@ -53,6 +53,21 @@ class Python(programs.ProgramTest):
         with vigil.Node(data_dir=self.directory / ("d" * 200)) as node:
             self.assertTrue(node.redis().ping())
 
+    def test_a_backup_of_a_running_node_can_be_restored(self):
+        for shared in False, True:
+            data, backup, restored = (self.directory / f"{name}-{shared}" for name in ("data", "backup", "restored"))
+            with vigil.Node(data_dir=data, shared=shared) as node:
+                node.set("k", "before")
+                node.backup(os.path.relpath(backup))
+                node.set("k", "after")
+                self.assertRaisesRegex(vigil.FailedPreconditionError, "not empty", node.backup, backup)
+            self.assertRaises(vigil.FailedPreconditionError, vigil.Node.restore, self.directory / "none", restored)
+            vigil.Node.restore(backup, restored)
+            with vigil.Node(data_dir=restored, shared=shared) as node:
+                self.assertEqual(node.get("k"), b"before")
+        with vigil.Node(peers=[]) as node:
+            self.assertRaisesRegex(vigil.FailedPreconditionError, "no data_dir", node.backup, self.directory / "cache")
+
     def test_calls_and_redis_py_share_the_data(self):
         with vigil.Node() as node:
             client = node.redis()

@@ -34,6 +34,7 @@ LEAF_HEADERS = [
     "vigil/procedure.h",
     "vigil/reason.h",
     "vigil/status.h",
+    "vigil/types/stream_values.h",
 ]
 # Programs, which own their process.
 TOOLS = ("vigil/cli/", "vigil/server/")
@@ -60,7 +61,7 @@ FOLDERS = {
               "redis/rdb", "redis/resp", "redis/acl", "redis/config", "redis/pubsub",
               "redis/dispatch", "redis/session", "redis/lua/sandbox", "redis/lua", "redis/types",
               "redis/types/stream", "redis/recipes", "redis/commands", "redis/net", "redis/client",
-              "redis/replica", "c", "c/program", "internal/dashboard",
+              "redis/replica", "c", "c/cache", "c/program", "internal/dashboard",
               "server/placement", "server/process", "server/port", "server/peers", "server/sentinel_port",
               "server", "cli"],
 }

@@ -2,7 +2,7 @@
 
 # An object library, so that tests can use it too. Tests must link the node after it.
 add_library(vigil_c_parts OBJECT)
-vigil_target(vigil_c_parts SOURCES *.cc LINK vigil_redis_parts absl::cleanup ${CMAKE_DL_LIBS})
+vigil_target(vigil_c_parts SOURCES *.cc cache/*.cc LINK vigil_redis_parts absl::cleanup ${CMAKE_DL_LIBS})
 target_compile_definitions(vigil_c_parts PRIVATE VIGIL_VERSION="${PROJECT_VERSION}")
 if(VIGIL_BUILD_POSTGRES)
   target_compile_definitions(vigil_c_parts PRIVATE VIGIL_WITH_POSTGRES)

@@ -53,7 +53,8 @@ Attempt Attachment::Run(const ApiRequest& request, MonoTime deadline, TakeResult
     if (Attempt made = Connect(deadline + kAnswerGrace, connection); !connection) return made;
     CloseOnFork(connection->descriptor());
   }
-  const auto answer = connection->Ask(WordsOf(request, deadline), WaitFor(deadline));
+  const auto answer =
+      connection->Ask(WordsOf(request, deadline), WaitFor(deadline + request.extra_time()));
   if (answer.ok() && !absl::IsCancelled(answer->status)) {
     if (answer->result) take(*answer->result);
     const MutexLock lock(mutex_);
@@ -67,9 +68,10 @@ Attempt Attachment::Run(const ApiRequest& request, MonoTime deadline, TakeResult
   // The owner has failed or is closing. Discard the pooled connections, which all lead to it.
   CloseIdle();
   const absl::Status& why = answer.ok() ? answer->status : answer.status();
-  if (!request.writes() || absl::IsUnavailable(why)) return {why, /*repeat=*/true};
-  return {absl::DeadlineExceededError(
-      absl::StrCat(why.message(), "; the outcome of the write is unknown"))};
+  if (request.is_repeatable() || absl::IsUnavailable(why)) return {why, /*repeat=*/true};
+  return {absl::DeadlineExceededError(absl::StrCat(why.message(), "; the outcome of the ",
+                                                   request.writes() ? "write" : "backup",
+                                                   " is unknown"))};
 }
 
 void Attachment::CloseIdle() {

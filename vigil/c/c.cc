@@ -3,29 +3,21 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdlib>
+#include <filesystem>
 #include <memory>
 #include <new>
 #include <string>
 #include <string_view>
-#include <tuple>
 #include <utility>
 
 #include "absl/status/status.h"
+#include "vigil/backup.h"
+#include "vigil/c/boundary.h"
 #include "vigil/c/host.h"
 #include "vigil/c/journal_fallback.h"
 #include "vigil/c/node_handle.h"
 #include "vigil/c/option_lines.h"
-#include "vigil/store.h"
-
-// A vigil_node is never freed, so that a call after vigil_close returns an error and does not
-// crash.
-struct vigil_node {
-  // A forked child installs its own handle, and leaves the inherited handle untouched.
-  std::atomic<vigil::c::NodeHandle*> handle;
-  vigil_node* older = nullptr;
-};
-
-struct vigil_options : vigil::c::RequestOptions {};
+#include "vigil/c/package_calls.h"
 
 struct vigil_error {
   int code;
@@ -40,51 +32,7 @@ namespace {
 std::atomic<vigil_node*> newest_node = nullptr;
 
 // The error that is reported when a new vigil_error cannot be allocated.
-constinit vigil_error out_of_memory{VIGIL_RESOURCE_EXHAUSTED, "the process is out of memory", true};
-
-int Report(int code, std::string_view text, bool may_have_been_applied, vigil_error** error) {
-  if (error == nullptr || code == VIGIL_OK || code == VIGIL_NOT_FOUND) return code;
-  vigil_error_destroy(std::exchange(*error, &out_of_memory));
-  if (void* const room = std::malloc(sizeof(vigil_error) + text.size() + 1)) {
-    char* const message = static_cast<char*>(room) + sizeof(vigil_error);
-    message[text.copy(message, text.size())] = '\0';
-    *error = new (room) vigil_error{code, message, may_have_been_applied};
-  }
-  return code;
-}
-
-// Runs `work`, and converts its status or exception into a C result code and `*error`. No exception
-// may leave the library.
-int Guard(vigil_error** error, auto work) noexcept {
-  try {
-    const absl::Status status = work();
-    return Report(static_cast<int>(status.code()),
-                  {status.message().data(), status.message().size()}, MayHaveBeenApplied(status),
-                  error);
-  } catch (const std::bad_alloc&) {
-    return Report(out_of_memory.code, out_of_memory.message, true, error);
-  } catch (const std::exception& thrown) {
-    return Report(static_cast<int>(absl::StatusCode::kUnknown), thrown.what(), true, error);
-  }
-}
-
-absl::Status NullPointerError() { return absl::InvalidArgumentError("a pointer is NULL"); }
-
-bool IsValid(const char* bytes, size_t size) { return bytes != nullptr || size == 0; }
-
-// Calls `work` with this process' handle of the node. `valid` says whether the caller's other
-// pointer arguments are valid.
-int WithNode(vigil_node* node, bool valid, vigil_error** error, auto work) {
-  return Guard(error, [&]() -> absl::Status {
-    if (node == nullptr || !valid) return NullPointerError();
-    if (NodeHandle* parents = node->handle; parents->forked()) {
-      auto own = parents->ForChild();
-      if (!own.ok()) return own.status();
-      if (node->handle.compare_exchange_strong(parents, own->get())) std::ignore = own->release();
-    }
-    return work(*node->handle);
-  });
-}
+constinit vigil_error out_of_memory{VIGIL_RESOURCE_EXHAUSTED, kOutOfMemoryText, true};
 
 // Runs `request`, and stores a copy of its result in `*bytes` unless `bytes` is null.
 int RunRequest(vigil_node* node, bool valid, const ApiRequest& request, char** bytes, size_t* size,
@@ -92,21 +40,15 @@ int RunRequest(vigil_node* node, bool valid, const ApiRequest& request, char** b
   if (bytes != nullptr) *bytes = nullptr;
   return WithNode(node, valid, error, [&](NodeHandle& handle) {
     return handle.Run(request, [&](std::string_view result) {
-      if (bytes == nullptr) return;
-      *bytes = static_cast<char*>(std::malloc(result.size() + 1));
-      if (*bytes == nullptr) throw std::bad_alloc();
-      (*bytes)[result.copy(*bytes, result.size())] = '\0';
-      if (size != nullptr) *size = result.size();
+      if (bytes != nullptr) CopyOut(result, bytes, size);
     });
   });
 }
 
-const RequestOptions& OrDefaults(const vigil_options* options) {
-  // The defaults are never destroyed, because other threads may still make calls while the process
-  // exits.
-  alignas(RequestOptions) static char room[sizeof(RequestOptions)];
-  static const auto* const defaults = new (room) RequestOptions;
-  return options != nullptr ? *options : *defaults;
+// Reports a kNotFound error as kFailedPrecondition. In the C API, VIGIL_NOT_FOUND means a missing
+// key, does not count as a failure, and carries no message.
+absl::Status AsFailure(const absl::Status& status) {
+  return absl::IsNotFound(status) ? absl::FailedPreconditionError(status.message()) : status;
 }
 
 // Closes all nodes at exit(). A Node's own exit handler would leave the connections of the C API
@@ -146,6 +88,33 @@ absl::Status WaitReady(NodeHandle& handle, absl::Duration timeout) {
 }
 
 }  // namespace
+
+int Report(int code, std::string_view text, bool may_have_been_applied, vigil_error** error) {
+  if (error == nullptr || code == VIGIL_OK || code == VIGIL_NOT_FOUND) return code;
+  vigil_error_destroy(std::exchange(*error, &out_of_memory));
+  if (void* const room = std::malloc(sizeof(vigil_error) + text.size() + 1)) {
+    char* const message = static_cast<char*>(room) + sizeof(vigil_error);
+    message[text.copy(message, text.size())] = '\0';
+    *error = new (room) vigil_error{code, message, may_have_been_applied};
+  }
+  return code;
+}
+
+const RequestOptions& OrDefaults(const vigil_options* options) {
+  // The defaults are never destroyed, because other threads may still make calls while the process
+  // exits.
+  alignas(RequestOptions) static char room[sizeof(RequestOptions)];
+  static const auto* const defaults = new (room) RequestOptions;
+  return options != nullptr ? *options : *defaults;
+}
+
+void CopyOut(std::string_view result, char** bytes, size_t* size) {
+  *bytes = static_cast<char*>(std::malloc(result.size() + 1));
+  if (*bytes == nullptr) throw std::bad_alloc();
+  (*bytes)[result.copy(*bytes, result.size())] = '\0';
+  if (size != nullptr) *size = result.size();
+}
+
 }  // namespace vigil::c
 
 using vigil::c::Guard;
@@ -192,11 +161,7 @@ int vigil_open(const char* lines, vigil_node** node, vigil_error** error) {
     if (lines == nullptr || node == nullptr) return NullPointerError();
     const absl::StatusOr<vigil_node*> opened = vigil::c::Open(lines);
     *node = opened.value_or(nullptr);
-    // Report a kNotFound error as kFailedPrecondition. In the C API, VIGIL_NOT_FOUND means a
-    // missing key, does not count as a failure, and carries no message.
-    return absl::IsNotFound(opened.status())
-               ? absl::FailedPreconditionError(opened.status().message())
-               : opened.status();
+    return vigil::c::AsFailure(opened.status());
   });
 }
 
@@ -264,6 +229,25 @@ int vigil_delete(vigil_node* node, const vigil_options* options, const char* key
 int vigil_metrics(vigil_node* node, char** text, vigil_error** error) {
   return RunRequest(node, text != nullptr, {Verb::kMetrics, OrDefaults(nullptr)}, text, nullptr,
                     error);
+}
+
+int vigil_backup(vigil_node* node, const char* directory, vigil_error** error) {
+  return WithNode(node, directory != nullptr, error, [&](NodeHandle& handle) {
+    if (*directory == '\0') return absl::InvalidArgumentError("the backup's directory has no name");
+    // A host has another working directory.
+    const std::string path = std::filesystem::absolute(directory);
+    return vigil::c::AsFailure(
+        handle.Run({Verb::kBackup, OrDefaults(nullptr), path}, [](std::string_view) {}));
+  });
+}
+
+int vigil_restore(const char* backup, const char* lines, vigil_error** error) {
+  return Guard(error, [&] {
+    if (backup == nullptr || lines == nullptr) return NullPointerError();
+    const absl::StatusOr<vigil::Options> options = vigil::c::ParseOptionLines(lines);
+    if (!options.ok()) return options.status();
+    return vigil::c::AsFailure(vigil::RestoreBackup(backup, *options).status());
+  });
 }
 
 int vigil_connect(vigil_node* node, int* socket, vigil_error** error) {

@@ -73,6 +73,16 @@ absl::StatusOr<int> NodeHandle::Connect(absl::Duration timeout) {
   return status.ok() ? socket : status;
 }
 
+absl::Status NodeHandle::WithOwner(absl::FunctionRef<absl::Status(Owner&)> work) {
+  if (config_.sharing.shared) {
+    return absl::FailedPreconditionError(
+        "the calls of a cache need a node in this process. Open the node without `shared yes`, or "
+        "send the CACHE commands through vigil_connect");
+  }
+  return Repeat(absl::ZeroDuration(),
+                [&](Owner* owner, MonoTime) -> Attempt { return {work(*owner)}; });
+}
+
 absl::Status NodeHandle::Close() {
   const MutexLock lock(closing_);
   if (closed_.exchange(true)) return outcome_;

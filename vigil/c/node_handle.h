@@ -32,6 +32,11 @@ class NodeHandle {
   absl::Status Run(const ApiRequest& request, TakeResult take);
   absl::StatusOr<int> Connect(absl::Duration timeout);
 
+  // Calls `work` unless the node is closed. Close cancels the waits of `work`, and then waits for it.
+  // Refuses a shared node, with a text about caches.
+  absl::Status WithOwner(absl::FunctionRef<absl::Status(Owner&)> work);
+  const std::atomic<bool>& closed() const { return closed_; }
+
   // Closes the node. Concurrent callers all wait until the node is closed, and get the same result.
   absl::Status Close();
 

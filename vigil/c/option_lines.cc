@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
+#include <map>
 #include <optional>
 #include <tuple>
 #include <utility>
@@ -12,6 +13,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
@@ -246,6 +248,34 @@ absl::Status CheckOptionFile(const std::string& text) {
     if (value.find_first_of("\"'=") == 0) return "a name, a space, and a value without quotes or =";
     return std::nullopt;
   });
+}
+
+absl::StatusOr<CacheOptions> ParseCacheLines(const std::string& text) {
+  CacheOptions options;
+  const std::map<std::string, Duration*> periods = {
+      {"ttl", &options.ttl},
+      {"stale_while_revalidate", &options.stale_while_revalidate},
+      {"stale_if_error", &options.stale_if_error},
+      {"not_found_ttl", &options.not_found_ttl},
+      {"timeout", &options.timeout.emplace(absl::Seconds(5))},
+      {"abandon_load_after", &options.abandon_load_after},
+      {"max_staleness", &options.max_staleness},
+      {"source_lag", &options.source_lag}};
+  const absl::Status valid =
+      ParseLines(text, [&](const std::string& name, const auto& value) -> Allowed {
+        if (name == "ack") return option_text::Parse(value, options.ack);
+        if (name == "once_per_group") return option_text::Parse(value, options.once_per_group);
+        if (name == "jitter")
+          return absl::SimpleAtod(value, &options.jitter) ? Allowed() : "0 to 1";
+        const auto period = periods.find(name);
+        if (period == periods.end()) return "the options that vigil/c.h lists for vigil_cache_open";
+        absl::Duration parsed;
+        Allowed allowed = option_text::Parse(value, parsed);
+        *period->second = parsed;
+        return allowed;
+      });
+  if (!valid.ok()) return valid;
+  return options;
 }
 
 absl::StatusOr<NodeConfig> NodeConfig::Of(const std::string& text) {

@@ -8,6 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "vigil/cache_node.h"
+#include "vigil/cache_options.h"
 #include "vigil/options.h"
 
 namespace vigil::c {
@@ -55,6 +56,9 @@ struct NodeConfig {
 // Parses `text`, and leaves the range checks to Node::Open. A kInvalidArgument error names the line
 // but never its value, which may be a secret.
 absl::StatusOr<Options> ParseOptionLines(const std::string& text);
+
+// Likewise for the options of vigil_cache_open. The result has a `timeout`.
+absl::StatusOr<CacheOptions> ParseCacheLines(const std::string& text);
 
 // Returns kInvalidArgument if a line of a file has a comment after its value, quotes around it, or a
 // "=" before it. These would become a part of the value, and so name another directory, for example.

@@ -77,6 +77,7 @@ bool MayRun(const redis::Call& call, ApiRequest::Verb verb) {
   const std::string_view words[] = {verb == kGet      ? "get"
                                     : verb == kSet    ? "set"
                                     : verb == kDelete ? "del"
+                                    : verb == kBackup ? "save"
                                                       : "info",
                                     call[2]};
   const redis::RedisCommand* const command = call.service().commands().Find(words[0]);
@@ -164,7 +165,13 @@ absl::Status Owner::OpenNode(const TaskOptions& task) {
 
 absl::Status Owner::Run(const ApiRequest& request, MonoTime deadline, TakeResult take) {
   const absl::Duration left = deadline - SystemClock().Mono();
-  return node_ ? Execute(*node_, request, left, take) : Execute(*cache_node_, request, left, take);
+  return node_ ? Execute(*node_, request, left, backups_, take)
+               : Execute(*cache_node_, request, left, take);
+}
+
+internal::UntypedCache Owner::OpenCache(std::string_view name, const CacheOptions& options) {
+  if (node_) return {*node_, name, options};
+  return {*cache_node_, name, options};
 }
 
 absl::Status Owner::ReasonToRestart() const {
@@ -282,6 +289,7 @@ absl::Status Owner::Close() {
     const MutexLock lock(maintaining_);
     closing_ = true;
   }
+  backups_.request_stop();
   // Remove the socket file only if it is still ours. If the directory was replaced, the socket at
   // this path belongs to another process.
   if (IsReachable()) unlink(socket_.text.c_str());

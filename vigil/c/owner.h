@@ -16,6 +16,7 @@
 #include <atomic>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string_view>
 
 #include "absl/status/statusor.h"
@@ -26,6 +27,7 @@
 #include "vigil/c/request.h"
 #include "vigil/node.h"
 #include "vigil/redis.h"
+#include "vigil/untyped_cache.h"
 
 namespace vigil::redis {
 class Service;
@@ -58,6 +60,8 @@ class Owner {
 
   // See Execute in request.h.
   absl::Status Run(const ApiRequest& request, MonoTime deadline, TakeResult take);
+  // This object must outlive each call of the result.
+  internal::UntypedCache OpenCache(std::string_view name, const CacheOptions& options);
   // See HookedNode::ReasonToRestart. A CacheNode restarts by itself.
   absl::Status ReasonToRestart() const;
   // REQUIRES: this process is a host.
@@ -87,6 +91,7 @@ class Owner {
   const OwnerKind kind_;
   std::atomic<bool> closing_ = false;
   std::atomic<bool> is_asked_to_stop_ = false;
+  std::stop_source backups_;      // Close cancels a running backup.
   bool watches_journal_ = false;  // Only the port's thread uses it.
   Mutex maintaining_;             // Keeps the node open during MaintainJournal.
   bool is_joining_ = false;       // Whether kJoiningFile exists. See owner.cc.

@@ -19,12 +19,14 @@
 namespace vigil::c {
 namespace {
 
+constexpr char kMalformedAnswer[] = "the owner's answer is malformed";
+
 absl::StatusOr<OwnerConnection::Answer> AnswerOf(redis::Response response) {
   if (response.is_error) return absl::UnavailableError("the owner answers " + response.text());
   std::vector<std::string>& words = response.words;
   const int64_t code = redis::ParseInteger(response.text()).value_or(-1);
   if (words.size() < 2 || code < 0 || code > 16)
-    return absl::DeadlineExceededError("the owner's answer is malformed");
+    return absl::DeadlineExceededError(kMalformedAnswer);
   OwnerConnection::Answer answer{{absl::StatusCode(code), words[1]}, {}};
   if (words.size() > 2) answer.result = std::move(words[2]);
   return answer;
@@ -54,6 +56,13 @@ absl::StatusOr<OwnerConnection> OwnerConnection::Open(const std::string& dir) {
 
 absl::StatusOr<OwnerConnection::Answer> OwnerConnection::Ask(const std::vector<std::string>& words,
                                                              Wait wait) {
+  absl::StatusOr<RawReply> reply = Exchange(words, wait);
+  if (!reply.ok()) return reply.status();
+  return AnswerOf(std::move(reply->response));
+}
+
+absl::StatusOr<OwnerConnection::RawReply> OwnerConnection::Exchange(
+    const std::vector<std::string>& words, Wait wait) {
   // Report a failed send as kUnavailable, which allows a retry. The other process never runs a
   // partly sent command.
   if (!Send(redis::EncodeRequest(words), wait))
@@ -61,14 +70,16 @@ absl::StatusOr<OwnerConnection::Answer> OwnerConnection::Ask(const std::vector<s
         "the request could not be sent to the process that runs the node");
   redis::ResponseParser parser(2 * kValueBytesMax);
   char block[16 << 10];
+  std::string head;  // The reply's first two bytes.
   while (Await(POLLIN, wait)) {
     const ssize_t size = recv(socket_.get(), block, sizeof block, 0);
     if (size < 0 && (errno == EAGAIN || errno == EINTR)) continue;
     if (size <= 0) return absl::DeadlineExceededError("the owner ended before its answer");
     parser.Append({block, static_cast<size_t>(size)});
+    head.append(block, std::min<size_t>(size, 2 - head.size()));
     auto response = parser.Next();
-    if (!response.ok()) return AnswerOf(redis::Response());
-    if (*response) return AnswerOf(**std::move(response));
+    if (!response.ok()) return absl::DeadlineExceededError(kMalformedAnswer);
+    if (*response) return RawReply{**std::move(response), head == "$-"};
   }
   return absl::DeadlineExceededError("the owner has not answered in time");
 }

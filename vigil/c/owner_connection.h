@@ -1,5 +1,5 @@
-// OwnerConnection: a connection from an attached process to the process that runs the node
-// (owner.h). After an error, discard the connection.
+// OwnerConnection: a connection to the port of the process that runs the node (owner.h).
+// After an error, discard the connection.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_C_OWNER_CONNECTION_H_
@@ -15,6 +15,7 @@
 #include "absl/status/statusor.h"
 #include "engine/base/descriptor.h"
 #include "engine/concurrency/clock.h"
+#include "vigil/redis/resp/response_parser.h"
 
 namespace vigil::c {
 
@@ -29,6 +30,13 @@ class OwnerConnection {
     std::optional<std::string> result;
   };
 
+  struct RawReply {
+    redis::Response response;
+    bool is_null = false;  // A Response does not tell a null from an empty string.
+  };
+
+  // With a blocking `socket`, sending a large request ignores the deadline.
+  explicit OwnerConnection(Descriptor socket) : socket_(std::move(socket)) {}
   // Connects without waiting. Returns kUnavailable if no owner is listening.
   static absl::StatusOr<OwnerConnection> Open(const std::string& dir);
 
@@ -36,6 +44,8 @@ class OwnerConnection {
   //   kUnavailable       the owner has not run the command, and never will
   //   kDeadlineExceeded  the command was sent, but no answer came
   absl::StatusOr<Answer> Ask(const std::vector<std::string>& words, Wait wait);
+  // Like Ask, for a command of any port, whose reply may be an error.
+  absl::StatusOr<RawReply> Exchange(const std::vector<std::string>& words, Wait wait);
 
   // Returns kPermissionDenied unless the process that listens runs as `user` or as root.
   absl::Status CheckListener(uid_t user) const;
@@ -47,7 +57,6 @@ class OwnerConnection {
   int Release() &&;
 
  private:
-  explicit OwnerConnection(Descriptor socket) : socket_(std::move(socket)) {}
   bool Await(short events, Wait wait) const;
   bool Send(std::string_view bytes, Wait wait) const;
 

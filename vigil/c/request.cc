@@ -10,10 +10,6 @@
 namespace vigil::c {
 namespace {
 
-// The longest time-out that a request may have. It bounds how long a shared node takes to close,
-// because closing waits for the running requests of other processes.
-constexpr absl::Duration kRequestTimeoutMax = absl::Minutes(1);
-
 option_text::Allowed ParseFreshness(const std::string& text, Freshness& freshness) {
   absl::Duration age;
   if (const auto receipt = LogPosition::Parse(text)) {
@@ -34,7 +30,8 @@ option_text::Allowed ParseRequestOption(const std::string& name, const std::stri
   if (name == "ttl") return option_text::Parse(text, options.ttl.emplace());
   if (name == "ack") return option_text::Parse(text, options.ack.emplace(Ack::kDefault));
   if (name == "freshness") return ParseFreshness(text, options.freshness.emplace());
-  if (name != "timeout") return "the options database, timeout, ack, ttl and freshness";
+  if (name == "tag") return option_text::Parse(text, options.tags.emplace_back());
+  if (name != "timeout") return "the options database, timeout, ack, ttl, freshness and tag";
   if (absl::ParseDuration(text, &options.timeout) && options.timeout >= absl::ZeroDuration() &&
       options.timeout <= kRequestTimeoutMax)
     return std::nullopt;
@@ -73,13 +70,15 @@ absl::Status ApiRequest::Validate() const {
     return absl::InvalidArgumentError("the option ttl is only for a set");
   if (options.freshness && verb != Verb::kGet)
     return absl::InvalidArgumentError("the option freshness is only for a get");
+  if (!options.tags.empty())
+    return absl::InvalidArgumentError("the option tag is only for an entry of a cache");
   if (key.size() > kValueBytesMax || value.size() > kValueBytesMax)
     return absl::InvalidArgumentError("the key or the value exceeds 64 MiB");
   return absl::OkStatus();
 }
 
 absl::Status Execute(Node& node, const ApiRequest& request, absl::Duration timeout,
-                     TakeResult take) {
+                     const std::stop_source& closing, TakeResult take) {
   const RequestOptions& options = request.options;
   const Ack ack = options.ack.value_or(Ack::kDefault);
   switch (request.verb) {
@@ -103,6 +102,8 @@ absl::Status Execute(Node& node, const ApiRequest& request, absl::Duration timeo
     }
     case ApiRequest::Verb::kWaitReady:
       return node.WaitUntilReady(timeout);
+    case ApiRequest::Verb::kBackup:
+      return node.admin().Backup(std::string(request.key), {.cancel = closing.get_token()});
     case ApiRequest::Verb::kMetrics:
       take(Metrics(node.status()));
       break;
@@ -113,6 +114,8 @@ absl::Status Execute(Node& node, const ApiRequest& request, absl::Duration timeo
 absl::Status Execute(CacheNode& node, const ApiRequest& request, absl::Duration timeout,
                      TakeResult take) {
   if (request.verb == ApiRequest::Verb::kWaitReady) return node.WaitUntilReady(timeout);
+  if (request.verb == ApiRequest::Verb::kBackup)
+    return absl::FailedPreconditionError("a CacheNode has no data_dir, and so nothing to back up");
   if (request.verb != ApiRequest::Verb::kMetrics)
     return absl::FailedPreconditionError(redis::kCacheOnlyError);
   take(Metrics(node.status()));

@@ -1,11 +1,11 @@
 set(with_sockets "/(differential|forwarding|port)_test.cc$")
 
 # Sessions without sockets, on a private store.
-vigil_test(redis_test unit SOURCES *_test.cc EXCEPT "${with_sockets}|/(threads|c_api|shared_node)_test.cc$"
+vigil_test(redis_test unit SOURCES *_test.cc EXCEPT "${with_sockets}|/(threads|c_api|c_cache|shared_node)_test.cc$"
   LINK vigil_redis_parts vigil_recipes vigil_rdb_files vigil_test_group)
 
 # Many clients on many threads, over a Unix socket; and the C API. Also for ThreadSanitizer.
-vigil_test(redis_threads_test unit PRIVATE_STORE SOURCES threads_test.cc c_api_test.cc shared_node_test.cc
+vigil_test(redis_threads_test unit PRIVATE_STORE SOURCES threads_test.cc c_api_test.cc c_cache_test.cc shared_node_test.cc
   LINK vigil_c_parts vigil_redis_parts vigil_recipes vigil_node vigil_process vigil_fakes)
 
 # Append-only files, and a group that follows a scripted Redis.

@@ -11,6 +11,7 @@ from ._arguments import Ack, Bytes, Time, to_bytes, to_ms, to_seconds
 from ._cache_read import CacheEntry, CacheRead, awaited, entry_options
 from ._change_guard import CacheKey, ChangeGuard
 from ._errors import Error, InvalidArgumentError, OutcomeUnknownError, is_transient
+from ._hit_path import MISS as _MISS
 from ._journal import OF_CACHE, OF_KEY, OF_TAG
 from ._local_copy import DEFAULT_MAX_STALENESS
 from ._memoize import Memoized, memoize
@@ -24,7 +25,6 @@ __all__ = ["Cache", "CacheEntry", "Codec"]
 
 _Key = typing.TypeVar("_Key", bound=typing.Union[str, bytes])
 _Result = typing.TypeVar("_Result")
-_MISS = object()
 
 
 def _list_of(keys):
@@ -185,8 +185,12 @@ class Cache:
         await in_executor(self.clear)
 
     def _find(self, key, waits=True, counts_miss=False):
-        data = self._node._caches.read(self._name, to_bytes(key), self._max_staleness, waits=waits,
-                                       counts_miss=counts_miss)
+        node, key = self._node, to_bytes(key)
+        # While the port counts as down, the node may lack an invalidation that this process keeps.
+        if not node._shared and node._caches.may_ask():
+            if (data := node._hit_path(self._name, self._max_staleness).find(key)) is not _MISS:
+                return self._decode(data)
+        data = node._caches.read(self._name, key, self._max_staleness, waits=waits, counts_miss=counts_miss)
         return _MISS if data is None else self._decode(data)
 
     async def _find_async(self, key, counts_miss=False):

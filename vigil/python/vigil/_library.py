@@ -1,4 +1,4 @@
-"""The functions of libvigil-c (vigil/c.h)."""
+"""The functions of libvigil-c (vigil/c.h and vigil/c/package_calls.h)."""
 
 from __future__ import annotations
 
@@ -45,6 +45,11 @@ get = _bind("get", c_int, *_KEY, _OUT, POINTER(c_size_t), _OUT)
 set_key = _bind("set", c_int, *_KEY, c_char_p, c_size_t, _OUT, _OUT)
 delete = _bind("delete", c_int, *_KEY, _OUT, _OUT)
 metrics = _bind("metrics", c_int, c_void_p, _OUT, _OUT)
+backup = _bind("backup", c_int, c_void_p, c_char_p, _OUT)
+restore = _bind("restore", c_int, c_char_p, c_char_p, _OUT)
+cache_open = _bind("cache_open", c_int, c_void_p, c_char_p, c_char_p, _OUT, _OUT)
+cache_destroy = _bind("cache_destroy", None, c_void_p)
+cache_try_hit = _bind("cache_try_hit", c_int, c_void_p, c_char_p, c_size_t, _OUT, POINTER(c_size_t))
 connect = _bind("connect_within", c_int, c_void_p, c_uint32, POINTER(c_int), _OUT)
 stop_host = _bind("stop_host", c_int, c_char_p, _OUT)
 add_fallback = _bind("journal_add_fallback", c_int, c_char_p, c_char_p, _OUT)

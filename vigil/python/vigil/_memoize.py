@@ -9,6 +9,7 @@ import enum
 import functools
 import hashlib
 import inspect
+import sys
 import typing
 import uuid
 
@@ -35,11 +36,19 @@ def _check_plain(value):
         raise TypeError(f"no key can be made of a {type(value).__name__}; give memoize a function as `key`")
 
 
+def _signature_of(function: typing.Callable[..., object]) -> inspect.Signature:
+    if sys.version_info >= (3, 14):
+        import annotationlib
+        # By default the annotations would be evaluated, and they may name types that only a type checker imports.
+        return inspect.signature(function, annotation_format=annotationlib.Format.STRING)
+    return inspect.signature(function)
+
+
 def memoize(cache, function, key, entry):
     if key is None and (not inspect.isfunction(inspect.unwrap(function, stop=inspect.ismethod))
                         or "<" in function.__qualname__):
         raise TypeError("a bound method, a lambda or a nested function has no unique name; give memoize a `key`")
-    signature, prefix = inspect.signature(function), f"{function.__module__}.{function.__qualname__}:".encode()
+    signature, prefix = _signature_of(function), f"{function.__module__}.{function.__qualname__}:".encode()
 
     def key_of(*arguments, **named):
         if key is not None:

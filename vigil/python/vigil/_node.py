@@ -5,6 +5,7 @@ from __future__ import annotations
 import atexit
 import contextlib
 import ctypes
+import functools
 import inspect
 import multiprocessing.util
 import os
@@ -21,6 +22,7 @@ from . import _library as library
 from ._arguments import Ack, Bytes, Path, Time, option_line, option_text, time_text, to_bytes, to_ms, to_seconds
 from ._cache_client import CacheClient
 from ._errors import DeadlineExceededError, Error, InvalidArgumentError, error_of
+from ._hit_path import HIT_PATHS_MAX, HitPath
 from ._journal import Journal
 from ._log import Log
 from ._port import Port
@@ -138,9 +140,9 @@ class Node:
         slow_log_length: int = _DEFAULT,
         max_async_operations: int = _DEFAULT,
     ):
-        """With `local_cache_bytes`, this process keeps a copy of hot cache entries, up to that size. A hit is then
-        much cheaper, but may miss a write that another process has just made. A cache bypasses a host that has not
-        answered within `host_timeout`. vigil_open in vigil/c.h describes the other options."""
+        """With `local_cache_bytes`, this process keeps a copy of hot cache entries, up to that size. A hit on a shared
+        node is then much cheaper, but may miss a write that another process has just made. A cache bypasses a host that
+        has not answered within `host_timeout`. vigil_open in vigil/c.h describes the other options."""
         given = dict(locals())
         options = {name: time_text(given[name]) if each.annotation == "_Period" else given[name]
                    for name, each in inspect.signature(Node).parameters.items()
@@ -149,6 +151,7 @@ class Node:
             raise InvalidArgumentError("local_cache_bytes is 0 or more, and host_timeout from over 0 to 60 seconds")
         self._cache_options = local_cache_bytes, to_seconds(host_timeout)
         self._node, self._shared, self._process = c_void_p(), shared, os.getpid()
+        self._hit_path = functools.lru_cache(HIT_PATHS_MAX)(functools.partial(HitPath, self._node))
         # Keyed by process id, because a forked child needs its own connections.
         self._clients: dict[int, CacheClient] = {}
         self._dir_descriptor: int | None = None
@@ -246,6 +249,17 @@ class Node:
         library.call_and_wait(library.metrics, self._node, text)
         return library.take_text(text)
 
+    def backup(self, directory: Path) -> None:
+        """Copies the persisted data to a new directory, while reads and writes go on. The backup is complete and
+        synced when the call returns, which may take up to an hour. The node must have a data_dir."""
+        library.call_and_wait(library.backup, self._node, os.fsencode(option_text("directory", directory)))
+
+    @staticmethod
+    def restore(backup: Path, data_dir: Path) -> None:
+        """Restores a backup as a private store in `data_dir`, which must be missing or empty."""
+        library.call_and_wait(library.restore, os.fsencode(option_text("backup", backup)),
+                              os.fsencode(option_line("data_dir", data_dir)))
+
     @property
     def url(self) -> str:
         """The address of the node's Redis port, such as unix:///var/lib/shop/redis.sock."""
@@ -320,6 +334,7 @@ class Node:
 
     def _release(self):
         _open_nodes.discard(self)
+        self._hit_path.cache_clear()
         self._remove_temporary_dir()
         log, self._log = self._log, None
         if log is not None:
