@@ -179,6 +179,44 @@ class Loads(CacheTest):
         self.assertEqual(asyncio.run(run()), [2] * 49)
 
 
+class Embedded(programs.ProgramTest):
+    def test_a_hit_asks_no_port_and_follows_each_write(self):
+        for options in {}, {"peers": []}:
+            node = self.enterContext(vigil.Node(host_timeout=60, **options))
+            cache = vigil.Cache(node, "c", not_found_ttl=3600)
+            for invalidate in lambda: cache.invalidate("k"), lambda: cache.invalidate_tag("t"), cache.clear:
+                self.assertEqual(cache.get("k", lambda: vigil.CacheEntry("", tags=["t"])), b"")
+                self.assertEqual(cache.get("k", None), b"")
+                cache.set("k", "v", tags=["t"])
+                self.assertEqual(cache.get("k", None), b"v")
+                invalidate()
+                self.assertIsNone(cache.get_if_present("k"))
+            self.assertEqual([cache.get("none", loader) for loader in (lambda: None, None)], [None, None])
+            self.assertEqual([cache.status()[each] for each in ("hits", "misses")], [7, 7])
+            cache.set("k", "v")
+            with unittest.mock.patch.object(node._caches, "read", side_effect=AssertionError):
+                self.assertEqual(cache.get("k", None), b"v")
+            self.assertRaisesRegex(vigil.InvalidArgumentError, "max_staleness",
+                                   vigil.Cache(node, "c", max_staleness=1).get, "k", None)
+            node.close()
+            self.assertRaises(vigil.ClosedError, cache.get, "k", None)
+
+    def test_a_program_may_have_more_caches_than_its_node_remembers(self):
+        with vigil.Node(host_timeout=60) as node:
+            caches = [vigil.Cache(node, str(number)) for number in range(1100)]
+            self.assertEqual({cache.get_if_present("k") for cache in caches}, {None})
+
+    @unittest.skipIf(sys.version_info < (3, 14), "annotations are lazy since Python 3.14")
+    def test_memoize_evaluates_no_annotation(self):
+        self.assertEqual(self.run_python("""
+import json
+@vigil.Cache(vigil.Node(), "c", codec=json).memoize()
+def price_of(item: Item) -> money.Money:
+    return 990
+print(price_of("tea"))
+"""), "990\n")
+
+
 class LocalCopy(CacheTest):
     def setUp(self):
         super().setUp()
@@ -260,7 +298,7 @@ class DefaultWrites(CacheTest):
         writer, reader = self.backend(host_timeout=0.1, **a), self.backend(**b)
         until(lambda: succeeds(writer.set, "k", "old", None))
         peer = programs.pause_host_in(self.directory / "b")
-        with unittest.mock.patch("vigil.django._WRITE_SECONDS", 0):
+        with unittest.mock.patch("vigil.django._cache._WRITE_SECONDS", 0):
             self.expect_all_to_raise(writer)
         os.kill(peer, signal.SIGCONT)
         until(lambda: succeeds(reader.set, "probe", 1) and reader.get_many(["probe", "k"]) == {"probe": 1})
@@ -268,12 +306,12 @@ class DefaultWrites(CacheTest):
     def test_each_write_raises_beside_a_hung_host(self):
         cache = self.backend(host_timeout=0.05)
         programs.pause_host_in(self.directory)
-        with unittest.mock.patch("vigil.django._WRITE_SECONDS", 0):
+        with unittest.mock.patch("vigil.django._cache._WRITE_SECONDS", 0):
             self.expect_all_to_raise(cache)
 
     def test_a_write_waits_for_a_host_that_stalls_or_restarts(self):
         cache, host = self.backend(host_timeout=0.05), programs.pause_host_in(self.directory)
-        self.enterContext(unittest.mock.patch("vigil.django._WRITE_SECONDS", 60))
+        self.enterContext(unittest.mock.patch("vigil.django._cache._WRITE_SECONDS", 60))
         self.assertIsNone(cache.get("k"))  # From now on, the host counts as down.
         written = self.threads.submit(cache.set, "k", 1)
         os.kill(host, signal.SIGCONT)
@@ -305,7 +343,7 @@ class Outages(CacheTest):
         self.backend().set("connected", 1)
         until(lambda: first.touch("connected") and second.touch("connected"))
         programs.pause_host_in(self.directory)
-        with unittest.mock.patch("vigil.django._FAILOVER_SECONDS", 0):
+        with unittest.mock.patch("vigil.django._cache._FAILOVER_SECONDS", 0):
             self.assertRaises(vigil.OutcomeUnknownError, first.add, "k", 1)
             self.assertRaises(vigil.OutcomeUnknownError, second.touch, "k")
 
@@ -561,7 +599,7 @@ except vigil.UnavailableError:
 import logging, vigil.django
 logging.disable()
 vigil._cache_client._JOIN_SECONDS, vigil._job._DELIVERY_SECONDS = {join_seconds}, {delivery_seconds}
-vigil.django._FAILOVER_SECONDS = min({join_seconds}, 2)
+vigil.django._cache._FAILOVER_SECONDS = min({join_seconds}, 2)
 vigil.django.Cache("site", dict(FAIL_OPEN=True, OPTIONS=dict({self.options}, socket_dir="job", listen="{job_address}"))).{call}
 print("returned", flush=True)
 unflushed = open("output", "w")
@@ -582,7 +620,7 @@ unflushed.write("complete")
         host = programs.pause_host_in(self.directory / "site")
         for call in 'set("lost", "new")', 'delete("lost")':
             self.assertEqual(end_container(start_job(call, 0, 0)), (1, 1))
-        job = start_job('set("late", "new"), vigil.django._nodes.popitem()[1].close()', 0, 200)
+        job = start_job('set("late", "new"), vigil.django._backend._nodes.popitem()[1].close()', 0, 200)
         os.kill(host, signal.SIGCONT)
         self.assertEqual(end_container(job), (0, 0))
         self.assertEqual(end_container(start_job('set("early", "new")', 200, 200)), (0, 0))
@@ -599,7 +637,7 @@ cache.node.wait_until_ready()
 vigil._waiting.When(lambda: not cache.set_many(dict(k="old")) and not cache.node._caches.journal.joining_since()).wait(200)
 print("joined", flush=True)
 sys.stdin.readline()
-vigil._job._DELIVERY_SECONDS = vigil.django._FAILOVER_SECONDS = 0
+vigil._job._DELIVERY_SECONDS = vigil.django._cache._FAILOVER_SECONDS = 0
 cache.delete("k")
 print("returned", flush=True)
 """)

@@ -80,6 +80,10 @@ class ChangeGuard:
         finally:
             self._client.drop(invalidations)
 
+    def drop(self) -> None:
+        """Ends the block as an exception does: the guard stays open until its limit."""
+        self.__exit__(Error, None, None)
+
     async def __aenter__(self) -> ChangeGuard:
         return typing.cast(ChangeGuard, await in_executor(self.__enter__))
 

@@ -37,6 +37,7 @@ _ERRORS = {
     "NOREPLICAS": errors.UnavailableError,
     "OOM": errors.ResourceExhaustedError,
     "READONLY": errors.FailedPreconditionError,
+    "STALE": errors.UnavailableError,
     "TOOOLD": errors.FailedPreconditionError,
     "TIMEOUT": errors.OutcomeUnknownError,
     "TRYAGAIN": errors.UnavailableError,
@@ -229,9 +230,9 @@ class Connection:
 class Port:
     """A pool of connections, for one process. Thread-safe."""
 
-    def __init__(self, connect: typing.Callable[[float], socket.socket], ack: object = None):
-        self.connect, self._ack = connect, ack
-        self._by_ack: dict[object, Port] = {}
+    def __init__(self, connect: typing.Callable[[float], socket.socket], setting: tuple[object, ...] = ()):
+        self.connect, self._setting = connect, setting
+        self._by_setting: dict[tuple[object, ...], Port] = {}
         self._idle: collections.deque[Connection] = collections.deque(maxlen=_IDLE_MAX)
         self.is_closed = False
 
@@ -240,12 +241,16 @@ class Port:
         with contextlib.suppress(IndexError):
             while True:
                 self._idle.pop().close()
-        while self._by_ack:
-            self._by_ack.popitem()[1].close()
+        while self._by_setting:
+            self._by_setting.popitem()[1].close()
 
     def with_ack(self, ack: object) -> Port:
         """Returns the pool whose writes wait for `ack`."""
-        return self._by_ack.get(ack) or self._by_ack.setdefault(ack, Port(self.connect, ack))
+        return self.with_setting("ACK", ack)
+
+    def with_setting(self, *setting: object) -> Port:
+        """Returns the pool whose connections begin with this subcommand of CLIENT."""
+        return self._by_setting.get(setting) or self._by_setting.setdefault(setting, Port(self.connect, setting))
 
     def take(self, seconds: float) -> Connection:
         try:
@@ -261,8 +266,8 @@ class Port:
     def _open(self, seconds):
         connection = Connection(self.connect(seconds))
         try:
-            if self._ack is not None:
-                connection.call("CLIENT", "ACK", self._ack, seconds=seconds)
+            if self._setting:
+                connection.call("CLIENT", *self._setting, seconds=seconds)
         except BaseException:
             connection.close()
             raise

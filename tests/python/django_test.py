@@ -1,0 +1,295 @@
+"""What vigil.django offers beyond Django's own cache interface: tags, guards, sessions, locks and the option registry.
+
+    django_test.py LIBRARY
+"""
+
+import asyncio
+import concurrent.futures
+import importlib
+import logging
+import os
+import pathlib
+import re
+import signal
+import sys
+import time
+import unittest.mock
+
+import django
+import redis
+from django.conf import settings
+from django.contrib.sessions.backends.base import UpdateError
+from django.core.cache import cache, caches
+from django.core.exceptions import ImproperlyConfigured
+from django.db import connection, transaction
+from django.http import HttpResponse
+from django.test import RequestFactory, override_settings
+from django.utils.cache import _generate_cache_header_key
+from django.utils.translation import gettext_lazy
+from django.views.decorators.cache import cache_page
+
+TESTS = pathlib.Path(__file__).resolve().parents[1]
+sys.path.append(str(TESTS / "install"))
+import programs
+from programs import until
+
+vigil = programs.import_vigil()
+backends = importlib.import_module("vigil.django")
+logging.getLogger("vigil").setLevel(logging.CRITICAL)
+SQLITE = {"ENGINE": "django.db.backends.sqlite3", "NAME": ":memory:"}
+settings.configure(SECRET_KEY="test", ALLOWED_HOSTS=["*"], USE_I18N=False, DATABASES={"default": SQLITE, "other": dict(SQLITE)})
+django.setup()
+
+
+def view(key_prefix, vary=lambda: "Accept"):
+    """Returns a function that requests a cached page, which differs at each rendering."""
+    page = cache_page(600, key_prefix=key_prefix)(lambda _: HttpResponse(os.urandom(8), headers={"Vary": vary()}))
+    return lambda accept="a": page(RequestFactory().get("/", HTTP_ACCEPT=accept)).content
+
+
+class SiteTest(programs.ProgramTest):
+    def setUp(self):
+        super().setUp()
+        self.configure()
+
+    def configure(self, fails_open=False, **options):
+        options = {"peers": "", "socket_dir": self.directory / "private", "host_timeout": 60, "open_timeout": 200} | options
+        self.enterContext(override_settings(CACHES={
+            "default": {"BACKEND": "vigil.django.Cache", "FAIL_OPEN": fails_open, "OPTIONS": options}}))
+        self.addCleanup(cache.node.close)
+
+    def configure_without_group(self, fails_open=False):
+        """The only peer never answers. The old JOINING file spares the calls their wait for a new node."""
+        own, silent = programs.free_addresses(2)
+        self.configure(fails_open, group="g", secret="s" * 32, peers=silent, listen=own, socket_dir=self.directory / "alone")
+        os.utime(self.directory / "alone/JOINING", (0, 0))
+
+    def durable(self):
+        backend = backends.DurableCache("", {"OPTIONS": {"data_dir": self.directory / "data", "open_timeout": 200}})
+        self.addCleanup(backend.node.close)
+        return backend
+
+
+class Entries(SiteTest):
+    def test_a_tag_deletes_its_entries_of_all_versions(self):
+        cache.set("a", 1, tags=["x"]), cache.set_many({"b": 2}, version=2, tags=["y", 7]), cache.set("kept", 5, tags=["z"])
+        self.assertEqual((cache.get_or_set("c", 3, tags=["x"]), asyncio.run(cache.aget_or_set("d", 4, tags=[7]))), (3, 4))
+        self.assertEqual((cache.get_many("acd"), cache.get("b", version=2)), ({"a": 1, "c": 3, "d": 4}, 2))
+        cache.delete_tags("x", [7])
+        self.assertEqual((cache.get_many([*"acd", "kept"]), cache.get("b", version=2)), ({"kept": 5}, None))
+        self.assertEqual((cache.add("kept", 6), cache.delete("kept"), cache.get("kept")), (False, True, None))
+        self.assertEqual((cache.add("a", 7), cache.get("a"), cache.delete("c"), cache.touch("d")), (True, 7, False, False))
+        cache.set("n", 1, tags=[gettext_lazy("news")])
+        self.assertEqual((cache.incr("n"), cache.touch("n", 3000), cache.get("n")), (2, True, 2))
+        cache.delete_tags(gettext_lazy("news"))
+        self.assertNotIn("n", cache)
+        self.assertRaises(TypeError, cache.set, "k", 1, tags="tag")
+        self.assertRaisesRegex(vigil.InvalidArgumentError, "64", cache.set, "k", 1, tags=range(65))
+
+    def test_a_page_has_its_key_prefix_as_a_tag(self):
+        catalog, news = view("shop.catalog"), view("news")
+        before = catalog(), news()
+        self.assertEqual((catalog(), news()), before)
+        cache.delete_tags("shop.catalog")
+        self.assertEqual((catalog() == before[0], news() == before[1], catalog() == catalog()), (False, True, True))
+
+    def test_a_page_is_cached_after_its_headers_have_changed(self):
+        vary = "Accept"
+        page = view("", lambda: vary)
+        page("a")
+        vary = "Accept, Origin"
+        self.assertEqual(page("b"), page("b"))
+
+    def test_a_new_rendering_replaces_the_page_whose_list_of_headers_was_deleted(self):
+        page = view("catalog")
+        old = page()
+        self.assertTrue(cache.delete(_generate_cache_header_key("catalog", RequestFactory().get("/"))))
+        self.assertNotEqual(new := page(), old)
+        self.assertEqual(page(), new)
+
+    def test_the_fill_of_a_page_is_not_journalled(self):
+        self.configure_without_group()
+        page = view("catalog")
+        self.assertEqual((page("a"), page("b")), (page("a"), page("b")))
+        self.configure(**settings.CACHES["default"]["OPTIONS"] | {"host_timeout": 0.05})
+        host = programs.pause_host_in(self.directory / "alone")
+        view("news")()
+        os.kill(host, signal.SIGCONT)
+        self.assertEqual(list(self.directory.glob("alone/invalidations/*/*")), [])
+
+    def test_get_or_set_returns_the_value_that_was_added_meanwhile(self):
+        self.assertEqual(cache.get_or_set("a", lambda: cache.add("a", "theirs") and "mine"), "theirs")
+        self.assertEqual(asyncio.run(cache.aget_or_set("b", lambda: cache.add("b", "theirs") and "mine")), "theirs")
+
+    def test_ttl_is_that_of_django_redis_and_a_timeout_may_be_text(self):
+        for each in cache, self.durable():
+            each.set("text", 1, "3000"), each.set("lasting", 1, None), each.get_or_set("loaded", 1, 3000)
+            self.assertEqual((each.ttl("lasting"), each.ttl("missing")), (None, 0))
+            for key in "text", "loaded":
+                self.assertIn(each.ttl(key), range(3000 - self.TIMEOUT_SECONDS, 3001))
+
+    def test_a_durable_batch_is_one_command(self):
+        durable, data = self.durable(), {f"k{number}": number for number in range(50)}
+        self.assertEqual((durable.set_many(data), durable.get_many([*data, "none"])), ([], data))
+        durable.delete_many(data)
+        calls = durable.node.redis().info("commandstats")
+        self.assertEqual([calls["cmdstat_" + name]["calls"] for name in ("msetex", "mget", "del")], [1, 1, 1])
+        self.assertEqual(durable.get_many(data), {})
+
+    def test_the_code_of_the_manual_runs(self):
+        _, code = re.findall(r"```python\n(.*?)```", (TESTS.parent / "docs/django.md").read_text(), re.S)
+        printed = []
+        exec(code, {"cache": cache, "transaction": transaction, "update_price": str, "print": printed.append})
+        self.assertEqual(printed, [0])
+
+    def test_a_registry_must_be_a_database_of_postgresql(self):
+        for name, reason in ("default", "sqlite3"), ("missing", r"\['default', 'other'\]"):
+            self.assertRaisesRegex(ImproperlyConfigured, reason, backends.Cache("", {"OPTIONS": {"registry": name}}).get, "k")
+
+    def test_a_leftover_location_of_redis_does_not_become_a_name_in_metrics(self):
+        for location in "redis://:hunter2@db/1", "unix:///redis.sock?password=hunter2", ["redis://a", "redis://b"]:
+            with self.assertRaisesRegex(vigil.InvalidArgumentError, "remove it") as refused:
+                backends.Cache(location, {})
+            self.assertNotIn("hunter2", str(refused.exception))
+
+
+class Guards(SiteTest):
+    def finishes(self):
+        """Returns a list that gets an item at each orderly end of a guard."""
+        ends, end = [], vigil.ChangeGuard.__exit__
+        self.enterContext(unittest.mock.patch.object(
+            vigil.ChangeGuard, "__exit__", lambda guard, kind, *rest: (end(guard, kind, *rest), kind or ends.append(1))[0]))
+        return ends
+
+    def expect_open(self, key):
+        """Only the group's repeated invalidations can remove a value that is set now."""
+        cache.set(key, "old", None)
+        until(lambda: key not in cache)
+
+    def test_it_ends_after_the_outermost_commit_of_each_database(self):
+        ends = self.finishes()
+        with transaction.atomic("other"):
+            with transaction.atomic():
+                with transaction.atomic(), cache.guard_change("key", tags=["tag"]):
+                    pass
+            self.assertEqual(ends, [])
+            cache.set("key", "old"), cache.set("tagged", "old", tags=["tag"])
+        self.assertEqual((ends, cache.get_many(["key", "tagged"])), ([1], {}))
+        with cache.guard_change("key"), transaction.atomic():
+            cache.set("key", "old")
+        self.assertEqual((ends, cache.get("key")), ([1, 1], None))
+
+    def test_it_stays_open_after_an_exception_a_rollback_or_a_manual_transaction(self):
+        with self.assertRaises(KeyError), cache.guard_change("raised"):
+            raise KeyError
+        with transaction.atomic():
+            with cache.guard_change("undone"):
+                pass
+            transaction.set_rollback(True)
+        connection.set_autocommit(False)
+        with cache.guard_change("manual"):
+            pass
+        connection.set_autocommit(True)
+        for key in "raised", "undone", "manual":
+            self.expect_open(key)
+
+    def test_many_in_one_transaction_hold_few_sockets(self):
+        before = len(os.listdir("/proc/self/fd"))
+        with transaction.atomic():
+            for number in range(150):
+                with cache.guard_change(("row", number)):
+                    pass
+            self.assertLess(len(os.listdir("/proc/self/fd")), before + 110)
+            cache.set(("row", 0), "old")
+        self.assertNotIn(("row", 0), cache)
+        self.expect_open(("row", 149))
+
+    def test_without_a_group_the_block_runs_only_with_fail_open(self):
+        self.configure_without_group()
+        with self.assertRaises(vigil.Error), cache.guard_change("k"):
+            self.fail("the block has run")
+        self.enterContext(unittest.mock.patch("vigil._job.deliver_before_exit"))
+        self.configure(True, **settings.CACHES["default"]["OPTIONS"])
+        with transaction.atomic("other"):
+            with transaction.atomic():
+                with cache.guard_change("k"):
+                    pass
+                cache.get_or_set("k", "old")
+            self.assertIsNone(cache.get("k"))
+            transaction.set_rollback(True, "other")
+
+
+class Sessions(SiteTest):
+    def login(self, engine="vigil.django"):
+        session = importlib.import_module(engine).SessionStore()
+        session["user"] = "ann"
+        session.save()
+        return session
+
+    def test_a_session_is_no_cache_entry(self):
+        for engine in "vigil.django", "django.contrib.sessions.backends.cache":
+            session = self.login(engine)
+            cache.clear()
+            self.assertEqual(type(session)(session.session_key)["user"], "ann")
+            self.assertEqual(cache.get_many([session.cache_key]), {session.cache_key: {"user": "ann"}})
+            self.assertTrue(cache.touch(session.cache_key, 3000))
+            self.assertIn(cache.ttl(session.cache_key), range(3000 - self.TIMEOUT_SECONDS, 3001))
+            self.assertFalse(cache.add(session.cache_key, {}))
+            cache.delete_many([session.cache_key])
+            self.assertEqual(type(session)(session.session_key).load(), {})
+
+    def test_the_copy_that_cached_db_keeps_is_a_cache_entry(self):
+        cache.set(key := "django.contrib.sessions.cached_db" + 32 * "k", {"user": "ann"})
+        cache.clear()
+        self.assertNotIn(key, cache)
+
+    def test_a_save_changes_a_session_but_does_not_undo_a_logout(self):
+        session = self.login()
+        session["user"] = "bob"
+        session.save()
+        self.assertEqual((other := backends.SessionStore(session.session_key))["user"], "bob")
+        other.flush()
+        self.assertRaises(UpdateError, session.save)
+        self.assertFalse(session.exists(session.session_key))
+
+    def test_a_session_expires(self):
+        session = self.login()
+        session.set_expiry(-1)
+        session.save()
+        until(lambda: not session.exists(session.session_key))
+
+    def test_the_port_refuses_bad_arguments(self):
+        for words in "t k v 0", "t k v -1", "t k v 1000 nx xx", "t k v 1000 other":
+            self.assertRaises(redis.ResponseError, cache.node.redis().execute_command, "TABLE.SET", *words.split())
+
+
+class Locks(SiteTest):
+    def test_one_holder_at_a_time(self):
+        lock, rival = cache.lock("l"), cache.lock("l", blocking_timeout=0.01)
+        self.assertFalse(lock.locked())
+        with lock, concurrent.futures.ThreadPoolExecutor(1) as thread:
+            self.assertEqual((lock.owned(), rival.owned(), rival.locked(), rival.acquire()), (True, False, True, False))
+            self.assertEqual(thread.submit(lambda: (lock.owned(), lock.acquire(blocking=False))).result(), (False, False))
+            self.assertRaises(redis.exceptions.LockError, rival.__enter__)
+            self.assertRaises(backends.LockError, rival.release)
+            self.assertRaises(backends.LockError, lock.extend, 1)
+        self.assertEqual((lock.locked(), rival.acquire(blocking=False), rival.release()), (False, True, None))
+
+    def test_a_waiter_raises_in_an_outage(self):
+        self.enterContext(unittest.mock.patch("vigil.django._lock._OUTAGE_SECONDS", 0.05))
+        self.enterContext(unittest.mock.patch.object(cache.node._port, "call", side_effect=vigil.UnavailableError("away")))
+        self.assertRaises(vigil.UnavailableError, cache.lock("l").acquire, sleep=0.1)
+
+    def test_it_expires_at_its_timeout_unless_it_is_extended(self):
+        lock = cache.lock("l", timeout=3600)
+        self.assertTrue(lock.acquire() and lock.reacquire() and lock.extend(1) and lock.owned())
+        began = time.monotonic()
+        lock.extend(0.05, replace_ttl=True)
+        with caches["default"].lock("l"):
+            self.assertGreaterEqual(time.monotonic() - began, 0.05)
+            self.assertRaises(redis.exceptions.LockNotOwnedError, lock.extend, 1)
+            self.assertRaises(redis.exceptions.LockNotOwnedError, lock.release)
+
+
+if __name__ == "__main__":
+    unittest.main(argv=sys.argv[:1] + sys.argv[2:])
