@@ -419,5 +419,38 @@ class Fetched(PackageTest):
         self.expect_three_shops_share_their_pages(build / "shop")
 
 
+class PackageManagerTest(PackageTest):
+    TIMEOUT_SECONDS = 2300  # compiles all of the library
+    VERSION = CACHE["CMAKE_PROJECT_VERSION"]
+
+    def expect_the_readme_works(self, build):
+        run(CMAKE, "--build", build)
+        self.expect_three_shops_share_their_pages(build / "shop")
+        run(build / "registry")
+
+
+class Conan(PackageManagerTest):
+    def test_an_application_builds_with_the_package(self):
+        os.environ["CONAN_HOME"] = str(self.directory / "conan")
+        recipe = ROOT / "vigil/package/conan"
+        options = ["--profile", recipe / "debian-12.profile", "--no-remote"]
+        run("new-conan", "profile", "detect")
+        run("new-conan", "create", recipe, *options)
+        run("new-conan", "install", f"--requires=vigil/{self.VERSION}", "--output-folder", self.directory,
+            "-g", "CMakeDeps", "-g", "CMakeToolchain", *options, cwd=self.directory)
+        self.expect_the_readme_works(self.configure(f"--toolchain={self.directory}/conan_toolchain.cmake"))
+
+
+class Conda(PackageManagerTest):
+    def test_an_application_builds_with_the_package(self):
+        channel, prefix = self.directory / "channel", self.directory / "environment"
+        run("new-rattler-build", "build", "--recipe", ROOT / "vigil/package/conda", "--output-dir", channel)
+        installer = next(filter(shutil.which, ["micromamba", "mamba", "conda"]))
+        run(installer, "create", "--yes", "--prefix", prefix, "--override-channels", "--channel", channel,
+            "--channel", "conda-forge", f"vigil=={self.VERSION}", "gxx")
+        self.expect_the_readme_works(
+            self.configure(f"-DCMAKE_CXX_COMPILER={prefix}/bin/c++", prefix=prefix))
+
+
 if __name__ == "__main__":
     unittest.main(argv=[sys.argv[0], *sys.argv[2:]])
