@@ -2,8 +2,7 @@
 //
 //   write_recipes FOLDER      creates FOLDER/data and FOLDER/backup
 //
-// It uses only the part of the public API that every release since 0.7 has, so it also compiles
-// against an installed release. node/formats_test.cc checks what it writes.
+// It uses only the public API. node/formats_recipes_test.cc checks what it writes.
 #include <cstdint>
 #include <filesystem>
 #include <iostream>
@@ -71,7 +70,8 @@ absl::Status WriteSnapshot(vigil::Options options) {
   return s;
 }
 
-// Writes what only the log holds, and makes the backup while a job runs and the lock is held.
+// Writes what only the log holds, and makes the backup while a job runs, the lock is held, and
+// an intent is open.
 absl::Status WriteLogAndBackup(const vigil::Options& options, const std::string& backup) {
   const auto opened = vigil::Node::Open(options);
   if (!opened.ok()) return opened.status();
@@ -87,6 +87,9 @@ absl::Status WriteLogAndBackup(const vigil::Options& options, const std::string&
   if (!running.ok()) return running.status();
   s.Update(jobs.Push("waiting", {.id = "waiting", .priority = 1}).status());
   s.Update(node.Set("job token", std::to_string(running->token)).status());
+
+  const auto change = PagesOf(node).GuardChange("guarded", absl::Hours(1));
+  if (!change.ok()) return change.status();
 
   const auto guard =
       vigil::Lock(node, "lock", {.ttl = kLongestLease, .holder = "writer"}).TryAcquire();

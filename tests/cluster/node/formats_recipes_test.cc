@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "tests/cluster/live_node.h"
+#include "tests/support/nodes.h"
 #include "tests/support/temp_dir.h"
 #include "vigil/vigil.h"
 
@@ -68,13 +69,21 @@ void ExpectStoredQueue(Node& node) {
   EXPECT_EQ(jobs.Cancel("delayed"), absl::OkStatus());
 }
 
-void ExpectStoredRecipes(const Options& options) {
+void ExpectStoredIntent(Node& node) {
+  const Cache<std::string> pages(node, "pages", {.ttl = absl::InfiniteDuration()});
+  EXPECT_EQ(node.status().stored_caches.at(0).open_intents, 1u);
+  ASSERT_EQ(pages.Get("guarded", [] { return std::string("old"); }).value(), "old");
+  EXPECT_TRUE(Eventually([&] { return absl::IsNotFound(pages.GetIfPresent("guarded").status()); }));
+}
+
+void ExpectStoredRecipes(const Options& options, bool has_intent) {
   SCOPED_TRACE(options.data_dir);
   LiveNode live(options);
   ASSERT_EQ(live.status(), absl::OkStatus());
   Node& node = *live;
   ExpectStoredTypes(node);
   ExpectStoredQueue(node);
+  if (has_intent) ExpectStoredIntent(node);
 
   const LockStatus lock = Lock(node, "lock").status().value();
   EXPECT_EQ(lock.holder, "writer");
@@ -97,17 +106,18 @@ TEST(NodeFormats, EveryTypeAndRecipeOfEarlierVersionsIsRead) {
     if (!std::filesystem::is_directory(release.path() / "recipes")) continue;
     releases.push_back(release.path().filename().string());
     SCOPED_TRACE(releases.back());
+    const bool has_intent = releases.back() != "0.7" && releases.back() != "0.8";
     const TempDir copy;
     std::filesystem::copy(release.path() / "recipes", copy.path(),
                           std::filesystem::copy_options::recursive);
     Options options;
     options.data_dir = copy.path() + "/data";
-    ExpectStoredRecipes(options);
+    ExpectStoredRecipes(options, has_intent);
     options.data_dir = copy.path() + "/restored";
     ASSERT_EQ(RestoreBackup(copy.path() + "/backup", options).status(), absl::OkStatus());
-    ExpectStoredRecipes(options);
+    ExpectStoredRecipes(options, has_intent);
   }
-  EXPECT_THAT(releases, ::testing::IsSupersetOf({"0.7", "0.8"}));
+  EXPECT_THAT(releases, ::testing::IsSupersetOf({"0.7", "0.8", "0.9"}));
 }
 
 }  // namespace

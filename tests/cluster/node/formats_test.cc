@@ -239,7 +239,8 @@ TEST(NodeFormats, DirectoriesAndBackupsOfEarlierVersionsOpen) {
   for (const auto& entry : std::filesystem::directory_iterator(kFormatsFolder)) {
     if (entry.is_directory()) releases.insert(entry.path().filename().string());
   }
-  EXPECT_THAT(releases, ::testing::IsSupersetOf({"0.1", "0.2", "0.3", "0.4", "0.5", "0.6", "0.7"}))
+  EXPECT_THAT(releases, ::testing::IsSupersetOf(
+                            {"0.1", "0.2", "0.3", "0.4", "0.5", "0.6", "0.7", "0.8", "0.9"}))
       << "a release's folder is never deleted";
   for (const std::string& release : releases) ExpectFormatsReadable(release);
 }
