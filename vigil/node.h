@@ -22,7 +22,7 @@
 // Lifetime: stop your own threads before you destroy the node, and never destroy a node in one of
 // its own callbacks. Apart from waiting for a running callback, the destructor takes at most
 // Options::close_timeout:
-//   1. It waits for writes that are being forwarded to the master, for up to half of close_timeout.
+//   1. It waits for forwarded writes and for default pops, for up to half of close_timeout.
 //   2. It cancels the calls that are still waiting, and waits for the running callback to return.
 //      After that only logger and on_progress are called, until the destructor returns.
 //   3. A master spends up to half of close_timeout handing over (Admin::Failover). If the other

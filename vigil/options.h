@@ -47,7 +47,7 @@ struct SentinelOptions {
 
   // How long a node may be silent before this sentinel considers it down. A shorter time fails over
   // sooner, but also suspects a busy machine sooner.
-  // An idle group sends ten heartbeats in this time, and at least one a second.
+  // An idle group sends six heartbeats in this time, and at least one a second.
   // Range: 50 ms to 1 h.
   Duration down_after = absl::Seconds(1);
 
@@ -200,7 +200,7 @@ struct Options {
 
   // A master that has not heard from a quorum of the members for this long refuses writes that
   // wait for a quorum at once (kUnavailable), instead of letting them time out. It may notice up to
-  // an eighth sooner.
+  // a sixth sooner, or that much later if it was idle.
   // Range: 20 ms to less than sentinel.down_after. Default: half of sentinel.down_after.
   std::optional<Duration> isolation_timeout = {};
 
@@ -273,12 +273,13 @@ struct Options {
   // Range: positive.
   Duration default_timeout = absl::Seconds(5);
 
+  // When the log is synced without an Ack that asks for it. kNever also weakens the default Ack, which
+  // then waits for no disk.
   Fsync fsync = Fsync::kEverySecond;
 
   // The memory limit for keys, values and their bookkeeping, or zero for no limit. The log and the
-  // buffers are not included, but their sizes are derived from the limit. The process grows by at
-  // most 1.25 times the limit + 24 MiB, and by 64 MiB more with a data_dir (see "Memory" in
-  // docs/operations.md). A write may exceed the limit by a few KiB, and concurrent writes also by
+  // buffers are not included, but their sizes are derived from the limit. "Memory" in docs/operations.md
+  // says how much the process needs. A write may exceed the limit by a few KiB, and concurrent writes also by
   // their own size. At the limit the master evicts what `eviction` allows, and refuses a write if
   // eviction does not free enough. A replica holds what the master holds, even above its own limit.
   //
@@ -347,8 +348,8 @@ struct Options {
   // The size of the part of the log that is kept on disk, so that a returning replica needs only
   // the records that it missed, not a full sync. The log is kept shorter if it would use more of
   // the volume than it leaves free. Up to a quarter of this size is reserved for bursts of writes.
-  // The log since the last snapshot is always kept. A data_dir takes at most 3.5 times the size of
-  // the data, plus log_disk_bytes, plus 128 MiB (docs/operations.md). Range: at least 1 MiB.
+  // The log since the last snapshot is always kept. "Disk space" in docs/operations.md gives the size
+  // of a data_dir. Range: at least 1 MiB.
   uint64_t log_disk_bytes = uint64_t{1} << 30;
 
   // Whether a master compresses what it sends to replicas. This takes CPU time for every byte, and

@@ -48,8 +48,8 @@ enum class Eviction {
 // What writes do after the disk has failed (an I/O error, a failed fsync). Reads go on. This holds
 // until the node is opened again, even if the disk recovers:
 // only a new start shows which of the last writes the disk has kept. The node notes the failure in
-// its data_dir as soon as the disk works again. If the node ends before that, reboot the machine or
-// empty the data_dir: otherwise the member cannot know that it may have lost writes that it held.
+// its data_dir as soon as the disk works again. docs/recovery.md ("When a disk fails") says what to
+// do if the node ends before that.
 //
 // A full disk, or a process without a free descriptor, is no failure: writes wait up to their
 // time-out, get kResourceExhausted, and resume by themselves.

@@ -10,7 +10,7 @@
 // Lifetime: if the node is closed or destroyed first, the connections end, and on new ones every
 // command gets an error. Do not destroy the server in a callback of the node. The destructor closes
 // all connections, and waits for the commands that are running. A running write delays it by at
-// most `write_timeout`. In a forked child, destroying the server has no effect.
+// most `write_timeout`, and unconfirmed pops by a second. In a forked child, destroying the server has no effect.
 #ifndef VIGIL_REDIS_H_
 #define VIGIL_REDIS_H_
 

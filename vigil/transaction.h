@@ -64,7 +64,7 @@ struct TransactOptions {
   // while it runs. A client has further limits (client.h).
   bool all_keys = false;
   // The body only reads: its writes and messages are refused (Reason::kReadOnly).
-  // It runs on any node, on that node's data, and `ack` must be kMemory.
+  // It runs on any node, on that node's data. It waits for no Ack, so leave `ack` unset.
   bool read_only = false;
   Ack ack = Ack::kDefault;
   // How long Update may take, including all attempts and the wait for the Ack.

@@ -72,7 +72,8 @@ TEST_F(RollingUpgrade, CanBeUndoneUntilItIsFinished) {
     EXPECT_EQ(node(i).status().protocol, old_protocol_);
   }
 
-  EXPECT_THAT(client->admin().FinishUpgrade(absl::Milliseconds(300)).ToString(),
+  // The master gives its reason at a tick, which must fit into the last tenth of the time-out.
+  EXPECT_THAT(client->admin().FinishUpgrade(absl::Seconds(1)).ToString(),
               ::testing::HasSubstr("runs an older version"));
 
   ASSERT_NO_FATAL_FAILURE(Upgrade(2));

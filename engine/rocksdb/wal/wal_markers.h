@@ -6,8 +6,8 @@
 // but leaves no marker without its log, because the file system keeps the changes of one directory
 // in order. RocksDB relies on that order, too. So markers need no sync, for which writers would wait.
 //
-// A directory that was rolled back to version 0.5 has markers of logs that were deleted since. But
-// each opening begins a log with a higher number. So if the newest log is newer than all markers, the
+// A stored directory may have markers of logs that a version without markers has deleted. But each
+// opening begins a log with a higher number. So if the newest log is newer than all markers, the
 // markers are outdated, and the directory is not damaged.
 #ifndef VIGIL_ENGINE_ROCKSDB_WAL_WAL_MARKERS_H_
 #define VIGIL_ENGINE_ROCKSDB_WAL_WAL_MARKERS_H_

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Prints the table of costs in docs/deploying.md. Run it on an idle machine.
+"""Prints the table of costs in tests/benchmarks/README.md. Run it on an idle machine.
 
     measure.py WEB_SERVICE
 """

@@ -78,8 +78,8 @@ spec:
             - {name: VIGIL_SECRET, valueFrom: {secretKeyRef: {name: shop, key: secret}}}
             - name: READ_ONLY_SECRET
               valueFrom: {secretKeyRef: {name: shop, key: read-only-secret}}
-            # Vigil takes up to 1.25 times this + 88 MiB (docs/operations.md, "Memory"), which is
-            # 728 MiB. The rest of the limit below is for the code and your application.
+            # Vigil takes up to 1.25 times this + 118 MiB (docs/operations.md, "Memory"), which is
+            # 758 MiB. The rest of the limit below is for your application.
             - {name: MAX_MEMORY, value: 512mb}
           # Set no limit for the processor: throttling delays the pings, which can cause a failover.
           resources: {requests: {cpu: 500m, memory: 1Gi}, limits: {memory: 1Gi}}
