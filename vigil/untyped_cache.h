@@ -151,10 +151,16 @@ class UntypedCache {
     // How long a copy of the value stays valid, unless HookedNode::ListenToKeys reports a change of
     // the entry.
     absl::Duration valid_for;
+    size_t tag_count;
   };
   // As GetIfPresent, but it changes no statistics.
   absl::StatusOr<Peeked> Peek(std::string_view key) const;
   void CountAnswers(uint64_t hits, uint64_t misses) const;
+
+  // TakeStamp() and IsCurrent() of load_stamp.h, with an encoded stamp.
+  absl::StatusOr<std::string> Stamp() const;
+  bool IsUnchangedSince(std::string_view stamp, std::string_view key,
+                        absl::Span<const std::string> tags) const;
 
   struct Updated {
     Receipt receipt;

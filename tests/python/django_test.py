@@ -20,9 +20,11 @@ import redis
 from django.conf import settings
 from django.contrib.sessions.backends.base import UpdateError
 from django.core.cache import cache, caches
+from django.core.cache.utils import make_template_fragment_key
 from django.core.exceptions import ImproperlyConfigured
 from django.db import connection, transaction
 from django.http import HttpResponse
+from django.template import Context, Engine
 from django.test import RequestFactory, override_settings
 from django.utils.cache import _generate_cache_header_key
 from django.utils.translation import gettext_lazy
@@ -100,12 +102,40 @@ class Entries(SiteTest):
         vary = "Accept, Origin"
         self.assertEqual(page("b"), page("b"))
 
+    def test_a_change_during_the_rendering_keeps_the_page_out(self):
+        changes = []
+        page = view("catalog", lambda: changes and changes.pop()() or "Accept")
+        header_list = _generate_cache_header_key("catalog", RequestFactory().get("/"))
+        for change in lambda: cache.delete_tags("catalog"), cache.clear, lambda: cache.delete_many([header_list]):
+            for has_header_list in False, True:
+                cache.clear()
+                has_header_list and page("b")
+                changes.append(change)
+                old = page()
+                self.assertNotIn(old, (page(), page()))
+                self.assertEqual(page(), page())
+
+    def test_a_change_during_the_rendering_keeps_the_fragment_out(self):
+        template = Engine(builtins=["django.templatetags.cache"]).from_string("{% cache 600 f %}{{ price }}{% endcache %}")
+
+        def render(price):
+            return template.render(Context({"price": price}))
+
+        self.assertEqual(render(lambda: cache.delete(make_template_fragment_key("f")) or "old"), "old")
+        self.assertEqual((render("new"), render("unused")), ("new", "new"))
+
+    def test_incr_version_refuses_to_lose_tags(self):
+        cache.set("tagged", 1, tags=["x"]), cache.set("plain", 2)
+        self.assertRaisesRegex(vigil.FailedPreconditionError, "has tags", cache.incr_version, "tagged")
+        self.assertRaises(vigil.FailedPreconditionError, asyncio.run, cache.aincr_version("tagged"))
+        self.assertEqual((cache.get("tagged"), cache.incr_version("plain"), cache.get("plain", version=2)), (1, 2, 2))
+
     def test_a_new_rendering_replaces_the_page_whose_list_of_headers_was_deleted(self):
         page = view("catalog")
         old = page()
         self.assertTrue(cache.delete(_generate_cache_header_key("catalog", RequestFactory().get("/"))))
-        self.assertNotEqual(new := page(), old)
-        self.assertEqual(page(), new)
+        self.assertNotIn(old, (page(), page()))
+        self.assertEqual(page(), page())
 
     def test_the_fill_of_a_page_is_not_journalled(self):
         self.configure_without_group()

@@ -198,6 +198,14 @@ TEST(Simulation, EachItemOfAListIsInvalidatedEvenIfAWriteFails) {
   for (const auto& [kind, times] : seen) EXPECT_GT(times, 0u) << kind;
 }
 
+TEST(Simulation, AValueFromBeforeItsLoadIsStoredOnlyIfItsStampIsCurrent) {
+  std::map<std::string, uint64_t> seen = {{"cache_stamped_load", 0}, {"cache_late_load", 0}};
+  RunSeeds(2, {"caches", "partitions", "stamped_loads"}, [&](const Outcome& outcome) {
+    for (auto& [kind, times] : seen) times += Count(outcome, kind);
+  });
+  for (const auto& [kind, times] : seen) EXPECT_GT(times, 0u) << kind;
+}
+
 TEST(Simulation, AFaultOfOneReplicaMakesNoOtherNodeReload) {
   RunSeeds(2, {"caches_beside_a_fault"}, [](const Outcome&) {});
 }

@@ -16,6 +16,7 @@
 #include "vigil/internal/cache/cache_call.h"
 #include "vigil/internal/cache/hit_path.h"
 #include "vigil/internal/cache/invalidating_write.h"
+#include "vigil/internal/cache/load_stamp.h"
 #include "vigil/internal/write/log_position.h"
 
 namespace vigil::simulation {
@@ -139,6 +140,7 @@ void CacheClients::Next() {
       if (world_.profile.bulk_invalidations && random.Uniform(12) == 0)
         ChangeSourceInBulk(application);
       if (world_.profile.flush_all && random.Uniform(6) == 0) ChangeSourceAndFlush(application);
+      if (world_.profile.stamped_loads) LoadSinceStamp(application);
       const CacheShape& cache = AnyCache();
       std::vector<std::string> keys = {AnyKey(cache)};
       while (random.Uniform(4) == 0) keys.push_back(AnyKey(cache));
@@ -303,6 +305,28 @@ void CacheClients::Load(const Call& call, const std::vector<std::string>& keys,
                              }
                              (*loaded)(entries);
                            });
+}
+
+// As CACHE.STAMP, and later CACHE.GET and CACHE.FILL with SINCE. Other calls check what it stores.
+void CacheClients::LoadSinceStamp(Application& application) {
+  const CacheShape& cache = CacheShape::All()[0];
+  const std::shared_ptr<const CacheRef> ref = application.caches[cache.name];
+  const std::string key = AnyKey(cache);
+  const uint64_t version = source_[key];
+  const auto loader = [=, this, &application, stamp = TakeStamp(*ref)](const auto&, auto loaded) {
+    const MonoTime now = application.load_ended[key] = world_.scheduler.now();
+    const bool is_current = IsCurrent(*ref, stamp, key, TagsOf(key));
+    ++world_.faults[is_current ? "cache_stamped_load" : "cache_late_load"];
+    if (!is_current) return;
+    application.version_loaded[{key, version}] = now;
+    loaded(internal::LoadedEntries{{ValueOf(version, ref->id.version), {.tags = TagsOf(key)}}});
+  };
+  application.process.Post(world_.random.Between({}, kCacheTimeout), [=] {
+    const auto call = std::make_shared<CacheCall>(
+        ref, CacheCall::Request{[](size_t, internal::FoundValue&) { return true; }, loader});
+    call->AddKey(0, key).IgnoreError();  // this is not inside a loader
+    call->Begin([](const absl::Status&) {});
+  });
 }
 
 void CacheClients::OnAnswer(const Call& call, const absl::Status& status) {

@@ -75,6 +75,7 @@ class CacheClients {
   void Read(Application& application, const CacheShape& cache, std::vector<std::string> keys);
   void Load(const Call& call, const std::vector<std::string>& keys,
             Done<internal::LoadedEntries> loaded);
+  void LoadSinceStamp(Application& application);
   void OnAnswer(const Call& call, const absl::Status& status);
   void CheckInstant(const Call& call);
   MonoTime OverdueFor(const Call& call, size_t index, bool has_timed_out);

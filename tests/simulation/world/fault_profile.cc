@@ -49,6 +49,7 @@ constexpr std::pair<std::string_view, bool FaultProfile::*> kKinds[] = {
     {"oversized_loads", &FaultProfile::oversized_loads},
     {"releases", &FaultProfile::releases},
     {"bulk_invalidations", &FaultProfile::bulk_invalidations},
+    {"stamped_loads", &FaultProfile::stamped_loads},
     {"flush_all", &FaultProfile::flush_all},
     {"guards", &FaultProfile::guards},
     {"versions", &FaultProfile::versions},

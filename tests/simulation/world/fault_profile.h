@@ -156,6 +156,8 @@ struct FaultProfile {
   bool releases = false;
   // The users of caches also invalidate lists, in writes of two items. It needs `caches`.
   bool bulk_invalidations = false;
+  // The users of caches also read the source before they begin a load. It needs `caches`.
+  bool stamped_loads = false;
   // The users of caches also call FlushAll. No client writes keys meanwhile. It needs `caches`.
   bool flush_all = false;
   bool guards = false;    // See GuardClients.

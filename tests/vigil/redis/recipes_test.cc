@@ -254,6 +254,24 @@ TEST_F(RedisCache, AnInvalidationDuringALoadKeepsItsValueOut) {
   EXPECT_EQ(client_("cache.getifpresent c k"), kNil);
 }
 
+TEST_F(RedisCache, AnInvalidationAfterAStampKeepsTheValueOut) {
+  const auto fill_around = [&](const std::string& write) {
+    client_("cache.clear c");
+    const std::string reply = client_("cache.stamp c");
+    const size_t begin = reply.find('\n') + 1;
+    client_(write);
+    return client_(FillOf("cache.get c k") + "value v tag t since " +
+                   reply.substr(begin, reply.size() - begin - 2));
+  };
+  for (const char* write : {"cache.invalidate c k", "cache.invalidatetag c t", "cache.clear c"}) {
+    EXPECT_THAT(fill_around(write), StartsWith("-LATE")) << write;
+    EXPECT_EQ(client_("cache.peek c k"), kNil);
+  }
+  EXPECT_THAT(client_(FillOf("cache.get c k") + "value v since foreign"), StartsWith("-LATE"));
+  EXPECT_EQ(fill_around("cache.invalidatetag c other"), kV);
+  EXPECT_THAT(client_("cache.peek c k counttags"), EndsWith("\r\n:1\r\n"));
+}
+
 TEST_F(RedisCache, AclRulesForTheFormerLoadCommandsAreStillAccepted) {
   EXPECT_EQ(client_("acl setuser app +load.claim +load.fill +load.release"), kDone);
 }

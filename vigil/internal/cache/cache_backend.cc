@@ -17,6 +17,13 @@ void CacheBackend::Observe(absl::Span<const CacheQuery> queries, bool, Observed 
   done(std::move(seen));
 }
 
+Observation CacheBackend::ObserveNow(const CacheQuery& query) {
+  Observation seen;
+  Observe({&query, 1}, /*may_block=*/true,
+          [&](std::vector<Observation> one) { seen = std::move(one.front()); });
+  return seen;
+}
+
 absl::Status CacheBackend::NoQuorumError() {
   return engine::WithReason(Reason::kNoQuorum,
                             absl::UnavailableError("too few members are in reach for a quorum"));

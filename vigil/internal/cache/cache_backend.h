@@ -66,6 +66,8 @@ class CacheBackend {
   // master does not answer, each observation is WithoutMaster(). A client that may not block can
   // call `done` late or never, so the caller must stop waiting after kObserveTimeout.
   virtual void Observe(absl::Span<const CacheQuery> queries, bool may_block, Observed done);
+  // Waits for Observe().
+  Observation ObserveNow(const CacheQuery& query);
   // Returns the observation that stands in for a missing answer. It has no log position and no
   // information about invalidations.
   virtual Observation WithoutMaster() const { return {}; }

@@ -272,8 +272,6 @@ bool CacheCore::HasChangedSince(const Marks& marks, uint64_t sequence) const {
       [&](uint64_t hash) { return changed_at_[hash % changed_at_.size()] > sequence; });
 }
 
-// Returns true if this process has invalidated the value of the load with this sequence number, and
-// the stored data may not show that yet (rule 6 in README.md).
 bool CacheCore::HasInvalidatedSince(const Marks& marks, uint64_t sequence) const {
   return marks.AnyOf([&](uint64_t hash) { return invalidations_.IsLaterThan(hash, sequence); });
 }

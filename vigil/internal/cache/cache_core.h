@@ -151,6 +151,9 @@ class CacheCore {
   // Returns true if this process has invalidated a stored entry, and a log that ends at `end` may
   // lack that invalidation (rule 6 in README.md).
   bool HidesEntry(const Marks& marks, const LogEnd& end) const;
+  // Returns true if this process has invalidated the value of the load with this sequence number, and
+  // the stored data may not show that yet (rule 6 in README.md).
+  bool HasInvalidatedSince(const Marks& marks, uint64_t sequence) const;
   // Returns the value of the pending fill of `key`, and makes that fill the most recently used. The
   // result has no entry if there is no fill, if the fill has expired, or if this process has
   // invalidated the value.
@@ -254,7 +257,6 @@ class CacheCore {
   bool SkipsLoad(uint64_t hash, const StaleValue& value, bool revalidates, bool may_join,
                  MonoTime mono) const;
   bool HasChangedSince(const Marks& marks, uint64_t sequence) const;
-  bool HasInvalidatedSince(const Marks& marks, uint64_t sequence) const;
   void NoteChange(uint64_t hash) { changed_at_[hash % changed_at_.size()] = ++sequence_; }
   Backoff& BackoffOf(const Load& load);
   void AddFill(const Load& load, SharedEntry entry, const CacheLimits& limits, WallTime now,

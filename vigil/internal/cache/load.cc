@@ -83,6 +83,15 @@ WallTime StaleUntil(WallTime fresh_until, const CacheOptions& options) {
   return After(fresh_until, std::max(options.stale_while_revalidate, options.stale_if_error));
 }
 
+std::vector<uint64_t> HashesOfTags(const NamedCache& cache, absl::Span<const std::string> tags) {
+  std::vector<uint64_t> hashes;
+  for (const std::string& tag : tags) {
+    hashes.push_back(
+        engine::MarkId::Of(engine::CacheKeyOf(cache.name(), engine::CacheScope::kTag, tag)).hash);
+  }
+  return hashes;
+}
+
 absl::StatusOr<engine::CacheEntry> MakeEntry(const NamedCache& cache, const CacheOptions& options,
                                              internal::LoadedEntry loaded, WallTime now,
                                              double random) {
@@ -101,10 +110,7 @@ absl::StatusOr<engine::CacheEntry> MakeEntry(const NamedCache& cache, const Cach
     entry.kind = engine::CacheEntry::Kind::kNotFound;
     entry.value = std::string(loaded.value.status().message());
   }
-  for (const std::string& tag : loaded.options.tags) {
-    entry.tags.push_back(
-        engine::MarkId::Of(engine::CacheKeyOf(cache.name(), engine::CacheScope::kTag, tag)).hash);
-  }
+  entry.tags = HashesOfTags(cache, loaded.options.tags);
   return entry;
 }
 

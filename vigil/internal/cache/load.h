@@ -13,8 +13,10 @@
 #include <string>
 #include <string_view>
 #include <thread>
+#include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/types/span.h"
 #include "engine/concurrency/clock.h"
 #include "engine/record/cache_entry.h"
 #include "replication/protocol/position.h"
@@ -102,6 +104,9 @@ WallTime After(WallTime now, absl::Duration period);
 
 // Returns the time up to which a caller with these options may get an entry as a stale value.
 WallTime StaleUntil(WallTime fresh_until, const CacheOptions& options);
+
+// Returns the MarkId::hash of each tag.
+std::vector<uint64_t> HashesOfTags(const NamedCache& cache, absl::Span<const std::string> tags);
 
 // Returns the entry for a loaded value or a kNotFound result, with `load_index` unset. Returns any
 // other error of the loader unchanged. An entry that must not be cached expires at `now`. `random`

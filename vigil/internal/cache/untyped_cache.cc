@@ -4,12 +4,16 @@
 #include <chrono>
 #include <utility>
 
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "engine/command/cache_update.h"
 #include "engine/command/duration_check.h"
 #include "vigil/cache.h"
 #include "vigil/internal/cache/bulk_invalidation.h"
 #include "vigil/internal/cache/cache_handle.h"
 #include "vigil/internal/cache/invalidating_write.h"
+#include "vigil/internal/cache/load_stamp.h"
 
 namespace vigil {
 
@@ -62,9 +66,7 @@ CacheDecision CacheHandle::LookUp(std::string key, WallTime now, MonoTime mono) 
   CacheDecision found{CacheDecision::kObserveAgain};
   while (found.kind == CacheDecision::kObserveAgain) {
     service.WithCore([&](CacheCore& core) { core.Prepare(read); });
-    Observation seen;
-    service.backend().Observe({&read.query, 1}, /*may_block=*/true,
-                              [&](std::vector<Observation> one) { seen = std::move(one.front()); });
+    Observation seen = service.backend().ObserveNow(read.query);
     seen.confirmed_at = std::min(seen.confirmed_at, mono);
     found = service.WithCore(
         [&](CacheCore& core) { return core.Decide(read, std::move(seen), now, mono); });
@@ -390,10 +392,28 @@ absl::StatusOr<UntypedCache::Peeked> UntypedCache::Peek(std::string_view key) co
   // Report a TTL of zero for a value that this process has loaded but the group has not stored yet,
   // so that the caller does not keep the value. Such a value can become invalid without any change
   // to a stored entry, which the caller would not notice.
-  if (found.is_pending) return Peeked{found.entry->value, absl::ZeroDuration()};
-  return Peeked{found.entry->value,
-                std::min(absl::Milliseconds(found.entry->fresh_until.ms - now.ms),
-                         found.trusted_until - mono)};
+  const absl::Duration valid_for = std::min(
+      absl::Milliseconds(found.entry->fresh_until.ms - now.ms), found.trusted_until - mono);
+  return Peeked{found.entry->value, found.is_pending ? absl::ZeroDuration() : valid_for,
+                found.entry->tags.size()};
+}
+
+absl::StatusOr<std::string> UntypedCache::Stamp() const {
+  if (absl::Status s = handle_->Check(); !s.ok()) return s;
+  const auto [end, sequence] = TakeStamp(*handle_->ref);
+  return absl::StrJoin(
+      {end.lineage.value, end.epoch.number, end.epoch.leader.value, end.index, sequence}, ".");
+}
+
+bool UntypedCache::IsUnchangedSince(std::string_view stamp, std::string_view key,
+                                    absl::Span<const std::string> tags) const {
+  std::vector<uint64_t> fields;
+  for (const auto field : absl::StrSplit(std::string(stamp), '.')) {
+    if (!absl::SimpleAtoi(field, &fields.emplace_back())) return false;
+  }
+  if (fields.size() != 5 || !handle_->Check().ok()) return false;
+  const LogEnd end{{fields[0]}, {fields[1], {fields[2]}}, fields[3]};
+  return IsCurrent(*handle_->ref, {end, fields[4]}, key, tags);
 }
 
 void UntypedCache::CountAnswers(uint64_t hits, uint64_t misses) const {

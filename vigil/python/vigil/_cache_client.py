@@ -98,6 +98,20 @@ class CacheClient:
             finally:
                 self._is_reading = False
 
+    def ask(self, *words: object) -> typing.Any:
+        """Sends a command that the host answers without its group."""
+        if not self.may_ask():
+            raise NoHostError("the node's host is away")
+        try:
+            connection = self.port.take(self.host_seconds)
+            try:
+                return connection.call(*words, seconds=self.host_seconds)
+            finally:
+                self.port.release(connection)
+        except HOST_DOWN as error:
+            self.note_host_down(error)
+            raise
+
     def report_counts(self, cache: bytes) -> None:
         with self._copy.mutex:
             hits, misses = self._copy.hits.pop(cache, 0), self._copy.misses.pop(cache, 0)

@@ -29,6 +29,13 @@ class CacheEntry:
     tags: typing.Sequence[Bytes] = ()
 
 
+@dataclasses.dataclass(frozen=True)
+class StampedEntry(CacheEntry):
+    """An entry whose value was read before its load began. The read raises LateError if the value may be outdated."""
+
+    since: bytes = b""  # The reply of a CACHE.STAMP from before the value was read.
+
+
 def entry_options(ttl, tags):
     if isinstance(tags, (str, bytes)):
         raise TypeError("tags must be a list of tags")
@@ -156,6 +163,7 @@ class CacheRead:
             value = self._values[name] = None if entry.value is None else self.encode(entry.value)
             words += ["NOTFOUND"] if value is None else ["VALUE", value]
             words += entry_options(entry.ttl, entry.tags)
+            words += ["SINCE", entry.since] if isinstance(entry, StampedEntry) else []
         return words
 
     def _fail(self, token, failure):

@@ -101,4 +101,5 @@ def is_transient(error: Error) -> bool:
 
 
 class LateError(DeadlineExceededError):
-    """The limit of a guard had passed before its end. ChangeGuard reports this as `was_late`."""
+    """The limit of a guard had passed before its end, which ChangeGuard reports as `was_late`. Or a loaded value is
+    older than an invalidation (StampedEntry)."""

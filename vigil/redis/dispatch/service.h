@@ -23,6 +23,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "engine/base/random.h"
 #include "engine/concurrency/executor.h"
 #include "engine/concurrency/mutex.h"
 #include "vigil/cache_node.h"
@@ -64,6 +65,8 @@ class Service {
 
   Node* node() const { return node_; }
   CacheNode* cache_node() const { return cache_node_; }
+  // Tells the replies of CACHE.STAMP from those of another process.
+  const std::string stamp_prefix = std::to_string(RandomFromSystem()) + ":";
   // Returns the store of the locks, rate limiters and messages. Null on a sentinel's port.
   Store* store() const { return store_; }
   Limits limits() const;

@@ -96,7 +96,8 @@ void CacheGetIfPresent(Call& call) {
         });
 }
 
-void PeekKey(Call& call, const internal::UntypedCache& cache, std::string_view name) {
+void PeekKey(Call& call, const internal::UntypedCache& cache, std::string_view name,
+             bool counts_tags) {
   auto found = cache.Peek(name);
   // Under CLIENT TRACKING, start tracking the entry if it exists. Then read it again, because a
   // change before tracking began sends no invalidation.
@@ -109,31 +110,42 @@ void PeekKey(Call& call, const internal::UntypedCache& cache, std::string_view n
   }
   if (absl::IsNotFound(found.status())) return call.reply.Null();
   if (!found.ok()) return call.reply.Error(CacheErrorOf(found.status()));
-  call.reply.Array(2);
+  call.reply.Array(counts_tags ? 3 : 2);
   call.reply.Bulk(found->value);
   call.reply.Integer(absl::ToInt64Milliseconds(found->valid_for));
+  if (counts_tags) call.reply.Integer(static_cast<int64_t>(found->tag_count));
 }
 
 // Implements CACHE.PEEK, or CACHE.MPEEK if `many` is true.
 void PeekKeys(Call& call, Arguments keys, bool many) {
   uint64_t hits = 0, misses = 0;
+  bool counts_tags = false;
   CacheOptions options;
-  if (!ParseKeywords(
-          call, many ? 3 + keys.size() : 3,
-          {{"hits", &hits}, {"misses", &misses}, {"maxstaleness", &options.max_staleness}}))
+  if (!ParseKeywords(call, many ? 3 + keys.size() : 3,
+                     {{"hits", &hits},
+                      {"misses", &misses},
+                      {"counttags", &counts_tags},
+                      {"maxstaleness", &options.max_staleness}}))
     return;
   const auto cache = CacheOf<internal::UntypedCache>(call, options);
   cache.CountAnswers(hits, misses);
   if (many) call.reply.Array(keys.size());
-  for (const std::string_view key : keys) PeekKey(call, cache, key);
+  for (const std::string_view key : keys) PeekKey(call, cache, key, counts_tags);
 }
 
-// CACHE.PEEK name key [HITS count] [MISSES count] [MAXSTALENESS ms]
+// CACHE.PEEK name key [HITS count] [MISSES count] [COUNTTAGS] [MAXSTALENESS ms]
 void CachePeek(Call& call) { PeekKeys(call, call.arguments.subspan(2, 1), /*many=*/false); }
 
 // CACHE.MPEEK name numkeys key [key ...] [the options of CACHE.PEEK]
 void CacheMPeek(Call& call) {
   if (const auto keys = ParseBatch(call)) PeekKeys(call, *keys, /*many=*/true);
+}
+
+// CACHE.STAMP name
+void CacheStamp(Call& call) {
+  const absl::StatusOr<std::string> stamp = CacheOf<internal::UntypedCache>(call, {}).Stamp();
+  if (!stamp.ok()) return call.reply.Error(CacheErrorOf(stamp.status()));
+  call.reply.Bulk(call.service().stamp_prefix + *stamp);
 }
 
 // --- Commands that complete a load.
@@ -150,7 +162,7 @@ CacheRead* FindLoad(Call& call) {
 }
 
 // Parses the entries of CACHE.FILL. Each has the form:
-//   (VALUE value | NOTFOUND) [TTL ms] [TAG tag]...
+//   (VALUE value | NOTFOUND) [TTL ms] [TAG tag]... [SINCE stamp]
 std::optional<std::vector<CacheRead::Entry>> ParseEntries(Call& call) {
   std::vector<CacheRead::Entry> entries;
   for (size_t i = 3; i < call.size(); ++i) {
@@ -167,11 +179,28 @@ std::optional<std::vector<CacheRead::Entry>> ParseEntries(Call& call) {
       entries.back().options.ttl = absl::Milliseconds(ms);
     } else if (Is(keyword, "tag") && !entries.empty()) {
       entries.back().options.tags.emplace_back(call[i]);
+    } else if (Is(keyword, "since") && !entries.empty()) {
+      entries.back().since = call[i];
     } else {
       return Refuse(call, kSyntaxError);
     }
   }
   return entries;
+}
+
+// Returns false if a value that the client has read after taking a stamp may be outdated.
+bool AreCurrent(Call& call, const std::vector<std::string>& keys,
+                const std::vector<CacheRead::Entry>& entries) {
+  for (size_t i = 0; i < keys.size(); ++i) {
+    if (!entries[i].since) continue;
+    std::string_view stamp = *entries[i].since;
+    const std::string& prefix = call.service().stamp_prefix;
+    if (!stamp.starts_with(prefix) ||
+        !CacheOf<internal::UntypedCache>(call, {}).IsUnchangedSince(
+            stamp.substr(prefix.size()), keys[i], entries[i].options.tags))
+      return false;
+  }
+  return true;
 }
 
 // CACHE.FILL name token entry [entry ...]
@@ -180,9 +209,13 @@ void CacheFill(Call& call) {
   if (read == nullptr) return;
   auto entries = ParseEntries(call);
   if (!entries) return;
-  if (entries->size() != read->keys_to_load())
+  if (entries->size() != read->keys_to_load().size())
     return call.reply.Error(absl::StrCat("ERR give one VALUE or NOTFOUND for each of the load's ",
-                                         read->keys_to_load(), " keys"));
+                                         read->keys_to_load().size(), " keys"));
+  if (!AreCurrent(call, read->keys_to_load(), *entries)) {
+    read->End();
+    return call.reply.Error("LATE a value may have changed since its stamp, so none is stored");
+  }
   // While the server refuses writes because it is waiting to join its group (Service::Standby), set
   // a TTL of zero so that the values are not stored. Stored values would miss the group's
   // invalidations. They would also count as data of the server's own, which can keep it from
@@ -441,6 +474,7 @@ void AddCacheCommands(CommandTable& table) {
                 {"cache.mpeek", -4, kAny | kReadOnly | kNoMulti, CacheMPeek, kName},
                 {"cache.mset", -5, kAny | kWrite | kNoMulti, CacheMSet, kName},
                 {"cache.peek", -3, kAny | kReadOnly | kNoMulti, CachePeek, kName},
+                {"cache.stamp", 2, kAny | kReadOnly | kNoMulti, CacheStamp, kName},
                 {"cache.set", -4, kAny | kWrite | kNoMulti, CacheSet, kName},
             });
 }

@@ -172,8 +172,10 @@ void CacheRead::HandleEvent(Reply& reply) {
   } else {
     reply.Error(CacheErrorOf(status));
   }
-  std::erase(session_.state().cache_reads, shared_from_this());
+  End();
 }
+
+void CacheRead::End() { std::erase(session_.state().cache_reads, shared_from_this()); }
 
 void CacheRead::ReplyValues(Reply& reply) const {
   if (many_) {

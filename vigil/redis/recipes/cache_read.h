@@ -50,6 +50,7 @@ class CacheRead : public std::enable_shared_from_this<CacheRead> {
   struct Entry {
     std::optional<std::string> value = {};  // nullopt if the source does not have the key.
     CacheEntryOptions options = {};
+    std::optional<std::string> since = {};  // The reply of an earlier CACHE.STAMP.
   };
 
   // Starts a read, which will write the reply of the running command. Drops the session's oldest
@@ -69,11 +70,13 @@ class CacheRead : public std::enable_shared_from_this<CacheRead> {
 
   // --- For a read that Find has returned.
 
-  size_t keys_to_load() const { return load_->keys.size(); }
+  const std::vector<std::string>& keys_to_load() const { return load_->keys; }
   // Fill() and Fail() complete the load. The read then writes the reply of the running command.
   // REQUIRES: there is one entry for each key to load.
   void Fill(std::vector<Entry> entries);
   void Fail(std::string_view message);
+  // Destroys the read without a reply. The cache gives its load to another caller.
+  void End();
 
  private:
   // A request from the cache to load some keys.

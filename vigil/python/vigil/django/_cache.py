@@ -15,14 +15,15 @@ from django.utils.functional import Promise
 from .. import _cache, _job
 from .._arguments import Time, to_ms, to_seconds
 from .._cache_client import CacheClient
-from .._errors import (Error, InvalidArgumentError, OutcomeUnknownError, PermissionDeniedError, ResourceExhaustedError,
-                       error_of, is_transient)
+from .._errors import (Error, FailedPreconditionError, InvalidArgumentError, LateError, OutcomeUnknownError,
+                       PermissionDeniedError, ResourceExhaustedError, error_of, is_transient)
 from .._journal import OF_CACHE, OF_KEY, OF_TAG
-from .._local_copy import DEFAULT_MAX_STALENESS
+from .._local_copy import DEFAULT_MAX_STALENESS, staleness_option
 from .._waiting import in_executor
+from . import _pages
 from ._backend import Backend, Key, Timeout, Version
 from ._guard import until_commit
-from ._loads import Load, is_page_fill, tags_of_page
+from ._loads import Load
 from ._options import has_table
 from ._sessions import SessionRow, is_session
 from ._values import MISSING, Item, batches, dumps, loads
@@ -88,7 +89,10 @@ class Cache(Backend):
         if (caches := self._reader()) is None:
             return default
         data = caches.read(self._name, self._key(key, version), self._max_staleness, counts_miss=True)
-        return self._decode(key, data, default)
+        if (value := self._decode(key, data, MISSING)) is not MISSING:
+            return value
+        _pages.note_miss(caches, self._name, str(key))
+        return default
 
     def get_many(self, keys: typing.Iterable[Key], version: Version = None) -> dict[Key, typing.Any]:
         if (caches := self._reader()) is None:
@@ -103,11 +107,13 @@ class Cache(Backend):
 
     def set(self, key: Key, value: object, timeout: Timeout = DEFAULT_TIMEOUT, version: Version = None, *,
             tags: Tags = ()) -> None:
-        if not is_page_fill(key):
+        if not _pages.is_fill(str(key)):
             self.set_many({key: value}, timeout, version, tags=tags)
             return
         try:
-            self._load(key, lambda: value, timeout, version, tags_of_page(key)).fill_page(self.node)
+            self._load(key, lambda: value, timeout, version, _pages.tags_of(str(key))).fill_page(self.node, str(key))
+        except LateError:
+            pass
         except Error as error:
             _log.warning("a page is not cached: %s", error)
 
@@ -167,6 +173,22 @@ class Cache(Backend):
         if session := self._session_row(key, version):
             return session.touch(self._ttl_ms(timeout))
         return self._was_applied(self._update(self._key(key, version), "TOUCH", self._ttl_ms(timeout)))
+
+    def incr_version(self, key: Key, delta: int = 1, version: Version = None) -> int:
+        """Raises vigil.FailedPreconditionError for an entry with tags. The node keeps only their hashes, so the new
+        entry would lack them, and outlast delete_tags."""
+        caches = self.node._caches
+        if not self._session_row(key, version) and not caches.has_old_host():
+            caches.await_host(_WRITE_SECONDS)
+            found = caches.ask("CACHE.PEEK", self._name, self._key(key, version), "COUNTTAGS",
+                               *staleness_option(self._max_staleness))
+            if found is not None and found[2] > 0:
+                raise FailedPreconditionError(f"the entry {key!r} has tags, which another version would lose. Delete "
+                                              "it, and set the new version with its tags")
+        return typing.cast(int, super().incr_version(key, delta, version))
+
+    async def aincr_version(self, key: Key, delta: int = 1, version: Version = None) -> int:
+        return await in_executor(self.incr_version, key, delta, version)
 
     def get_or_set(self, key: Key, default: object, timeout: Timeout = DEFAULT_TIMEOUT, version: Version = None, *,
                    tags: Tags = ()) -> typing.Any:

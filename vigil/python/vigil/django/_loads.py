@@ -5,34 +5,19 @@ Each is a load of vigil.Cache, and not a write. So it never fails in an outage, 
 from __future__ import annotations
 
 import contextlib
-import inspect
-import re
-import traceback
 import types
 import typing
 
 from .._cache import Cache, CacheEntry
+from .._cache_read import StampedEntry
 from .._errors import Error
 from .._node import Node
 from .._waiting import in_executor
+from . import _pages
 from ._values import dumps, loads
 
-_PAGE_PREFIXES = "views.decorators.cache.", "template.cache."
-_PAGE_MODULES = "django.middleware.cache", "django.templatetags.cache"
-_PAGE_KEY = re.compile(r"views\.decorators\.cache\.cache_page\.(.+)\.(GET|HEAD)\.[0-9a-f]{32}\.[0-9a-f]{32}", re.S)
 # Each value is in a tuple, because vigil.Cache takes None for "not found".
 _IN_TUPLE = types.SimpleNamespace(dumps=lambda boxed: dumps(*boxed), loads=lambda data: (loads(data),))
-
-
-def is_page_fill(key: object) -> bool:
-    """The key alone does not tell, because an application may set such a key to replace a fragment."""
-    return str(key).startswith(_PAGE_PREFIXES) and any(
-        frame.f_globals.get("__name__") in _PAGE_MODULES for frame, _ in traceback.walk_stack(inspect.currentframe()))
-
-
-def tags_of_page(key: object) -> list[str]:
-    """Returns the key_prefix of a page of cache_page, if it has one."""
-    return [page[1]] if (page := _PAGE_KEY.match(str(key))) else []
 
 
 class Load:
@@ -69,16 +54,27 @@ class Load:
         except Error as error:
             return self._despite(error)
 
-    def fill_page(self, node: Node) -> None:
-        """Stores a page, a fragment or the list of a page's headers. Waits for no group to form or to fail over."""
-        cache = self._cache_of(node, once_per_group=False)
-        [(stored,)] = cache.get_many([self._key], self._compute)
+    def fill_page(self, node: Node, key: str) -> None:
+        """Stores a page, a fragment or the list of a page's headers, whose key in Django is `key`. Waits for no group
+        to form or to fail over. Raises LateError if the rendering may be older than an invalidation."""
+        cache, miss = self._cache_of(node, once_per_group=False), _pages.take_miss(self._cache, key)
+
+        def stamped(names: list[bytes]) -> dict[bytes, CacheEntry]:
+            entry = self._compute(names)[self._key]
+            return {self._key: StampedEntry(entry.value, entry.ttl, entry.tags, miss.stamp) if miss else entry}
+
+        [(stored,)] = cache.get_many([self._key], stamped)
         if self._entry is None:
-            # Django has missed another key. The variants of a page share one list, which must outlast them all.
+            # The variants of a page share one list of headers, which must outlast them all.
             if stored == self.uncached():
                 self._update(node, "TOUCH", self._ttl_ms)
                 return
+            miss = None if _pages.is_header_list(key) else miss  # A change of the database outdates no such list.
+            if miss and miss.key == key:  # Another request has stored the page since the miss.
+                return
             self._update(node, "TOUCH", 0)  # Unlike a deletion, this is not kept if it fails.
+            if miss:  # The removal has outdated the stamp, so the next request stores the page.
+                return
             cache.get_many([self._key], self._compute)
         self._update(node, "EXISTS")
 

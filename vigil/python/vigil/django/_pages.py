@@ -1,0 +1,77 @@
+"""The fills of cache_page and {% cache %}.
+
+Django gets a page, renders it after a miss, and sets it. A change of the database during the rendering must keep the
+page out of the cache. No load can span the rendering, because the page's key depends on the response's Vary header. So
+the miss takes a stamp of the node, and the set is a load that the node refuses after an invalidation since that stamp."""
+
+from __future__ import annotations
+
+import contextlib
+import contextvars
+import dataclasses
+import inspect
+import re
+import traceback
+
+from django.core.signals import request_started
+
+from .._cache_client import CacheClient
+from .._errors import Error
+
+_PREFIXES = "views.decorators.cache.", "template.cache."
+_MODULES = "django.middleware.cache", "django.templatetags.cache"
+# The groups are the key_prefix and the hash of the URL.
+_PAGE = re.compile(r"views\.decorators\.cache\.cache_page\.(.*)\.(?:GET|HEAD)\.([0-9a-f]{32})\.[0-9a-f]{32}", re.S)
+_HEADER_LIST = re.compile(r"views\.decorators\.cache\.cache_header\.(.*)\.([0-9a-f]{32})", re.S)
+_MISSES_MAX = 100  # Outside of a request, nothing else removes a miss that no set has followed.
+
+
+@dataclasses.dataclass(frozen=True)
+class Miss:
+    key: str
+    stamp: bytes  # Empty if the host has not answered. The node refuses such a stamp.
+
+
+# The latest miss of each page and fragment in this request. The dictionary is never changed, because tasks share it.
+_misses: contextvars.ContextVar[dict[tuple[object, ...], Miss]] = contextvars.ContextVar("vigil_misses", default={})
+request_started.connect(lambda **_: _misses.set({}), weak=False)
+
+
+def is_fill(key: str) -> bool:
+    """The key alone does not tell, because an application may set such a key to replace a fragment."""
+    return key.startswith(_PREFIXES) and any(
+        frame.f_globals.get("__name__") in _MODULES for frame, _ in traceback.walk_stack(inspect.currentframe()))
+
+
+def is_header_list(key: str) -> bool:
+    return _HEADER_LIST.match(key) is not None
+
+
+def tags_of(key: str) -> list[str]:
+    """Returns the key_prefix of a page, if it has one."""
+    return [page[1]] if (page := _PAGE.match(key)) and page[1] else []
+
+
+def note_miss(caches: CacheClient, cache: bytes, key: str) -> None:
+    if not is_fill(key) or caches.has_old_host():
+        return
+    stamp = b""
+    with contextlib.suppress(Error):
+        stamp = caches.ask("CACHE.STAMP", cache)
+    latest = list(_misses.get().items())[1 - _MISSES_MAX:]
+    _misses.set(dict([*latest, (_rendering_of(cache, key), Miss(key, stamp))]))
+
+
+def take_miss(cache: bytes, key: str) -> Miss | None:
+    """Returns the miss that has caused the rendering of `key`. Returns None if the site has rendered without one, to
+    refresh a page."""
+    misses = dict(_misses.get())
+    miss = misses.pop(_rendering_of(cache, key), None)
+    if key.startswith("template."):  # A page may be set twice: by cache_page, and by the middleware of the site.
+        _misses.set(misses)
+    return miss
+
+
+def _rendering_of(cache: bytes, key: str) -> tuple[object, ...]:
+    """A page and its list of headers come from the same rendering."""
+    return (cache, *match.groups()) if (match := _PAGE.match(key) or _HEADER_LIST.match(key)) else (cache, key)
