@@ -173,7 +173,7 @@ class Entries(SiteTest):
         self.assertEqual(printed, [0])
 
     def test_a_registry_must_be_a_database_of_postgresql(self):
-        for name, reason in ("default", "sqlite3"), ("missing", r"\['default', 'other'\]"):
+        for name, reason in ("host=db password=hunter2", "has a password"), ("default", "sqlite3"), ("missing", r"\['default', 'other'\]"):
             self.assertRaisesRegex(ImproperlyConfigured, reason, backends.Cache("", {"OPTIONS": {"registry": name}}).get, "k")
 
     def test_a_leftover_location_of_redis_does_not_become_a_name_in_metrics(self):

@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import logging
-import re
 import math
 import typing
 
@@ -24,7 +23,7 @@ from . import _pages
 from ._backend import Backend, Key, Timeout, Version
 from ._guard import until_commit
 from ._loads import Load
-from ._options import has_table
+from ._options import has_password, has_table
 from ._sessions import SessionRow, is_session
 from ._values import MISSING, Item, batches, dumps, loads
 
@@ -68,7 +67,7 @@ class Cache(Backend):
     raises vigil.Error, because the other machines may still serve the old value. FAIL_OPEN lets most writes return."""
 
     def __init__(self, location: str, params: dict[str, typing.Any]):
-        if not isinstance(location, str) or re.search(r"://[^/]*:.*@|password=", location):
+        if not isinstance(location, str) or has_password(location):
             raise InvalidArgumentError("LOCATION is the name of the cache, which metrics show. It must be one text "
                                        "without a password. If it is the address of Redis, remove it")
         super().__init__(location, params)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import typing
 
 from django.conf import settings
@@ -25,12 +26,21 @@ def has_table(options: Options) -> bool:
     return ("registry" in options or "peers" in options) and not options.get("peers")
 
 
+def has_password(address: str) -> bool:
+    """Whether a URL or a connection string has a password."""
+    return re.search(r"://[^/]*:.*@|password\s*=", address) is not None
+
+
 def node_options(options: Options) -> Options:
-    """Raises ImproperlyConfigured if `registry` is neither a connection string nor the name of a PostgreSQL database."""
+    """Raises ImproperlyConfigured if `registry` is neither a connection string without a password nor the name of a
+    PostgreSQL database."""
     if not (registry := options.get("registry")):
         return options
     if isinstance(registry, str) and "=" not in registry and "://" not in registry:
         registry = _connection_string(registry)
+    elif has_password(str(registry)):
+        raise ImproperlyConfigured("the option registry has a password, which Django's debug page and its error reports "
+                                   "would show. Name a database of DATABASES instead, or set PGPASSWORD")
     return {**({} if options.get("peers") else {"listen": _DEFAULT_LISTEN}), **options, "registry": registry}
 
 
