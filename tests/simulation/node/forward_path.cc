@@ -142,9 +142,8 @@ void ForwardPath::Execute(ForwardCore::AwaitCommit& wait) {
 }
 
 void ForwardPath::Execute(ForwardCore::CatchUp& wait) {
-  const bool is_new = pending_.at(wait.write).command->kind != Command::Kind::kWait;
-  const auto then = [this, wait, is_new](bool has_it) {
-    if (is_new && has_it && wait.receipt.index != 0 && IsQuorum(wait.receipt.reached))
+  const auto then = [this, wait](bool has_it) {
+    if (wait.is_recent && has_it && IsQuorum(wait.receipt.reached))
       with_.member.NoteConfirmed(wait.first_sent);
     Step([this, write = wait.write, has_it](MonoTime) { core_.OnCaughtUp(write, has_it); });
   };

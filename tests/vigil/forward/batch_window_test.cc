@@ -191,6 +191,17 @@ TEST_F(BatchWindowTest, AQuickNetworkHasOneBatchInFlightThoughMostAnswersAreLate
   EXPECT_EQ(in_flight_max_, 1u);
 }
 
+TEST_F(BatchWindowTest, AFullBatchDoesNotWaitForAnAnswer) {
+  round_trip_ = Microseconds(500);
+  StartWriters(4 * kSessionSlots);
+  Measure(Milliseconds(5), Milliseconds(5));
+  EXPECT_EQ(in_flight_max_, 2u);
+  Break(Milliseconds(1));
+  Run(Milliseconds(20));
+  FailOver();
+  ExpectEachWriteAppliedOnceAndInOrder();
+}
+
 TEST_F(BatchWindowTest, TheWindowFollowsANetworkThatChanges) {
   StartWriters(2);
   Run(Milliseconds(50));

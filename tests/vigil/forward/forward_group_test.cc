@@ -102,6 +102,28 @@ TEST_F(Forwarding, WaitingWritesOfClientsLeavePermitsForTheNodes) {
   EXPECT_EQ(replies, (std::vector{ForwardReply::Kind::kBackPressure, ForwardReply::Kind::kDone}));
 }
 
+TEST_F(Forwarding, TheLateRepliesOfOneConnectionShareAnAnswer) {
+  Close(1);
+  Close(2);
+  const SystemClock clock;
+  std::array<std::vector<size_t>, 2>
+      answers;  // For each connection, the sizes of its late answers.
+  ForwardServer server(*group_[0].engine, *group_[0].replicator, nodes_[0]->commands.writer(),
+                       clock, /*permits=*/8);
+  uint32_t slot = 0;
+  for (auto* const connection : {&answers[0], &answers[1], &answers[0]}) {
+    ForwardRequest request = AnIncrement(1);
+    request.slot = ++slot;
+    request.command = CopyCommand(internal::IncrementRequest("n", 1, Quorum()).command());
+    server.Serve({.requests = {request}, .connection = connection}, [=](ForwardAnswer answer) {
+      if (!answer.replies.empty()) connection->push_back(answer.replies.size());
+    });
+  }
+  server.Stop();
+  EXPECT_EQ(answers[0], std::vector<size_t>{2});
+  EXPECT_EQ(answers[1], std::vector<size_t>{1});
+}
+
 TEST_F(Forwarding, AWriteOnAReplicaIsDoneByTheMasterAndSeenHereAtOnce) {
   for (int i = 1; i <= 20; ++i) {
     const auto done = nodes_[1]->Increment("n", 1, {.timeout = kPatience});

@@ -39,14 +39,17 @@ void BatchWindow::MinRoundTrip::Add(absl::Duration sample, MonoTime now) {
   value = std::min(value, sample);
 }
 
-MonoTime BatchWindow::opens_at() const {
-  if (in_flight_.empty()) return MonoTime{INT64_MIN};
-  if (!min_round_trip_ || min_round_trip_->value < kSlowRoundTrip)
+MonoTime BatchWindow::opens_at(size_t unsent) const {
+  constexpr MonoTime kAtOnce{INT64_MIN};
+  const bool is_full = unsent >= kFullBatch;
+  if (in_flight_.empty()) return kAtOnce;
+  if (!is_full && (!min_round_trip_ || min_round_trip_->value < kSlowRoundTrip))
     return MonoTime::InfiniteFuture();
   size_t bytes = 0;
   for (const InFlight& each : in_flight_) bytes += each.bytes;
   if (bytes >= kWindowBytes || next_batch() - in_flight_.front().batch >= kWindowBatches)
     return MonoTime::InfiniteFuture();
+  if (is_full) return kAtOnce;
   // Leave a gap after the previous batch. Otherwise a burst of writes would fill the window with
   // batches of one write each, and the rest of the burst would wait for a whole round trip.
   return in_flight_.back().sent_at +
@@ -61,7 +64,7 @@ absl::Duration BatchWindow::RoundTripIfBusy(MonoTime now) const {
 }
 
 void BatchWindow::OnSent(size_t bytes, MonoTime now, MonoTime repeat_at) {
-  assert(now >= opens_at());
+  assert(now >= opens_at(kFullBatch));
   in_flight_.push_back({++batches_, bytes, now, repeat_at});
 }
 

@@ -1,7 +1,7 @@
 // BatchWindow: tracks the batches that the master has not answered, and decides when the next batch
 // may be sent.
 //
-//   quick network   ├─ 1 ─┤├─ 2 ─┤├─ 3 ─┤       one batch at a time
+//   quick network   ├─ 1 ─┤├─ 2 ─┤├─ 3 ─┤       one batch at a time, unless the next is full
 //
 //   slow network    ├─────── 1 ───────┤         a sliding window, paced over the round trip
 //                     ├─────── 2 ───────┤
@@ -26,14 +26,19 @@
 
 #include "absl/time/time.h"
 #include "engine/concurrency/clock.h"
+#include "vigil/internal/forward/write_session.h"
 
 namespace vigil {
 
 class BatchWindow {
  public:
+  // A batch has at most so many writes, and waits for no answer once it has that many. That is half of
+  // the slots, so the master can execute one batch while the sender finishes the other.
+  static constexpr size_t kFullBatch = kSessionSlots / 2;
+
   // Returns the time from which the next batch may be sent. That is the infinite future if an
-  // answer must come first.
-  MonoTime opens_at() const;
+  // answer must come first. `unsent` counts the writes that have a slot and wait for a batch.
+  MonoTime opens_at(size_t unsent) const;
   size_t size() const { return in_flight_.size(); }
   uint64_t next_batch() const { return batches_ + 1; }
   // Returns the latest round-trip time if a batch is in flight or was answered within the last

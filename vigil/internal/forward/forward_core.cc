@@ -99,7 +99,11 @@ absl::StatusOr<uint64_t> ForwardCore::Begin(MonoTime deadline, bool wait_if_full
                                .thread = order.thread,
                                .traits = traits},
                               now);
-  if (!order.may_be_overtaken) predecessors_.insert({order.thread, number});
+  if (!order.may_be_overtaken) {
+    Write& added = writes_.rbegin()->second;
+    added.in_predecessors =
+        predecessors_.emplace_hint(predecessors_.end(), std::pair(order.thread, number), &added);
+  }
   return number;
 }
 
@@ -122,22 +126,31 @@ uint64_t ForwardCore::BeginAwaitingFate(const Outcome& popped, const absl::Statu
 uint64_t ForwardCore::Add(Write write, MonoTime now) {
   const uint64_t number = ++numbers_;
   bytes_ += write.bytes;
-  Write& added = writes_[number] = std::move(write);
-  SetDeadline(number, added, added.final_deadline());
-  waiting_.insert(number);
+  write.deadline = write.final_deadline();
+  write.in_deadlines = deadlines_.emplace_hint(deadlines_.end(), write.deadline, number);
+  writes_.emplace_hint(writes_.end(), number, std::move(write));
   TakeSlots(now);
   return number;
 }
 
 std::optional<WriteId> ForwardCore::PredecessorFor(uint64_t thread) const {
-  return IdOf(FindPredecessor(thread, numbers_ + 1));
+  return IdOf(WriteBefore(predecessors_.lower_bound({thread, numbers_ + 1}), thread));
 }
 
-const ForwardCore::Write* ForwardCore::FindPredecessor(uint64_t thread, uint64_t number) const {
-  const auto later = predecessors_.lower_bound({thread, number});
-  if (later == predecessors_.begin()) return nullptr;
-  const auto [its_thread, its_number] = *std::prev(later);
-  return its_thread == thread ? &writes_.at(its_number) : nullptr;
+const ForwardCore::Write* ForwardCore::FindPredecessor(uint64_t number, const Write& write) const {
+  if (write.in_predecessors) return WriteBefore(*write.in_predecessors, write.thread);
+  return WriteBefore(predecessors_.lower_bound({write.thread, number}), write.thread);
+}
+
+const ForwardCore::Write* ForwardCore::WriteBefore(Predecessors::const_iterator place,
+                                                   uint64_t thread) const {
+  if (place == predecessors_.begin()) return nullptr;
+  const auto& [key, write] = *std::prev(place);
+  return key.first == thread ? write : nullptr;
+}
+
+void ForwardCore::StopPreceding(Write& write) {
+  if (const auto place = std::exchange(write.in_predecessors, {})) predecessors_.erase(*place);
 }
 
 std::optional<WriteId> ForwardCore::IdOf(const Write* write) {
@@ -146,7 +159,7 @@ std::optional<WriteId> ForwardCore::IdOf(const Write* write) {
 }
 
 bool ForwardCore::IsHeldBack(uint64_t number, const Write& write) const {
-  const Write* const predecessor = FindPredecessor(write.thread, number);
+  const Write* const predecessor = FindPredecessor(number, write);
   return predecessor != nullptr && predecessor->state == State::kIdle;
 }
 
@@ -395,7 +408,7 @@ MonoTime ForwardCore::next_time() const {
   MonoTime next = deadlines_.empty() ? MonoTime::InfiniteFuture() : deadlines_.begin()->first;
   if (!route_) return next;
   next = std::min({next, window_.next_repeat(), next_keep_alive()});
-  const MonoTime opens_at = window_.opens_at();
+  const MonoTime opens_at = window_.opens_at(idle_.size());
   for (const uint64_t number : idle_) {
     if (next <= opens_at) break;  // No write can be sent before the window opens.
     const Write& write = writes_.at(number);
@@ -422,8 +435,9 @@ ForwardingStatus ForwardCore::counters() const {
 void ForwardCore::Flush(MonoTime now) {
   assert(deadlines_.size() == writes_.size());
   TakeSlots(now);
-  if (!route_ || now < window_.opens_at()) return;
+  if (!route_ || now < window_.opens_at(idle_.size())) return;
   std::vector<Copy> copies;
+  copies.reserve(std::min(idle_.size(), BatchWindow::kFullBatch));
   size_t bytes = 0;
   for (auto it = idle_.begin(); it != idle_.end();) {
     const uint64_t number = *it;
@@ -439,6 +453,7 @@ void ForwardCore::Flush(MonoTime now) {
       it = idle_.upper_bound(number);  // The freed slot may have added a later write to idle_.
     } else {
       if (bytes + write.bytes > options_.batch_bytes_max && !copies.empty()) break;
+      if (copies.size() == BatchWindow::kFullBatch) break;
       bytes += write.bytes;
       it = idle_.erase(it);
       copies.push_back(MakeCopy(number, write, now));
@@ -454,10 +469,11 @@ void ForwardCore::Flush(MonoTime now) {
 }
 
 void ForwardCore::TakeSlots(MonoTime now) {
-  while (!waiting_.empty() && !free_slots_.empty()) {
-    const uint64_t number = *waiting_.begin();
-    waiting_.erase(waiting_.begin());
-    Write& write = writes_.at(number);
+  if (free_slots_.empty() || first_waiting_ > numbers_) return;
+  for (auto it = writes_.lower_bound(first_waiting_); it != writes_.end() && !free_slots_.empty();
+       ++it) {
+    auto& [number, write] = *it;
+    first_waiting_ = number + 1;
     assert(write.state == State::kWaiting && !write.holds_slot);
     write.slot = free_slots_.back();
     write.holds_slot = true;
@@ -465,7 +481,7 @@ void ForwardCore::TakeSlots(MonoTime now) {
     write.sequence = ++sequences_[write.slot];
     write.state = State::kIdle;
     write.retry_at = now;
-    idle_.insert(number);
+    idle_.insert(idle_.end(), number);
   }
 }
 
@@ -496,7 +512,7 @@ ForwardCore::Copy ForwardCore::MakeCopy(uint64_t number, Write& write, MonoTime 
           .sequence = write.sequence,
           .in_doubt = write.in_doubt,
           .time_left = TimeoutForMaster(write.final_deadline() - now),
-          .predecessor = IdOf(FindPredecessor(write.thread, number)),
+          .predecessor = IdOf(FindPredecessor(number, write)),
           .asks_about =
               write.only_asks ? std::optional<LogPosition>(write.popped->receipt) : std::nullopt};
 }
@@ -523,7 +539,7 @@ void ForwardCore::Done(uint64_t number, Write& write, ForwardReply reply, MonoTi
   }
   // The slot is free: the write is answered, and will not be sent again.
   FreeSlot(write);
-  predecessors_.erase({write.thread, number});
+  StopPreceding(write);
   write.state = State::kCatchingUp;
   write.traits.may_go_unseen |= reply.popped;
   write.done = std::move(reply);
@@ -533,7 +549,8 @@ void ForwardCore::Done(uint64_t number, Write& write, ForwardReply reply, MonoTi
   actions_.push_back(CatchUp{.write = number,
                              .receipt = write.done->receipt,
                              .deadline = write.deadline,
-                             .first_sent = write.only_asks ? MonoTime{} : *write.first_sent});
+                             .first_sent = write.only_asks ? MonoTime{} : *write.first_sent,
+                             .is_recent = write.done->receipt.index != 0 && !write.traits.is_wait});
 }
 
 void ForwardCore::EndAtDeadline(uint64_t number, const Write& write) {
@@ -571,10 +588,9 @@ void ForwardCore::End(uint64_t number, absl::StatusOr<ForwardReply> result) {
   counters_.refused +=
       !status.ok() && !absl::IsDeadlineExceeded(status) && !absl::IsCancelled(status);
   FreeSlot(write);
-  predecessors_.erase({write.thread, number});
-  waiting_.erase(number);
+  StopPreceding(write);
   idle_.erase(number);
-  deadlines_.erase({write.deadline, number});
+  deadlines_.erase(write.in_deadlines);
   assert(write.bytes <= bytes_);
   bytes_ -= write.bytes;
   if (write.popped) {
@@ -586,9 +602,10 @@ void ForwardCore::End(uint64_t number, absl::StatusOr<ForwardReply> result) {
 }
 
 void ForwardCore::SetDeadline(uint64_t number, Write& write, MonoTime deadline) {
-  deadlines_.erase({write.deadline, number});
-  write.deadline = deadline;
-  deadlines_.insert({deadline, number});
+  if (std::exchange(write.deadline, deadline) == deadline) return;
+  auto node = deadlines_.extract(write.in_deadlines);
+  node.value() = {deadline, number};
+  write.in_deadlines = deadlines_.insert(std::move(node)).position;
 }
 
 void ForwardCore::FreeSlot(Write& write) {

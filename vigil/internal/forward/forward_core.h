@@ -142,12 +142,14 @@ struct WriteOrder {
 // What the core must know about a write's command. See the functions of these names in command.h.
 struct WriteTraits {
   static WriteTraits Of(const Command& command) {
-    return {IsPop(command), MayGoUnseen(command), AwaitsFate(command)};
+    return {IsPop(command), MayGoUnseen(command), AwaitsFate(command),
+            command.kind == Command::Kind::kWait};
   }
 
   bool pops = false;
   bool may_go_unseen = true;
   bool awaits_fate = false;
+  bool is_wait = false;  // True for a Wait command, which names a record of any age.
 };
 
 class ForwardCore {
@@ -189,6 +191,9 @@ class ForwardCore {
     Receipt receipt;
     MonoTime deadline;
     MonoTime first_sent;  // No master had the write before this time. {} if that is not known.
+    // True if the record was the end of the master's log a moment ago. A node that has the record
+    // has then caught up with the master.
+    bool is_recent = false;
   };
   struct Finish {
     uint64_t write = 0;
@@ -210,6 +215,8 @@ class ForwardCore {
   using Action = std::variant<Send, AwaitCommit, CatchUp, Finish, KeepAlive, KeepOnly>;
 
   ForwardCore(const ForwardCoreOptions& options, uint64_t seed);
+  ForwardCore(ForwardCore&&) = default;  // A copy would point into the original.
+  ForwardCore& operator=(ForwardCore&&) = default;
 
   // Begins a write and returns its number. Returns kResourceExhausted if too many writes or bytes
   // are being forwarded. If `wait_if_full` is true, a write that meets back-pressure at the master
@@ -255,6 +262,10 @@ class ForwardCore {
 
  private:
   enum class State { kWaiting, kIdle, kInFlight, kCommitting, kCatchingUp };
+  struct Write;
+  using Deadlines = std::set<std::pair<MonoTime, uint64_t>>;
+  // The key is the thread and the number of the write.
+  using Predecessors = std::map<std::pair<uint64_t, uint64_t>, const Write*>;
   struct Write {
     State state = State::kWaiting;
     MonoTime deadline;  // The deadline of the current state.
@@ -288,6 +299,9 @@ class ForwardCore {
     bool decided = false;
     std::optional<ForwardReply> popped;  // The last kUnknown reply, if it has popped elements.
     bool large_entry = false;
+    // The write's places in deadlines_ and in predecessors_.
+    Deadlines::iterator in_deadlines = {};
+    std::optional<Predecessors::iterator> in_predecessors = {};
 
     bool may_be_applied() const { return in_doubt || state == State::kInFlight; }
     bool awaits_fate() const { return traits.awaits_fate && popped.has_value(); }
@@ -304,8 +318,11 @@ class ForwardCore {
   // Returns the write whose last copy has the ID `call`, if that write is in `state`. Otherwise
   // returns null.
   Write* Find(uint64_t call, State state);
-  // Returns the predecessor of the write `number` of `thread`, or null if it has none.
-  const Write* FindPredecessor(uint64_t thread, uint64_t number) const;
+  // Returns the predecessor of the write `number`, or null if it has none.
+  const Write* FindPredecessor(uint64_t number, const Write& write) const;
+  // Returns the write of `thread` that comes just before `place`, or null.
+  const Write* WriteBefore(Predecessors::const_iterator place, uint64_t thread) const;
+  void StopPreceding(Write& write);
   bool IsHeldBack(uint64_t number, const Write& write) const;
   static std::optional<WriteId> IdOf(const Write* write);
   void TakeReply(uint64_t number, Write& write, ForwardReply reply, MonoTime now);
@@ -337,11 +354,11 @@ class ForwardCore {
   std::vector<uint64_t> sequences_;  // The last sequence number used in each slot.
   std::vector<uint32_t> free_slots_;
   std::map<uint64_t, Write> writes_;
-  std::set<uint64_t> waiting_;  // The writes that wait for a slot, in the order of Begin().
-  std::set<uint64_t> idle_;     // The writes that have a slot, but no copy in flight.
-  std::set<std::pair<MonoTime, uint64_t>> deadlines_;
-  // The thread and number of each write that may still be sent, and must not be overtaken.
-  std::set<std::pair<uint64_t, uint64_t>> predecessors_;
+  // Writes get their slots in the order of Begin(). So those from this number on wait for a slot.
+  uint64_t first_waiting_ = 1;
+  std::set<uint64_t> idle_;  // The writes that have a slot, but no copy in flight.
+  Deadlines deadlines_;
+  Predecessors predecessors_;  // The writes that may still be sent, and must not be overtaken.
   size_t bytes_ = 0;
   uint64_t numbers_ = 0;
   BatchWindow window_;

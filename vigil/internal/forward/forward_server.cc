@@ -28,7 +28,9 @@ ForwardServer::ForwardServer(engine::Engine& engine, replication::Replicator& re
 
 void ForwardServer::Serve(const ForwardBatch& batch, Respond respond) {
   if (batch.repeat) return respond(Repeat(batch));
-  Served served{.respond = std::make_shared<const Respond>(std::move(respond)),
+  const auto shared = std::make_shared<const Respond>(std::move(respond));
+  Served served{.respond = shared,
+                .connection = batch.connection ? batch.connection : shared.get(),
                 .answer = {.batch = batch.number},
                 .from_client = batch.from_client};
   // If the master and the sending replica together form a quorum, a write is committed as soon as
@@ -43,6 +45,7 @@ void ForwardServer::Serve(const ForwardBatch& batch, Respond respond) {
       unanswered_.erase(&served);
     };
     for (const ForwardRequest& request : batch.requests) ServeOne(request, sender_commits, served);
+    served.permit = nullptr;
     // Persist the records, so that this node counts towards their quorum. An error can be ignored,
     // because the sender then never sees the records as committed.
     if (served.needs_disk) engine_.Persist().IgnoreError();
@@ -64,13 +67,12 @@ void ForwardServer::ServeOne(const ForwardRequest& request, bool completes_quoru
                          "only the group's nodes may forward Redis commands and scripts")},
                     request.time_left, served);
   }
-  absl::StatusOr<AckWaiter::Permit> permit = AcquirePermit(served.from_client);
-  if (!permit.ok()) {
-    const bool stopped = absl::IsCancelled(permit.status());
+  if (absl::Status refusal = AcquirePermit(served); !refusal.ok()) {
+    const bool stopped = absl::IsCancelled(refusal);
     return AddReply(
         {.call = request.call,
          .kind = stopped ? ForwardReply::Kind::kNotMaster : ForwardReply::Kind::kBackPressure,
-         .status = permit.status()},
+         .status = std::move(refusal)},
         request.time_left, served);
   }
   ForwardedAttempt attempt;
@@ -88,29 +90,31 @@ void ForwardServer::ServeOne(const ForwardRequest& request, bool completes_quoru
   } else if (written) {
     if (attempt.reply.popped && !attempt.reply.duplicate)
       written->deadline = clock_.Mono() + std::min(request.time_left / 2, kPopReplyDelayMax);
-    return Await(*std::move(permit), std::move(attempt), *written, served);
+    return Await(std::move(attempt), *written, served);
   }
   AddReply(std::move(attempt.reply), request.time_left, served);
 }
 
-absl::StatusOr<AckWaiter::Permit> ForwardServer::AcquirePermit(bool for_client) {
-  if (for_client && client_permits_ <= 0)
+absl::Status ForwardServer::AcquirePermit(Served& served) {
+  if (served.from_client && client_permits_ <= 0)
     return absl::ResourceExhaustedError("too many writes of clients are waiting for their Ack");
-  return acks_.AcquirePermit();
+  if (served.permit != nullptr) return absl::OkStatus();
+  absl::StatusOr<AckWaiter::Permit> permit = acks_.AcquirePermit();
+  if (permit.ok()) served.permit = *std::move(permit);
+  return permit.status();
 }
 
-void ForwardServer::Await(AckWaiter::Permit permit, ForwardedAttempt attempt,
-                          const Written& written, Served& served) {
+void ForwardServer::Await(ForwardedAttempt attempt, const Written& written, Served& served) {
   served.waits = true;
-  auto reached = [this, attempt = std::move(attempt), respond = served.respond,
-                  from_client =
-                      served.from_client](const absl::StatusOr<Receipt>& receipt) mutable {
-    if (from_client) ++client_permits_;
-    attempt.Complete(receipt);
-    MutexLock lock(mu_);
-    late_[std::move(respond)].replies.push_back(std::move(attempt.reply));
-  };
-  acks_.Await(std::move(permit), written.ack, written.deadline.at(), std::move(reached),
+  auto reached =
+      [this, attempt = std::move(attempt), connection = served.connection, respond = served.respond,
+       from_client = served.from_client](const absl::StatusOr<Receipt>& receipt) mutable {
+        if (from_client) ++client_permits_;
+        attempt.Complete(receipt);
+        MutexLock lock(mu_);
+        AddLateReply(connection, respond, std::move(attempt.reply));
+      };
+  acks_.Await(std::move(served.permit), written.ack, written.deadline.at(), std::move(reached),
               AckDelivery::kInline);
   if (served.from_client) --client_permits_;
 }
@@ -142,7 +146,7 @@ MonoTime ForwardServer::ReleaseHeldReplies() {
     }
     due = MonoTime::InfiniteFuture();
     for (ForwardReply& reply : std::exchange(served->answer.replies, {}))
-      late_[served->respond].replies.push_back(std::move(reply));
+      AddLateReply(served->connection, served->respond, std::move(reply));
   }
   return release_at_;
 }
@@ -176,13 +180,19 @@ void ForwardServer::Stop() {
   SendLateReplies();
 }
 
+void ForwardServer::AddLateReply(const void* connection, const SharedRespond& respond,
+                                 ForwardReply reply) {
+  LateAnswer& late = late_.try_emplace(connection, LateAnswer{respond}).first->second;
+  late.answer.replies.push_back(std::move(reply));
+}
+
 void ForwardServer::SendLateReplies() {
-  std::map<SharedRespond, ForwardAnswer> late;
+  std::map<const void*, LateAnswer> late;
   {
     MutexLock lock(mu_);
     late.swap(late_);
   }
-  for (auto& [respond, answer] : late) (*respond)(std::move(answer));
+  for (auto& [connection, each] : late) (*each.respond)(std::move(each.answer));
 }
 
 }  // namespace vigil

@@ -76,21 +76,28 @@ class ForwardServer final : public ForwardHandler {
   // The results collected while one batch is served.
   struct Served {
     SharedRespond respond;
-    ForwardAnswer answer;     // Guarded by mu_ while this object is in unanswered_.
+    const void* connection;              // The key of this batch's replies in late_.
+    AckWaiter::Permit permit = nullptr;  // Passes from write to write, until one must wait.
+    ForwardAnswer answer;                // Guarded by mu_ while this object is in unanswered_.
     bool needs_log = false;   // True if the sender waits for a record of this batch to reach it.
     bool needs_disk = false;  // True if the sender also needs the master to persist the record.
     bool waits = false;       // True if a reply waits for its Ack.
     bool from_client = false;
   };
+  struct LateAnswer {
+    SharedRespond respond;
+    ForwardAnswer answer = {};
+  };
 
   void ServeOne(const ForwardRequest& request, bool completes_quorum, Served& served);
-  absl::StatusOr<AckWaiter::Permit> AcquirePermit(bool for_client);
-  void Await(AckWaiter::Permit permit, ForwardedAttempt attempt, const Written& written,
-             Served& served);
+  absl::Status AcquirePermit(Served& served);
+  void Await(ForwardedAttempt attempt, const Written& written, Served& served);
   void AddReply(ForwardReply reply, absl::Duration time_left, Served& served);
   MonoTime ReleaseHeldReplies();
   bool AnswerWithLog(const ForwardBatch& batch, Served& served);
   ForwardAnswer Repeat(const ForwardBatch& batch);
+  void AddLateReply(const void* connection, const SharedRespond& respond, ForwardReply reply)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void SendLateReplies();
 
   engine::Engine& engine_;
@@ -114,8 +121,9 @@ class ForwardServer final : public ForwardHandler {
   // The time at which the thread of acks_ next checks unanswered_. It is not reset when a batch is
   // answered, so that most batches need not wake the thread.
   MonoTime release_at_ ABSL_GUARDED_BY(mu_) = MonoTime::InfiniteFuture();
-  // The replies that have reached their Ack but are not sent yet, grouped by batch.
-  std::map<SharedRespond, ForwardAnswer> late_ ABSL_GUARDED_BY(mu_);
+  // The replies that have reached their Ack but are not sent yet, grouped by connection. So
+  // the writes of one commit share a message, even if they came in several batches.
+  std::map<const void*, LateAnswer> late_ ABSL_GUARDED_BY(mu_);
   AckWaiter acks_;  // Declared last, because its thread uses the other members.
 };
 

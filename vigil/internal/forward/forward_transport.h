@@ -64,6 +64,9 @@ struct ForwardBatch {
   // True if the sender is not a node of the group. The master's transport sets this field from the
   // sender's credentials; it is not part of the message.
   bool from_client = false;
+  // The master's transport may set this, too. Batches with the same non-null value accept each
+  // other's late replies. The Respond of each batch must keep the object at this address alive.
+  const void* connection = nullptr;
 };
 
 struct ForwardReply {

@@ -2,6 +2,8 @@
 
 #include <pthread.h>
 
+#include <algorithm>
+#include <cassert>
 #include <future>
 #include <new>
 #include <variant>
@@ -39,6 +41,13 @@ absl::StatusOr<Outcome> OutcomeOf(const Command& command,
                                                     : Conclude(command, reply->status, outcome);
   if (!concluded.ok()) return concluded;
   return outcome;
+}
+
+// Returns the first action, and the actions of its kind that follow it without a gap.
+absl::Span<ForwardCore::Action> FirstRunOf(absl::Span<ForwardCore::Action> actions) {
+  const auto is_like_first = [&](const auto& each) { return each.index() == actions[0].index(); };
+  return actions.first(std::find_if_not(actions.begin(), actions.end(), is_like_first) -
+                       actions.begin());
 }
 
 // Calls `begin` with a callback, and returns the callback's argument.
@@ -209,7 +218,7 @@ void Forwarder::Step(absl::FunctionRef<void(MonoTime now)> change, Then then) {
       change(stopped_ ? MonoTime{} : clock_.Mono());
       if (!executing_) TakeActions();
     });
-    if (executing_ || (actions_.empty() && !failed_)) return;
+    if (executing_ || (next_action_ == actions_.size() && !failed_)) return;
     executing_ = true;
     if (then == Then::kLeaveToThread && !stopped_) return LeaveToThread();
   }
@@ -217,13 +226,14 @@ void Forwarder::Step(absl::FunctionRef<void(MonoTime now)> change, Then then) {
 }
 
 bool Forwarder::TakeActions() {
-  std::vector<ForwardCore::Action> taken = core_.TakeActions();
-  if (taken.empty() && !stopped_) {
+  assert(next_action_ == actions_.size());
+  next_action_ = 0;
+  actions_ = core_.TakeActions();
+  if (actions_.empty() && !stopped_) {
     core_.Flush(clock_.Mono());
     if (core_.next_time() < sleeps_until_) worker_.Wake();
-    taken = core_.TakeActions();
+    actions_ = core_.TakeActions();
   }
-  for (ForwardCore::Action& each : taken) actions_.push_back(std::move(each));
   return !actions_.empty();
 }
 
@@ -238,21 +248,22 @@ bool Forwarder::TakeLeftActions() {
 }
 
 void Forwarder::ExecuteActions(size_t actions_max) try {
-  for (size_t i = 0;; ++i) {
-    std::optional<ForwardCore::Action> action;
+  for (size_t executed = 0;;) {
+    absl::Span<ForwardCore::Action> run;
     {
       MutexLock lock(mu_);
       if (failed_) break;
-      if (actions_.empty() && !TakeActions()) {
+      if (next_action_ == actions_.size() && !TakeActions()) {
         executing_ = false;
         if (stopped_) changed_.NotifyAll();
         return;
       }
-      if (i == actions_max && !stopped_) return LeaveToThread();
-      action.emplace(std::move(actions_.front()));
-      actions_.pop_front();
+      if (executed >= actions_max && !stopped_) return LeaveToThread();
+      run = FirstRunOf(absl::MakeSpan(actions_).subspan(next_action_, kSessionSlots));
+      next_action_ += run.size();
+      executed += run.size();
     }
-    std::visit([this](auto& each) { Execute(each); }, *action);
+    std::visit([&]<typename T>(const T&) { Execute(RunOf<T>{run}); }, run.front());
   }
   Fail();
 } catch (const std::bad_alloc&) {
@@ -318,60 +329,82 @@ void Forwarder::Execute(ForwardCore::AwaitCommit& wait) {
                       });
 }
 
-void Forwarder::Execute(ForwardCore::CatchUp& wait) {
-  const Position record = ToPosition(wait.receipt);
-  // True if having `record` proves that this node has caught up with the master. That holds for a
-  // write, whose record was the end of the master's log a moment ago. It does not hold for a Wait
-  // command, which may name a record of any age.
-  bool recent = false;
-  {
-    MutexLock lock(mu_);
-    recent = replica_ != nullptr && record.index != 0 &&
-             pending_.at(wait.write).command->kind != Command::Kind::kWait;
+void Forwarder::Execute(RunOf<ForwardCore::CatchUp> run) {
+  const replication::FollowedLog log = replica_ ? replica_->followed() : replication::FollowedLog{};
+  std::vector<ForwardCore::CatchUp> arrived;
+  arrived.reserve(run.size());
+  for (size_t i = 0; i < run.size(); ++i) {
+    const Position record = ToPosition(run[i].receipt);
+    if (replica_ == nullptr || record.index == 0 || log.Has(record)) {
+      arrived.push_back(run[i]);
+    } else {
+      AwaitRecord(run[i]);
+    }
   }
-  const auto then = [this, recent, wait](bool has_it) {
-    // Mark this node as caught up, so that it serves reads. A caller that has written through this
-    // node must be able to read from it, even before all data has reached the node's disk.
-    if (recent && has_it) replica_->NoteCaughtUp();
-    if (recent && has_it && IsQuorum(wait.receipt.reached))
-      replica_->NoteConfirmed(wait.first_sent);
-    Step([&](MonoTime) ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.OnCaughtUp(wait.write, has_it); },
-         Then::kLeaveToThread);
-  };
-  if (replica_ == nullptr || record.index == 0 || replica_->followed().Has(record))
-    return then(true);
-  if (recent && !options_.catches_up_unconfirmed && replica_->confirmed_at() == MonoTime{})
-    return then(false);
-  replica_->AskRecord(record, wait.deadline, [then](const replication::ReadAnswer& answer) {
-    then(answer.outcome == replication::ReadOutcome::kConfirmed);
-  });
+  if (!arrived.empty()) OnCaughtUp(arrived, /*has_records=*/true);
 }
 
-void Forwarder::Execute(ForwardCore::Finish& finish) {
-  if (finish.large_entry) {
+void Forwarder::AwaitRecord(const ForwardCore::CatchUp& wait) {
+  if (wait.is_recent && !options_.catches_up_unconfirmed && replica_->confirmed_at() == MonoTime{})
+    return OnCaughtUp({&wait, 1}, /*has_records=*/false);
+  replica_->AskRecord(
+      ToPosition(wait.receipt), wait.deadline, [this, wait](const replication::ReadAnswer& answer) {
+        OnCaughtUp({&wait, 1}, answer.outcome == replication::ReadOutcome::kConfirmed);
+      });
+}
+
+void Forwarder::OnCaughtUp(absl::Span<const ForwardCore::CatchUp> waits, bool has_records) {
+  bool is_recent = false;
+  MonoTime confirmed_at;
+  for (const ForwardCore::CatchUp& wait : waits) {
+    is_recent |= wait.is_recent;
+    if (wait.is_recent && IsQuorum(wait.receipt.reached))
+      confirmed_at = std::max(confirmed_at, wait.first_sent);
+  }
+  // Mark this node as caught up, so that it serves reads. A caller that has written through this
+  // node must be able to read from it, even before all data has reached the node's disk.
+  if (replica_ != nullptr && is_recent && has_records) {
+    replica_->NoteCaughtUp();
+    if (confirmed_at != MonoTime{}) replica_->NoteConfirmed(confirmed_at);
+  }
+  Step(
+      [&](MonoTime) ABSL_NO_THREAD_SAFETY_ANALYSIS {
+        for (const ForwardCore::CatchUp& wait : waits) core_.OnCaughtUp(wait.write, has_records);
+      },
+      Then::kLeaveToThread);
+}
+
+void Forwarder::Execute(RunOf<ForwardCore::Finish> run) {
+  for (size_t i = 0; i < run.size(); ++i) {
+    if (!run[i].large_entry) continue;
     Begin(
         internal::CommandOf(internal::kBatchRule, WriteOptions{.ack = Ack::kMemory},
                             internal::kFallbackTimeout),
-        OnFull::kWait, [](const auto&) {}, finish.slot);
+        OnFull::kWait, [](const auto&) {}, run[i].slot);
   }
-  Pending ended;
+  std::vector<Pending> ended(run.size());
   {
     MutexLock lock(mu_);
-    const auto it = pending_.find(finish.write);
-    ended = std::move(it->second);
-    pending_.erase(it);
+    for (size_t i = 0; i < run.size(); ++i) {
+      ended[i] = std::move(pending_.extract(run[i].write).mapped());
+      worker_.Release();
+    }
     has_predecessors_ = core_.has_predecessors();
-    worker_.Release();
     if (draining_) changed_.NotifyAll();
   }
-  absl::StatusOr<Outcome> outcome = out_of_memory_;
-  CatchBadAlloc([&] {
-    const absl::Status& status =
-        finish.result.ok() ? finish.result->status : finish.result.status();
-    if (HasMissedQuorum(ended.command->ack, status)) options_.on_missed_quorum();
-    outcome = OutcomeOf(*ended.command, finish.result);
-  });
-  ended.done(std::move(outcome));
+  // Fail() no longer finds these writes, so each gets its answer here even if memory runs out.
+  bool has_memory = true;
+  for (size_t i = 0; i < run.size(); ++i) {
+    const absl::StatusOr<ForwardReply>& result = run[i].result;
+    absl::StatusOr<Outcome> outcome = out_of_memory_;
+    CatchBadAlloc([&] {
+      if (HasMissedQuorum(ended[i].command->ack, result.ok() ? result->status : result.status()))
+        options_.on_missed_quorum();
+      outcome = OutcomeOf(*ended[i].command, result);
+    });
+    has_memory &= CatchBadAlloc([&] { std::exchange(ended[i].done, nullptr)(std::move(outcome)); });
+  }
+  if (!has_memory) throw std::bad_alloc();
 }
 
 void Forwarder::Execute(ForwardCore::KeepAlive& keep) {

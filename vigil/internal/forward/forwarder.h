@@ -14,6 +14,9 @@
 // callers and sends the next batch. A thread that is running a step of the replicator never
 // executes actions.
 //
+// Consecutive actions of one kind form a *run*, such as those for the writes of one answer. A run
+// shares its locks and its look at this node's log.
+//
 // Thread-safety: thread-safe. `done` is called under no lock, on any thread.
 // Lifetime: the arguments of the constructor must outlive it. Before it is destroyed, `transport`
 // must be closed, and `own_server` and `replica` must have no callback left.
@@ -24,17 +27,18 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string_view>
 #include <unordered_map>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/types/span.h"
 #include "engine/concurrency/clock.h"
 #include "engine/concurrency/mutex.h"
 #include "engine/concurrency/worker.h"
@@ -139,17 +143,31 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
   void Step(absl::FunctionRef<void(MonoTime now)> change, Then then = Then::kExecuteNow);
   // Executes at most `actions_max` actions, and leaves the rest to the forwarder's thread.
   void ExecuteActions(size_t actions_max);
-  // Moves the core's actions to actions_. If the core has none, first lets it build the next batch.
-  // Returns true if actions_ is not empty.
+  // Replaces actions_ by the core's actions. If the core has none, first lets it build the next
+  // batch. Returns true if there are actions. REQUIRES: all earlier actions have been executed.
   bool TakeActions() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Fail();
   void LeaveToThread() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Consecutive actions of the type T.
+  template <typename T>
+  struct RunOf {
+    T& operator[](size_t i) const { return std::get<T>(actions[i]); }
+    size_t size() const { return actions.size(); }
+
+    absl::Span<ForwardCore::Action> actions;
+  };
+  template <typename T>
+  void Execute(RunOf<T> run) {
+    for (size_t i = 0; i < run.size(); ++i) Execute(run[i]);
+  }
+  void Execute(RunOf<ForwardCore::CatchUp> run);
+  void Execute(RunOf<ForwardCore::Finish> run);
   void Execute(ForwardCore::Send& send);
   void Execute(ForwardCore::AwaitCommit& wait);
-  void Execute(ForwardCore::CatchUp& wait);
-  void Execute(ForwardCore::Finish& finish);
   void Execute(ForwardCore::KeepAlive& keep);
   void Execute(ForwardCore::KeepOnly& keep);
+  void AwaitRecord(const ForwardCore::CatchUp& wait);
+  void OnCaughtUp(absl::Span<const ForwardCore::CatchUp> waits, bool has_records);
   void ApplyRoute(MonoTime now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool TakeLeftActions();
   MonoTime Run();
@@ -165,7 +183,9 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
   CondVar changed_;
   ForwardCore core_ ABSL_GUARDED_BY(mu_);
   std::unordered_map<uint64_t, Pending> pending_ ABSL_GUARDED_BY(mu_);
-  std::deque<ForwardCore::Action> actions_ ABSL_GUARDED_BY(mu_);
+  // Only the thread that executes actions changes the vector, so it uses the elements without mu_.
+  std::vector<ForwardCore::Action> actions_ ABSL_GUARDED_BY(mu_);
+  size_t next_action_ ABSL_GUARDED_BY(mu_) = 0;
   // True while a thread is executing actions, or is about to.
   bool executing_ ABSL_GUARDED_BY(mu_) = false;
   bool by_thread_ ABSL_GUARDED_BY(mu_) = false;  // True if the actions were left to worker_.

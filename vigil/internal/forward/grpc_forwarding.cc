@@ -53,8 +53,8 @@ constexpr size_t kAnswersMax = 4 * kSessionSlots;
 // can refuse it. On a slow link, each part is also a sign of life (silence_detector.h).
 constexpr size_t kCommandPartBytes = 256 << 10;
 
-// A larger outcome is sent in a message of its own. A full batch of outcomes of this size makes a
-// message of 16 MiB.
+// A larger outcome is sent in a message of its own. With outcomes of this size, the replies for all
+// slots make a message of 16 MiB.
 constexpr size_t kSharedOutcomeBytesMax = 64 << 10;
 
 absl::Status Broken(const std::string& why) {
@@ -385,6 +385,7 @@ class ServerStream final : public GrpcServerStream<v1::ForwardRequest, v1::Forwa
       batch.completes_quorum = false;
     }
     batch.from_client = batch.replica == 0;
+    batch.connection = this;
     if (!refused.replies.empty()) PutAnswer(std::move(refused));
     handler_.Serve(batch, [self = std::static_pointer_cast<ServerStream>(shared_from_this())](
                               ForwardAnswer answer) { self->PutAnswer(std::move(answer)); });

@@ -95,7 +95,8 @@ std::optional<uint64_t> CommandExecutor::GateAfterPredecessor() const {
 absl::StatusOr<Written> CommandExecutor::ApplyInOrder(const Command& command, WriteMode mode,
                                                       Outcome& outcome) {
   const std::optional<uint64_t> gate = GateForThisThread();
-  if (!gate) return NotMaster();
+  // The error that names the master is slow to build, and no caller sees it if the write is forwarded.
+  if (!gate) return forwarder_->Takes(to_forward_, command.timeout) ? to_forward_ : NotMaster();
   mode.gate = *gate;
   return writer_.Apply(command, mode, outcome);
 }
@@ -164,6 +165,12 @@ AsyncOperation CommandExecutor::Begin(const Command& command, Done<Outcome> done
   if (!written.ok()) {
     acks_->AnswerWith(*std::move(permit), std::move(done), written.status(), delivery);
     return OperationOf(absl::OkStatus());
+  }
+  if (written->ack.reached()) {
+    acks_->AnswerWith(*std::move(permit), std::move(done),
+                      OrStatus(Conclude(command, AnswerOf(written->ack), outcome), outcome),
+                      delivery);
+    return OperationOf(acks_, 0);
   }
   if (written->awaits_fate) {
     assert(delivery == AckDelivery::kPosted);

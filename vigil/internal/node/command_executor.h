@@ -141,6 +141,7 @@ class CommandExecutor {
   const absl::Duration default_timeout_;
   const DataPresence& presence_;
   StalenessLimit& staleness_;
+  const absl::Status to_forward_ = absl::FailedPreconditionError("not the master");
   ReplicatorPort port_;
   Writer writer_;
   // The default pops that have begun on this node, and may still have to await their fate.

@@ -10,6 +10,14 @@
 #include "vigil/internal/write/transaction_impl.h"
 
 namespace vigil {
+namespace {
+
+// Bounds the memory that stays allocated after a burst of answers.
+constexpr size_t kKeptAnswersMax = 256;
+// How long Deliver() spins for further answers. Sleeping and being woken takes about as long.
+constexpr absl::Duration kRunPause = absl::Microseconds(10);
+
+}  // namespace
 
 AckWaiter::AckWaiter(Progress progress, Signal& disk, Executor* executor, const Clock& clock,
                      size_t permits)
@@ -52,7 +60,17 @@ void AckWaiter::Began(Permit& permit) {
 
 void AckWaiter::Answer(Permit permit, Done done, absl::StatusOr<Receipt> result,
                        AckDelivery delivery) {
-  AckQueue::Answer answer{std::move(done), std::move(result), delivery};
+  Use(permit, AckQueue::Answer{std::move(done), std::move(result), delivery});
+}
+
+void AckWaiter::AnswerWith(Permit permit, vigil::Done<internal::Outcome> done,
+                           absl::StatusOr<internal::Outcome> result, AckDelivery delivery) {
+  if (!done) done = [](const auto&) {};
+  Use(permit, Concluded{std::move(done), std::move(result), delivery});
+}
+
+template <typename T>
+void AckWaiter::Use(Permit& permit, T answer) {
   {
     MutexLock lock(mu_);
     Queue(answer);
@@ -168,8 +186,11 @@ MonoTime AckWaiter::Run() {
   }
 }
 
-void AckWaiter::Queue(AckQueue::Answer& answer) {
-  if (answer.has_missed_quorum) on_missed_quorum_();
+template <typename T>
+void AckWaiter::Queue(T& answer) {
+  if constexpr (std::is_same_v<T, AckQueue::Answer>) {
+    if (answer.has_missed_quorum) on_missed_quorum_();
+  }
   if (answer.delivery == AckDelivery::kInline) return Call(answer);
   answers_.push_back(std::move(answer));
 }
@@ -181,10 +202,11 @@ void AckWaiter::Add(AckQueue::Answer& answer) {
 
 bool AckWaiter::BeginDelivering() { return !answers_.empty() && !std::exchange(delivering_, true); }
 
-void AckWaiter::Call(AckQueue::Answer& answer) {
+template <typename T>
+void AckWaiter::Call(T& answer) {
   // Release the permit before calling `done`, which may begin the next operation.
   --outstanding_;
-  Done done = std::move(answer.done);
+  auto done = std::move(answer.done);
   const auto call = [&] { done(std::move(answer.result)); };
   if (executor_) {
     executor_->exceptions().Run("an asynchronous call", call);
@@ -198,14 +220,22 @@ void AckWaiter::Call(AckQueue::Answer& answer) {
 // Runs one batch of callbacks. Later answers are posted as a new task, so that the executor's other
 // tasks can run in between.
 void AckWaiter::Deliver() {
-  std::vector<AckQueue::Answer> group;
   {
     MutexLock lock(mu_);
-    group.swap(answers_);
+    batch_.swap(answers_);
   }
   after_batch_ = [] {};
-  for (AckQueue::Answer& each : group) Call(each);
+  for (auto& each : batch_) std::visit([this](auto& answer) { Call(answer); }, each);
   CatchBadAlloc(*std::exchange(after_batch_, std::nullopt));
+  const bool is_run = batch_.size() > 1;
+  batch_.clear();
+  if (batch_.capacity() > kKeptAnswersMax) batch_ = Answers();
+  // Several answers at once suggest that more are coming. If this thread slept now, their caller
+  // would wake it for every few answers, which costs more than the writes themselves.
+  if (is_run) {
+    const MonoTime until = SystemClock().Mono() + kRunPause;
+    while (SystemClock().Mono() < until) continue;
+  }
   MutexLock lock(mu_);
   if (!answers_.empty()) return PostDeliver();
   delivering_ = false;

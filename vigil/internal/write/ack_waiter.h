@@ -8,7 +8,8 @@
 //   - The thread "vigil-acks" completes the write when the disk has synced, or at its deadline.
 //   - Cancel() ends the wait.
 //
-// A single task on the executor then runs the `done` callbacks of all writes that have left.
+// A single task on the executor then runs the `done` callbacks of all writes that have left. While
+// answers keep coming, that thread stays awake, so a run of writes shares one wake-up.
 //
 // Time: from `clock`.
 // Thread-safety: thread-safe. `done` runs on the executor's thread with no lock held, unless the
@@ -28,6 +29,7 @@
 #include <optional>
 #include <type_traits>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -87,6 +89,10 @@ class AckWaiter final : public Cancellable {
         },
         Receipt{}, delivery);
   }
+  // The same for the outcome of a command. It allocates no closure.
+  void AnswerWith(Permit permit, vigil::Done<internal::Outcome> done,
+                  absl::StatusOr<internal::Outcome> result,
+                  AckDelivery delivery = AckDelivery::kPosted);
   // Returns a copyable function that takes a result and calls AnswerWith(permit, done, result). Only
   // one of the copies may be called, and only once.
   template <typename Result>
@@ -140,7 +146,17 @@ class AckWaiter final : public Cancellable {
   uint64_t polls() const { return polls_; }
 
  private:
+  struct Concluded {
+    vigil::Done<internal::Outcome> done;
+    absl::StatusOr<internal::Outcome> result;
+    AckDelivery delivery;
+  };
+  using Answers = std::vector<std::variant<AckQueue::Answer, Concluded>>;
+
   void ReleasePermit();
+  // `T` is one of the types in Answers, here and below.
+  template <typename T>
+  void Use(Permit& permit, T answer);
   MonoTime Run();
   void PostDeliver();
   // Moves the writes that have ended to answers_, or answers them inline.
@@ -149,10 +165,12 @@ class AckWaiter final : public Cancellable {
   bool BeginDelivering() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Began(Permit& permit) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Queue() calls an inline answer, and keeps any other for Deliver(). Add() also posts Deliver().
-  void Queue(AckQueue::Answer& answer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  template <typename T>
+  void Queue(T& answer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Add(AckQueue::Answer& answer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Deliver();
-  void Call(AckQueue::Answer& answer);
+  template <typename T>
+  void Call(T& answer);
 
   const Progress progress_;
   Signal& disk_;
@@ -168,11 +186,13 @@ class AckWaiter final : public Cancellable {
   // The call that OncePerBatch() has deferred. Has a value while Deliver() runs a batch of
   // callbacks. Used only on the executor's thread.
   std::optional<std::function<void()>> after_batch_;
+  // The batch that Deliver() runs. It trades its memory with answers_. Used only on that thread.
+  Answers batch_;
 
   Mutex mu_;
   CondVar settled_;  // Notified when beginning_ becomes 0 or delivering_ becomes false.
   AckQueue queue_ ABSL_GUARDED_BY(mu_);
-  std::vector<AckQueue::Answer> answers_ ABSL_GUARDED_BY(mu_);
+  Answers answers_ ABSL_GUARDED_BY(mu_);
   // The number of operations that hold a permit but have not called Answer() or Await() yet.
   size_t beginning_ ABSL_GUARDED_BY(mu_) = 0;
   bool delivering_ ABSL_GUARDED_BY(mu_) = false;  // True while Deliver() is posted or running.
