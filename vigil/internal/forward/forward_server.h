@@ -57,7 +57,7 @@ class ForwardServer final : public ForwardHandler {
   void Moved();
   // See AckWaiter::OnMissedQuorum().
   void OnMissedQuorum(std::function<void()> listener) { acks_.OnMissedQuorum(std::move(listener)); }
-  // Answers the waiting writes, and refuses all later writes. Idempotent.
+  // Answers the waiting writes, and refuses all later batches. Idempotent.
   void Stop();
 
   // Returns the master's counters, `received` and `duplicates`. The other fields are zero.

@@ -331,17 +331,16 @@ void Forwarder::Execute(ForwardCore::AwaitCommit& wait) {
 
 void Forwarder::Execute(RunOf<ForwardCore::CatchUp> run) {
   const replication::FollowedLog log = replica_ ? replica_->followed() : replication::FollowedLog{};
-  std::vector<ForwardCore::CatchUp> arrived;
+  std::vector<ForwardCore::CatchUp> arrived, missing;
   arrived.reserve(run.size());
   for (size_t i = 0; i < run.size(); ++i) {
     const Position record = ToPosition(run[i].receipt);
-    if (replica_ == nullptr || record.index == 0 || log.Has(record)) {
-      arrived.push_back(run[i]);
-    } else {
-      AwaitRecord(run[i]);
-    }
+    const bool has_it = replica_ == nullptr || record.index == 0 || log.Has(record);
+    (has_it ? arrived : missing).push_back(run[i]);
   }
+  // The arrived records come first, because they may confirm this node for AwaitRecord().
   if (!arrived.empty()) OnCaughtUp(arrived, /*has_records=*/true);
+  for (const ForwardCore::CatchUp& wait : missing) AwaitRecord(wait);
 }
 
 void Forwarder::AwaitRecord(const ForwardCore::CatchUp& wait) {

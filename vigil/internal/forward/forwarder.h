@@ -141,7 +141,7 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
 
   enum class Then { kExecuteNow, kLeaveToThread };
   void Step(absl::FunctionRef<void(MonoTime now)> change, Then then = Then::kExecuteNow);
-  // Executes at most `actions_max` actions, and leaves the rest to the forwarder's thread.
+  // Executes runs until it has executed `actions_max` actions, and leaves the rest to the forwarder's thread.
   void ExecuteActions(size_t actions_max);
   // Replaces actions_ by the core's actions. If the core has none, first lets it build the next
   // batch. Returns true if there are actions. REQUIRES: all earlier actions have been executed.
