@@ -5,6 +5,7 @@
 
 import asyncio
 import concurrent.futures
+import contextvars
 import importlib
 import logging
 import os
@@ -22,6 +23,7 @@ from django.contrib.sessions.backends.base import UpdateError
 from django.core.cache import cache, caches
 from django.core.cache.utils import make_template_fragment_key
 from django.core.exceptions import ImproperlyConfigured
+from django.core.signals import request_finished, request_started
 from django.db import connection, transaction
 from django.http import HttpResponse
 from django.template import Context, Engine
@@ -122,7 +124,17 @@ class Entries(SiteTest):
             return template.render(Context({"price": price}))
 
         self.assertEqual(render(lambda: cache.delete(make_template_fragment_key("f")) or "old"), "old")
+        request_started.send(None)
+        cache.delete(make_template_fragment_key("f"))
+        self.assertEqual(render("read by the view before the change"), "read by the view before the change")
+        request_finished.send(None)
         self.assertEqual((render("new"), render("unused")), ("new", "new"))
+
+    def test_overlapping_renderings_leave_a_page(self):
+        overlapping, rendered = [lambda: rendered.append(contextvars.Context().run(page))], []
+        page = view("catalog", lambda: overlapping and overlapping.pop()() or "Accept")
+        page()
+        self.assertEqual([page()], rendered)
 
     def test_incr_version_refuses_to_lose_tags(self):
         cache.set("tagged", 1, tags=["x"]), cache.set("plain", 2)

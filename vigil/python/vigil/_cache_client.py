@@ -218,6 +218,7 @@ class CacheClient:
 
     def note_host_down(self, error: Error) -> None:
         with self._mutex:
+            self._has_new_host = False  # A worker of version 0.8 may start the next host.
             if not self._is_host_down:
                 with contextlib.suppress(RuntimeError):  # The interpreter is exiting, or cannot start a thread now.
                     threading.Thread(target=self._reconnect, args=[str(error)], name="vigil-reconnect",

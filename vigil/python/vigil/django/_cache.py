@@ -14,10 +14,11 @@ from django.utils.functional import Promise
 from .. import _cache, _job
 from .._arguments import Time, to_ms, to_seconds
 from .._cache_client import CacheClient
-from .._errors import (Error, FailedPreconditionError, InvalidArgumentError, LateError, OutcomeUnknownError,
+from .._errors import (Error, FailedPreconditionError, InvalidArgumentError, OutcomeUnknownError,
                        PermissionDeniedError, ResourceExhaustedError, error_of, is_transient)
 from .._journal import OF_CACHE, OF_KEY, OF_TAG
 from .._local_copy import DEFAULT_MAX_STALENESS, staleness_option
+from .._node import Node
 from .._waiting import in_executor
 from . import _pages
 from ._backend import Backend, Key, Timeout, Version
@@ -55,7 +56,7 @@ def _flattened(arguments: typing.Iterable[object], *single: type) -> list[object
 
 
 class IncrementError(Error, ValueError):
-    """With FAIL_OPEN, incr or decr has failed in an outage. Callers that catch ValueError treat the counter as missing."""
+    """With FAIL_OPEN, incr, decr or incr_version has failed in an outage. Callers that catch ValueError treat the counter as missing."""
 
     def __init__(self, cause: Error):
         super().__init__(cause)
@@ -90,7 +91,7 @@ class Cache(Backend):
         data = caches.read(self._name, self._key(key, version), self._max_staleness, counts_miss=True)
         if (value := self._decode(key, data, MISSING)) is not MISSING:
             return value
-        _pages.note_miss(caches, self._name, str(key))
+        _pages.note_miss(self.node, self._name, str(key))
         return default
 
     def get_many(self, keys: typing.Iterable[Key], version: Version = None) -> dict[Key, typing.Any]:
@@ -111,8 +112,6 @@ class Cache(Backend):
             return
         try:
             self._load(key, lambda: value, timeout, version, _pages.tags_of(str(key))).fill_page(self.node, str(key))
-        except LateError:
-            pass
         except Error as error:
             _log.warning("a page is not cached: %s", error)
 
@@ -178,9 +177,12 @@ class Cache(Backend):
         entry would lack them, and outlast delete_tags."""
         caches = self.node._caches
         if not self._session_row(key, version) and not caches.has_old_host():
-            caches.await_host(_WRITE_SECONDS)
-            found = caches.ask("CACHE.PEEK", self._name, self._key(key, version), "COUNTTAGS",
-                               *staleness_option(self._max_staleness))
+            try:
+                self._await_node(_FAILOVER_SECONDS)
+                found = caches.ask("CACHE.PEEK", self._name, self._key(key, version), "COUNTTAGS",
+                                   *staleness_option(self._max_staleness))
+            except Error as error:
+                raise IncrementError(error) if self._fails_open else error
             if found is not None and found[2] > 0:
                 raise FailedPreconditionError(f"the entry {key!r} has tags, which another version would lose. Delete "
                                               "it, and set the new version with its tags")
@@ -218,6 +220,9 @@ class Cache(Backend):
 
         with until_commit(guard, delete if self._fails_open else None):
             yield
+
+    def _on_opened(self, node: Node) -> None:
+        _pages.nodes[node] = self._name
 
     def _key(self, key: Key, version: Version) -> bytes:
         return _shortened(super()._key(key, version))

@@ -10,7 +10,7 @@ import typing
 
 from .._cache import Cache, CacheEntry
 from .._cache_read import StampedEntry
-from .._errors import Error
+from .._errors import Error, LateError
 from .._node import Node
 from .._waiting import in_executor
 from . import _pages
@@ -56,25 +56,34 @@ class Load:
 
     def fill_page(self, node: Node, key: str) -> None:
         """Stores a page, a fragment or the list of a page's headers, whose key in Django is `key`. Waits for no group
-        to form or to fail over. Raises LateError if the rendering may be older than an invalidation."""
+        to form or to fail over. Stores nothing if the rendering may be older than an invalidation."""
         cache, miss = self._cache_of(node, once_per_group=False), _pages.take_miss(self._cache, key)
 
         def stamped(names: list[bytes]) -> dict[bytes, CacheEntry]:
             entry = self._compute(names)[self._key]
             return {self._key: StampedEntry(entry.value, entry.ttl, entry.tags, miss.stamp) if miss else entry}
 
-        [(stored,)] = cache.get_many([self._key], stamped)
+        try:
+            [(stored,)] = cache.get_many([self._key], stamped)
+        except LateError:
+            if miss:
+                miss.stamp = b""  # If this is a list of headers, its page is as old.
+            return
+        is_list = _pages.is_header_list(key)
+        if miss and is_list:
+            miss.has_stored_list = self._entry is not None
         if self._entry is None:
             # The variants of a page share one list of headers, which must outlast them all.
             if stored == self.uncached():
                 self._update(node, "TOUCH", self._ttl_ms)
                 return
-            miss = None if _pages.is_header_list(key) else miss  # A change of the database outdates no such list.
-            if miss and miss.key == key:  # Another request has stored the page since the miss.
+            if miss and not is_list:
+                # Another request has just stored the page, unless the page is older than its list. A site deletes that
+                # list to renew the page. The removal outdates the stamp, so the next request stores the new page.
+                if miss.has_stored_list:
+                    self._update(node, "TOUCH", 0)
                 return
             self._update(node, "TOUCH", 0)  # Unlike a deletion, this is not kept if it fails.
-            if miss:  # The removal has outdated the stamp, so the next request stores the page.
-                return
             cache.get_many([self._key], self._compute)
         self._update(node, "EXISTS")
 

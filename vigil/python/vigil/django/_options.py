@@ -28,7 +28,7 @@ def has_table(options: Options) -> bool:
 
 def has_password(address: str) -> bool:
     """Whether a URL or a connection string has a password."""
-    return re.search(r"://[^/]*:.*@|password\s*=", address) is not None
+    return re.search(r"://[^/]*:[^/]*@|password\s*=", address) is not None
 
 
 def node_options(options: Options) -> Options:

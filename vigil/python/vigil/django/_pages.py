@@ -1,22 +1,22 @@
 """The fills of cache_page and {% cache %}.
 
 Django gets a page, renders it after a miss, and sets it. A change of the database during the rendering must keep the
-page out of the cache. No load can span the rendering, because the page's key depends on the response's Vary header. So
-the miss takes a stamp of the node, and the set is a load that the node refuses after an invalidation since that stamp."""
+page out of the cache. No load can span the rendering: a page's key depends on the response's Vary header, and a view
+reads a fragment's data before the template looks for the fragment. So each request begins by taking a stamp of the node.
+The set is a load that the node refuses after an invalidation since that stamp."""
 
 from __future__ import annotations
 
-import contextlib
 import contextvars
 import dataclasses
 import inspect
 import re
 import traceback
 
-from django.core.signals import request_started
+from django.core.signals import request_finished, request_started
 
-from .._cache_client import CacheClient
 from .._errors import Error
+from .._node import Node
 
 _PREFIXES = "views.decorators.cache.", "template.cache."
 _MODULES = "django.middleware.cache", "django.templatetags.cache"
@@ -26,15 +26,40 @@ _HEADER_LIST = re.compile(r"views\.decorators\.cache\.cache_header\.(.*)\.([0-9a
 _MISSES_MAX = 100  # Outside of a request, nothing else removes a miss that no set has followed.
 
 
-@dataclasses.dataclass(frozen=True)
+@dataclasses.dataclass
 class Miss:
-    key: str
     stamp: bytes  # Empty if the host has not answered. The node refuses such a stamp.
+    has_stored_list: bool = False  # Whether this rendering has stored a list of headers that was missing.
 
 
-# The latest miss of each page and fragment in this request. The dictionary is never changed, because tasks share it.
+# The nodes of the Cache backends, each with the name of one of its caches. A stamp holds for all caches of its node.
+nodes: dict[Node, bytes] = {}
+# These two belong to the request. Their dictionaries are never changed, because tasks share them.
+_stamps: contextvars.ContextVar[dict[Node, bytes | None]] = contextvars.ContextVar("vigil_stamps", default={})
+# The latest miss of each page and fragment.
 _misses: contextvars.ContextVar[dict[tuple[object, ...], Miss]] = contextvars.ContextVar("vigil_misses", default={})
-request_started.connect(lambda **_: _misses.set({}), weak=False)
+
+
+def _begin_request(**_: object) -> None:
+    _stamps.set({node: _stamp_of(node, cache) for node, cache in nodes.copy().items()})
+    _misses.set({})
+
+
+def _end_request(**_: object) -> None:
+    _stamps.set({})
+    _misses.set({})
+
+
+request_started.connect(_begin_request)
+request_finished.connect(_end_request)
+
+
+def _stamp_of(node: Node, cache: bytes) -> bytes | None:
+    """Returns None for a host of version 0.8, which has no stamps."""
+    try:
+        return None if node._caches.has_old_host() else bytes(node._caches.ask("CACHE.STAMP", cache))
+    except Error:
+        return b""
 
 
 def is_fill(key: str) -> bool:
@@ -52,14 +77,14 @@ def tags_of(key: str) -> list[str]:
     return [page[1]] if (page := _PAGE.match(key)) and page[1] else []
 
 
-def note_miss(caches: CacheClient, cache: bytes, key: str) -> None:
-    if not is_fill(key) or caches.has_old_host():
+def note_miss(node: Node, cache: bytes, key: str) -> None:
+    """Outside of a request, the rendering counts from this miss on."""
+    if not is_fill(key):
         return
-    stamp = b""
-    with contextlib.suppress(Error):
-        stamp = caches.ask("CACHE.STAMP", cache)
-    latest = list(_misses.get().items())[1 - _MISSES_MAX:]
-    _misses.set(dict([*latest, (_rendering_of(cache, key), Miss(key, stamp))]))
+    stamps = _stamps.get()
+    if (stamp := stamps[node] if node in stamps else _stamp_of(node, cache)) is not None:
+        latest = list(_misses.get().items())[1 - _MISSES_MAX:]
+        _misses.set(dict([*latest, (_rendering_of(cache, key), Miss(stamp))]))
 
 
 def take_miss(cache: bytes, key: str) -> Miss | None:
@@ -67,7 +92,8 @@ def take_miss(cache: bytes, key: str) -> Miss | None:
     refresh a page."""
     misses = dict(_misses.get())
     miss = misses.pop(_rendering_of(cache, key), None)
-    if key.startswith("template."):  # A page may be set twice: by cache_page, and by the middleware of the site.
+    # A request may set its page twice: by cache_page, and by the middleware of the site.
+    if key.startswith("template.") or not (is_header_list(key) or _stamps.get()):
         _misses.set(misses)
     return miss
 
