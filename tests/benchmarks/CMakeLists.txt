@@ -104,7 +104,7 @@ endif()
 
 if(TARGET vigil_c AND TARGET vigil-server)
   vigil_program(features_benchmark SOURCES rows/features_*.cc member_process.cc replicated.cc
-    LINK vigil_benchmark vigil_recipes vigil_redis)
+    LINK vigil_benchmark vigil_recipes vigil_redis vigil_testing)
   vigil_program(benchmark_c SOURCES c_main.cc LINK vigil_benchmark_harness vigil_c)
   add_dependencies(features_benchmark benchmark_member benchmark_c vigil-host)
   target_compile_definitions(features_benchmark PRIVATE

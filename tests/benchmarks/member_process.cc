@@ -1,5 +1,7 @@
 #include "tests/benchmarks/member_process.h"
 
+#include <time.h>
+
 #include <chrono>
 #include <cstdlib>
 #include <filesystem>
@@ -33,6 +35,13 @@ void MemberProcess::Restart() {
 }
 
 void MemberProcess::Kill() { child_ = nullptr; }
+
+int64_t MemberProcess::CpuNs() const {
+  clockid_t clock;
+  if (const int error = clock_getcpuclockid(pid(), &clock))
+    Must(absl::ErrnoToStatus(error, "clock_getcpuclockid"));
+  return ReadClockNs(clock);
+}
 
 member::MemberState MemberProcess::GetState() {
   Send(member::GetState{});

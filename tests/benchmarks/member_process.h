@@ -14,6 +14,7 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "tests/benchmarks/harness/must.h"
+#include "tests/benchmarks/harness/stopwatch.h"
 #include "tests/benchmarks/member_message.h"
 #include "tests/support/process/child.h"
 #include "tests/support/process/line_codec.h"
@@ -31,6 +32,7 @@ class MemberProcess {
   void Kill();
   bool runs() const { return child_ != nullptr; }
   pid_t pid() const { return child_->pid(); }  // REQUIRES: runs()
+  int64_t CpuNs() const;                       // REQUIRES: runs()
 
   template <typename Command>
   void Send(Command command) {

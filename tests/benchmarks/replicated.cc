@@ -58,6 +58,12 @@ Replicated::Replicated(int replicas, const std::string& parent, bool on_disk, co
   AwaitInSync();
 }
 
+int64_t Replicated::CpuNs() const {
+  int64_t ns = ProcessCpuNs();
+  for (const auto& replica : replicas_) ns += replica->CpuNs();
+  return ns;
+}
+
 void Replicated::AwaitInSync() {
   if (replicas_.empty()) return;
   const auto marked = master_->Set("level", "");

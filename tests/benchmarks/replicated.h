@@ -44,6 +44,8 @@ class Replicated {
   size_t replicas() const { return replicas_.size(); }
   // Waits until every replica holds all of the master's log.
   void AwaitInSync();
+  // Returns the processor time of this process and of the replicas.
+  int64_t CpuNs() const;
 
  private:
   const TempDir dir_;

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "vigil/cache_node.h"
 #include "vigil/store.h"
 
 namespace vigil::bench {
@@ -24,7 +25,18 @@ struct Feature {
   bool is_on_port = true;
 };
 
+struct CacheNodeFeature {
+  std::string name;
+  std::string what;
+  std::function<void(CacheNode&, size_t)> call;
+  std::function<std::vector<Commands>(size_t)> round_trips;
+};
+
 std::vector<Feature> Features();
+std::vector<CacheNodeFeature> CacheNodeFeatures();
+
+// The SHA-1 of the peer's rate limiter, which Preparation() loads.
+inline constexpr char kTakeSha[] = "1ac8ce91a0942c1041f57e659fcc1e424b451ca8";
 
 // Returns the commands that write what the features read.
 Commands Preparation();

@@ -15,11 +15,10 @@ constexpr size_t kLargeKeys = 100;  // The keys that hold large values.
 constexpr size_t kSmall = 100;
 constexpr size_t kLarge = 100'000;
 constexpr size_t kRange = 100;
-// The peer's rate limiter, and the SHA-1 by which it is called.
+// The peer's rate limiter.
 constexpr char kTake[] =
     "local n = redis.call('incr', KEYS[1]) if n == 1 then redis.call('expire', KEYS[1], 1) end "
     "return n";
-constexpr char kTakeSha[] = "1ac8ce91a0942c1041f57e659fcc1e424b451ca8";
 
 // Large values have keys of their own, so that the other features keep finding small ones.
 std::string_view KeyFor(size_t bytes, size_t i) {
@@ -120,6 +119,20 @@ void AddBulk(size_t count, std::vector<Feature>& to) {
                   Must(store.Write(batch));
                 },
                 [=](size_t i) { return InMulti(SetsOf(i, count)); }});
+  to.push_back({name("batch_sorted_sets"),
+                absl::StrCat("a Batch (MULTI) for ", count, " sorted sets"),
+                [=](Store& store, size_t i) {
+                  Batch batch;
+                  for (const std::string_view key : KeysOf(0, count))
+                    batch.SortedSet(key.substr(3)).Increment(KeyNumbered(i % kRange), 1);
+                  Must(store.Write(batch));
+                },
+                [=](size_t i) {
+                  Commands adds;
+                  for (const std::string_view key : KeysOf(0, count))
+                    adds.push_back({"ZINCRBY", key.substr(3), "1", KeyNumbered(i % kRange)});
+                  return InMulti(adds);
+                }});
   to.push_back({name("async"), what("asynchronous Sets (a pipeline)"),
                 [=](Store& store, size_t i) { SetAsynchronously(store, KeysOf(i, count)); },
                 [=](size_t i) { return SetsOf(i, count); }});

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/time/clock.h"
 #include "tests/benchmarks/harness/alternating.h"
 #include "tests/benchmarks/harness/must.h"
 #include "tests/benchmarks/harness/runner.h"
@@ -18,6 +19,7 @@
 #include "tests/benchmarks/rows/features.h"
 #include "vigil/client.h"
 #include "vigil/redis.h"
+#include "vigil/testing.h"
 
 namespace vigil::bench {
 namespace {
@@ -140,6 +142,33 @@ void MeasureGroup(const Settings& settings, Report& report) {
   CompareAll("client", *client, redis, settings, report);
 }
 
+// The three nodes share this process. Redis has neither a disk nor a Sentinel.
+void MeasureCacheNodes(const Settings& settings, Report& report) {
+  const auto registry = std::make_shared<testing::MemoryRegistry>();
+  std::vector<std::unique_ptr<CacheNode>> nodes;
+  for (const int port : Must(process::FreePorts(3))) {
+    nodes.push_back(Must(CacheNode::Open({.group = "features",
+                                          .secret = "the secret of this benchmark",
+                                          .listen = absl::StrCat("127.0.0.1:", port),
+                                          .registry = registry})));
+    Must(nodes.back()->WaitUntilReady(absl::Minutes(1)));
+  }
+  // The autopilot gives out votes meanwhile.
+  absl::SleepFor(absl::Seconds(settings.Choose(5, 1)));
+  RedisGroup peers(settings.dir, 1, {}, {"--appendonly", "no"});
+  Redis& redis = peers.connection(0);
+  redis.Run(Preparation());
+  for (const CacheNodeFeature& feature : CacheNodeFeatures()) {
+    redis.Run({{"SET", KeyNumbered(0), ValueOfSize(100)}});
+    const auto peer = [&](size_t i) {
+      for (const Commands& commands : feature.round_trips(i)) redis.Run(commands);
+    };
+    Compare(feature.name + ".cache_node",
+            RateOf([&](size_t i) { feature.call(*nodes.back(), i); }, settings), peer, settings,
+            report);
+  }
+}
+
 Measurement Describe(const std::vector<std::string>& interfaces, decltype(MeasureGroup) measure) {
   Measurement measurement{.measure = measure};
   for (const std::string& interface : interfaces) {
@@ -170,8 +199,11 @@ std::vector<Measurement> FeatureRows() {
     for (const char* feature : {"get", "set", "hash_set", "cache_hit"})
       python.rows.push_back(Spec(feature, "100 bytes; peer: redis-py", interface));
   }
+  Measurement cache_nodes{.measure = MeasureCacheNodes};
+  for (const CacheNodeFeature& feature : CacheNodeFeatures())
+    cache_nodes.rows.push_back(Spec(feature.name, feature.what, "cache_node"));
   return {Describe({"private", "c"}, MeasureAlone), Describe({"port"}, MeasurePort),
-          Describe({"master", "replica", "client"}, MeasureGroup), python};
+          Describe({"master", "replica", "client"}, MeasureGroup), cache_nodes, python};
 }
 
 }  // namespace

@@ -6,8 +6,8 @@
 
 int main(int argc, char** argv) {
   namespace bench = vigil::bench;
-  return bench::RunSuite(
-      argc, argv,
-      {bench::QuorumRows, bench::ApplicationRows, bench::RecipeRows, bench::StreamRows,
-       bench::FullSyncRows, bench::RewindRows, bench::CutRows, bench::ReadReplicaRows});
+  return bench::RunSuite(argc, argv,
+                         {bench::QuorumRows, bench::ApplicationRows, bench::RecipeRows,
+                          bench::StreamRows, bench::FullSyncRows, bench::RewindRows, bench::CutRows,
+                          bench::ReadReplicaRows, bench::GrpcRows});
 }

@@ -1,7 +1,5 @@
 // Rows about a group of three with read replicas: how long those take to come up, and what the
 // group costs while it is idle.
-#include <time.h>
-
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
@@ -28,13 +26,6 @@ using Readers = std::vector<std::unique_ptr<MemberProcess>>;
 
 std::string ReadersRow(int readers, const char* what) {
   return absl::StrCat("read_replicas_", readers, "_", what);
-}
-
-int64_t CpuNsOf(const MemberProcess& process) {
-  clockid_t clock;
-  if (const int error = clock_getcpuclockid(process.pid(), &clock))
-    Must(absl::ErrnoToStatus(error, "clock_getcpuclockid"));
-  return ReadClockNs(clock);
 }
 
 // Returns when each of them is recorded, and has the record of the last one.
@@ -69,8 +60,8 @@ void MeasureReaders(int count, const Settings& settings, Report& report) {
   report.Add(ReadersRow(count, "come_up"), {.ours = start.seconds()});
 
   const auto group_ns = [&] {
-    int64_t ns = ProcessCpuNs() + CpuNsOf(group.replica(0)) + CpuNsOf(group.replica(1));
-    for (const auto& reader : readers) ns += CpuNsOf(*reader);
+    int64_t ns = group.CpuNs();
+    for (const auto& reader : readers) ns += reader->CpuNs();
     return ns;
   };
   std::this_thread::sleep_for(std::chrono::seconds(2));

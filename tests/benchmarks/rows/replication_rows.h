@@ -16,6 +16,7 @@ std::vector<Measurement> FullSyncRows();
 std::vector<Measurement> RewindRows();
 std::vector<Measurement> CutRows();
 std::vector<Measurement> ReadReplicaRows();
+std::vector<Measurement> GrpcRows();
 
 }  // namespace vigil::bench
 
