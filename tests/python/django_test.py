@@ -188,6 +188,11 @@ class Entries(SiteTest):
         for name, reason in ("host=db password=hunter2", "has a password"), ("default", "sqlite3"), ("missing", r"\['default', 'other'\]"):
             self.assertRaisesRegex(ImproperlyConfigured, reason, backends.Cache("", {"OPTIONS": {"registry": name}}).get, "k")
 
+    def test_a_mistake_in_the_settings_is_named(self):
+        for options, reason in ({"CLIENT_CLASS": ""}, "CLIENT_CLASS"), ({"secret": ""}, "empty"), ({"group": "g"}, "registry"):
+            self.assertRaisesRegex(ImproperlyConfigured, reason, backends.Cache("", {"OPTIONS": options}).get, "k")
+        self.assertRaisesRegex(vigil.InvalidArgumentError, "MAX_STALENESS is '10s'", backends.Cache, "", {"MAX_STALENESS": "10s"})
+
     def test_a_leftover_location_of_redis_does_not_become_a_name_in_metrics(self):
         for location in "redis://:hunter2@db/1", "unix:///redis.sock?password=hunter2", ["redis://a", "redis://b"]:
             with self.assertRaisesRegex(vigil.InvalidArgumentError, "remove it") as refused:

@@ -72,9 +72,11 @@ class Cache(Backend):
             raise InvalidArgumentError("LOCATION is the name of the cache, which metrics show. It must be one text "
                                        "without a password. If it is the address of Redis, remove it")
         super().__init__(location, params)
-        self._max_staleness = float(to_seconds(params.get("MAX_STALENESS", DEFAULT_MAX_STALENESS)))
+        staleness, self._max_staleness = params.get("MAX_STALENESS", DEFAULT_MAX_STALENESS), 0.0
+        with contextlib.suppress(TypeError, ValueError):
+            self._max_staleness = float(to_seconds(staleness))
         if not self._max_staleness >= 3:
-            raise InvalidArgumentError(f"MAX_STALENESS is {self._max_staleness}; allowed: 3 seconds or more")
+            raise InvalidArgumentError(f"MAX_STALENESS is {staleness!r}; allowed: 3 seconds or more, as a number")
         self._fails_open = params.get("FAIL_OPEN", False)
         if not isinstance(self._fails_open, bool):  # A "false" from the environment would count as true.
             raise InvalidArgumentError(f"FAIL_OPEN is {self._fails_open!r}; allowed: True or False")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import inspect
 import os
 import re
 import typing
@@ -9,6 +10,8 @@ import typing
 from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
 from django.db import connections
+
+from .._node import Node
 
 Options = typing.Dict[str, typing.Any]
 
@@ -32,8 +35,14 @@ def has_password(address: str) -> bool:
 
 
 def node_options(options: Options) -> Options:
-    """Raises ImproperlyConfigured if `registry` is neither a connection string without a password nor the name of a
-    PostgreSQL database."""
+    """Raises ImproperlyConfigured for the usual mistakes in OPTIONS. The node checks the rest."""
+    if unknown := sorted(options.keys() - inspect.signature(Node).parameters.keys()):
+        raise ImproperlyConfigured(f"OPTIONS has {unknown}, which are no options of vigil.Node. If they are those of "
+                                   "Redis, remove them")
+    if "secret" in options and not options["secret"]:
+        raise ImproperlyConfigured("the option secret is empty. Check the variable or the file that it comes from")
+    if "group" in options and not options.keys() & {"registry", "peers", "node_id"}:
+        raise ImproperlyConfigured('OPTIONS has a group, but no way to find it. Add "registry": "default", or peers')
     if not (registry := options.get("registry")):
         return options
     if isinstance(registry, str) and "=" not in registry and "://" not in registry:
