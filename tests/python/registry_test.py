@@ -13,6 +13,7 @@ import types
 import typing
 import unittest
 
+import django.conf
 from django.utils.module_loading import import_string
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
@@ -57,7 +58,10 @@ class Database(programs.ProgramTest):
 
     def test_three_sites_with_the_settings_of_the_readme_share_a_cache(self) -> None:
         [code] = re.findall(r"```python\n(.*?)```", (TESTS.parent / "README.md").read_text(), re.S)
-        environment, caches = {"SHOP_DATABASE_URL": self.postgres.url(), "SHOP_SECRET": SECRET}, []
+        django.conf.settings.configure(DATABASES={"default": {
+            "ENGINE": "django.db.backends.postgresql", "NAME": "shop", "USER": "shop", "PASSWORD": postgres_server.PASSWORD,
+            "HOST": self.postgres.host, "PORT": self.postgres.port}})
+        environment, caches = {"SHOP_SECRET": SECRET}, []
         for address in self.addresses:
             settings: dict[str, typing.Any] = {"os": types.SimpleNamespace(environ=environment)}
             exec(code.replace("/run/shop", str(self.directory / address)).replace("[::]:7001", address), settings)
