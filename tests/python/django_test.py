@@ -127,6 +127,8 @@ class Entries(SiteTest):
         request_started.send(None)
         cache.delete(make_template_fragment_key("f"))
         self.assertEqual(render("read by the view before the change"), "read by the view before the change")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            self.assertEqual(pool.submit(render, "on a thread of the view").result(), "on a thread of the view")
         request_finished.send(None)
         self.assertEqual((render("new"), render("unused")), ("new", "new"))
 
@@ -191,6 +193,7 @@ class Entries(SiteTest):
     def test_a_mistake_in_the_settings_is_named(self):
         for options, reason in ({"CLIENT_CLASS": ""}, "CLIENT_CLASS"), ({"secret": ""}, "empty"), ({"group": "g"}, "registry"):
             self.assertRaisesRegex(ImproperlyConfigured, reason, backends.Cache("", {"OPTIONS": options}).get, "k")
+        self.assertRaisesRegex(ImproperlyConfigured, "into OPTIONS", backends.Cache, "", {"max_memory": "1gb"})
         self.assertRaisesRegex(vigil.InvalidArgumentError, "MAX_STALENESS is '10s'", backends.Cache, "", {"MAX_STALENESS": "10s"})
 
     def test_a_leftover_location_of_redis_does_not_become_a_name_in_metrics(self):

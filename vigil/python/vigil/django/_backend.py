@@ -7,13 +7,14 @@ import typing
 import warnings
 
 from django.core.cache.backends.base import DEFAULT_TIMEOUT, BaseCache
+from django.core.exceptions import ImproperlyConfigured
 
 from .._arguments import to_ms
 from .._errors import Error, InvalidArgumentError, UnavailableError
 from .._node import Node
 from .._waiting import in_executor
 from ._lock import CacheLock
-from ._options import Options, node_options
+from ._options import NODE_OPTIONS, Options, node_options
 from ._sessions import check_sessions
 from ._values import MISSING
 
@@ -29,6 +30,8 @@ _nodes: dict[str, Node] = {}
 
 class Backend(BaseCache):
     def __init__(self, location: str, params: dict[str, typing.Any]):
+        if misplaced := NODE_OPTIONS.intersection(params):
+            raise ImproperlyConfigured(f"{sorted(misplaced)} has no effect beside BACKEND. Move it into OPTIONS")
         options = params.get("OPTIONS", {})
         super().__init__({**params, "OPTIONS": {}})
         self._name = (location or "django").encode()

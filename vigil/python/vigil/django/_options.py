@@ -15,6 +15,7 @@ from .._node import Node
 
 Options = typing.Dict[str, typing.Any]
 
+NODE_OPTIONS = frozenset(inspect.signature(Node).parameters)
 _DEFAULT_LISTEN = "[::]:7001"
 _KEYWORDS = {"NAME": "dbname", "USER": "user", "PASSWORD": "password", "HOST": "host", "PORT": "port"}
 # The beginnings of libpq's keywords that say where and how to log in. A database's other OPTIONS tune the site's own
@@ -36,9 +37,9 @@ def has_password(address: str) -> bool:
 
 def node_options(options: Options) -> Options:
     """Raises ImproperlyConfigured for the usual mistakes in OPTIONS. The node checks the rest."""
-    if unknown := sorted(options.keys() - inspect.signature(Node).parameters.keys()):
-        raise ImproperlyConfigured(f"OPTIONS has {unknown}, which are no options of vigil.Node. If they are those of "
-                                   "Redis, remove them")
+    if unknown := sorted(options.keys() - NODE_OPTIONS):
+        raise ImproperlyConfigured(f"OPTIONS has {unknown}, which are no options of vigil.Node. Check their spelling, "
+                                   "remove those of Redis, and put a setting such as FAIL_OPEN beside BACKEND")
     if "secret" in options and not options["secret"]:
         raise ImproperlyConfigured("the option secret is empty. Check the variable or the file that it comes from")
     if "group" in options and not options.keys() & {"registry", "peers", "node_id"}:

@@ -10,8 +10,11 @@ from __future__ import annotations
 import contextvars
 import dataclasses
 import inspect
+import itertools
 import re
 import traceback
+import typing
+import weakref
 
 from django.core.signals import request_finished, request_started
 
@@ -32,6 +35,13 @@ class Miss:
     has_stored_list: bool = False  # Whether this rendering has stored a list of headers that was missing.
 
 
+class _Stamps(typing.Dict[Node, typing.Optional[bytes]]):
+    """The stamps of one request. Unlike a dict, it can have a weak reference."""
+
+
+# The stamps of the running requests, oldest first. Only their contexts keep them alive.
+_running: weakref.WeakValueDictionary[int, _Stamps] = weakref.WeakValueDictionary()
+_request_numbers = itertools.count()
 # The nodes of the Cache backends, each with the name of one of its caches. A stamp holds for all caches of its node.
 nodes: dict[Node, bytes] = {}
 # These two belong to the request. Their dictionaries are never changed, because tasks share them.
@@ -41,7 +51,9 @@ _misses: contextvars.ContextVar[dict[tuple[object, ...], Miss]] = contextvars.Co
 
 
 def _begin_request(**_: object) -> None:
-    _stamps.set({node: _stamp_of(node, cache) for node, cache in nodes.copy().items()})
+    stamps = _Stamps({node: _stamp_of(node, cache) for node, cache in nodes.copy().items()})
+    _running[next(_request_numbers)] = stamps
+    _stamps.set(stamps)
     _misses.set({})
 
 
@@ -78,10 +90,11 @@ def tags_of(key: str) -> list[str]:
 
 
 def note_miss(node: Node, cache: bytes, key: str) -> None:
-    """Outside of a request, the rendering counts from this miss on."""
+    """A thread without a request may be working for any running request, and so takes the oldest one's stamp. If no
+    request is running, the rendering counts from this miss on."""
     if not is_fill(key):
         return
-    stamps = _stamps.get()
+    stamps = _stamps.get() or next(filter(None, (each() for each in _running.valuerefs())), _Stamps())
     if (stamp := stamps[node] if node in stamps else _stamp_of(node, cache)) is not None:
         latest = list(_misses.get().items())[1 - _MISSES_MAX:]
         _misses.set(dict([*latest, (_rendering_of(cache, key), Miss(stamp))]))
