@@ -181,7 +181,8 @@ void RecipeClients::Execute(Process& process, const Command& command,
                             std::function<void(const Answer&)> done) {
   if (world_.calm) return;
   std::string arguments(command.arguments);
-  engine::TupleWriter(arguments).Add(++numbers_);
+  // The number is negative, because CollectionClients may call the same rule with its own numbers.
+  engine::TupleWriter(arguments).Add(-1 - static_cast<int64_t>(++numbers_));
   Command numbered = command;
   numbered.arguments = arguments;
   sender_.Execute(process, numbered, NameOf(numbered), [&process, done](const Answer& answer) {
