@@ -127,9 +127,10 @@ void CollectionClients::Execute(Process& process, const Command& command, const 
   const Done done = [this, needs_quorum, then](const Answer& answer) {
     if (needs_quorum && answer.ok() && !IsQuorum(answer->receipt.reached))
       world_.checks.Fail("jobs: a default pop has returned OK before its fate was known");
-    // Only a store that closes or fails may give up, and here its callers then die with it.
-    if (needs_quorum && UnconfirmedResultOf(answer.status()))
-      world_.checks.Fail("jobs: a default pop has given up before its fate was known");
+    // A pop may give up if its node fails, but not because time has passed.
+    if (needs_quorum && absl::IsDeadlineExceeded(answer.status()) &&
+        UnconfirmedResultOf(answer.status()))
+      world_.checks.Fail("jobs: a default pop has given up: " + answer.status().ToString());
     then(answer);
   };
   if (ExecuteHere(process, command, name, done)) return;
