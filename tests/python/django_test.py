@@ -7,6 +7,7 @@ import asyncio
 import concurrent.futures
 import contextvars
 import importlib
+import itertools
 import logging
 import os
 import pathlib
@@ -18,6 +19,7 @@ import unittest.mock
 
 import django
 import redis
+from asgiref.sync import async_to_sync
 from django.conf import settings
 from django.contrib.sessions.backends.base import UpdateError
 from django.core.cache import cache, caches
@@ -27,7 +29,8 @@ from django.core.signals import request_finished, request_started
 from django.db import connection, transaction
 from django.http import HttpResponse
 from django.template import Context, Engine
-from django.test import RequestFactory, override_settings
+from django.test import AsyncClient, Client, RequestFactory, override_settings
+from django.urls import path
 from django.utils.cache import _generate_cache_header_key
 from django.utils.translation import gettext_lazy
 from django.views.decorators.cache import cache_page
@@ -49,6 +52,11 @@ def view(key_prefix, vary=lambda: "Accept"):
     """Returns a function that requests a cached page, which differs at each rendering."""
     page = cache_page(600, key_prefix=key_prefix)(lambda _: HttpResponse(os.urandom(8), headers={"Vary": vary()}))
     return lambda accept="a": page(RequestFactory().get("/", HTTP_ACCEPT=accept)).content
+
+
+def render(price):
+    template = Engine(builtins=["django.templatetags.cache"]).from_string("{% cache 600 f %}{{ price }}{% endcache %}")
+    return template.render(Context({"price": price}))
 
 
 class SiteTest(programs.ProgramTest):
@@ -118,11 +126,6 @@ class Entries(SiteTest):
                 self.assertEqual(page(), page())
 
     def test_a_change_during_the_rendering_keeps_the_fragment_out(self):
-        template = Engine(builtins=["django.templatetags.cache"]).from_string("{% cache 600 f %}{{ price }}{% endcache %}")
-
-        def render(price):
-            return template.render(Context({"price": price}))
-
         self.assertEqual(render(lambda: cache.delete(make_template_fragment_key("f")) or "old"), "old")
         request_started.send(None)
         cache.delete(make_template_fragment_key("f"))
@@ -131,6 +134,26 @@ class Entries(SiteTest):
             self.assertEqual(pool.submit(render, "on a thread of the view").result(), "on a thread of the view")
         request_finished.send(None)
         self.assertEqual((render("new"), render("unused")), ("new", "new"))
+
+    def test_a_request_that_opens_the_node_stores_no_fragment(self):
+        def price_view(request):
+            with concurrent.futures.ThreadPoolExecutor() as pool:
+                return HttpResponse(pool.submit(render, request.GET["price"]).result() + render(request.GET["price"]))
+
+        class Urls:
+            urlpatterns = [path("", price_view)]
+
+        getters = {"wsgi": Client().get, "asgi": async_to_sync(AsyncClient().get)}
+        for (name, get), is_imported in itertools.product(getters.items(), (True, False)):
+            options = settings.CACHES["default"]["OPTIONS"] | {"socket_dir": self.directory / f"{name}{is_imported}"}
+            with self.subTest(name, is_imported=is_imported), override_settings(
+                    ROOT_URLCONF=Urls, CACHES={"default": {"BACKEND": "vigil.django.Cache", "OPTIONS": options}}):
+                is_imported or request_started.disconnect(backends._pages._begin_request)
+                get("/?price=1")
+                request_started.connect(backends._pages._begin_request)
+                self.addCleanup(cache.node.close)
+                self.assertNotIn(make_template_fragment_key("f"), cache)
+                self.assertEqual([get(f"/?price={price}").content[-1:] for price in (2, 3)], [b"2", b"2"])
 
     def test_overlapping_renderings_leave_a_page(self):
         overlapping, rendered = [lambda: rendered.append(contextvars.Context().run(page))], []

@@ -224,7 +224,7 @@ class Cache(Backend):
             yield
 
     def _on_opened(self, node: Node) -> None:
-        _pages.nodes[node] = self._name
+        _pages.add_node(node, self._name)
 
     def _key(self, key: Key, version: Version) -> bytes:
         return _shortened(super()._key(key, version))
