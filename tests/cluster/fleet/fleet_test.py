@@ -109,10 +109,10 @@ def replicas_beyond_the_limit_say_so_and_harm_nobody(fleet):
 
 
 @case("large")
-def seventy_replicas_invalidate_and_outlive_their_master(fleet):
+def fifty_replicas_invalidate_and_outlive_their_master(fleet):
     fleet.is_large = True
     fleet.use_registry()
-    for count in 60, 65, 70:  # Sixty found the group at once. About ninety replicas saturate two cores.
+    for count in 40, 45, 50:  # Forty found the group at once. Sixty that start at once can saturate two cores.
         fleet.scale(count)
     with keeping_entries(fleet):
         for kills in True, False:
