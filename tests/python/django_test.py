@@ -5,6 +5,7 @@
 
 import asyncio
 import concurrent.futures
+import contextlib
 import contextvars
 import importlib
 import itertools
@@ -18,18 +19,20 @@ import time
 import unittest.mock
 
 import django
+import gevent.thread
 import redis
-from asgiref.sync import async_to_sync
+from asgiref.sync import ThreadSensitiveContext, sync_to_async
 from django.conf import settings
 from django.contrib.sessions.backends.base import UpdateError
 from django.core.cache import cache, caches
 from django.core.cache.utils import make_template_fragment_key
 from django.core.exceptions import ImproperlyConfigured
+from django.core.handlers.wsgi import WSGIHandler
 from django.core.signals import request_finished, request_started
 from django.db import connection, transaction
 from django.http import HttpResponse
 from django.template import Context, Engine
-from django.test import AsyncClient, Client, RequestFactory, override_settings
+from django.test import AsyncClient, RequestFactory, override_settings
 from django.urls import path
 from django.utils.cache import _generate_cache_header_key
 from django.utils.translation import gettext_lazy
@@ -135,25 +138,57 @@ class Entries(SiteTest):
         request_finished.send(None)
         self.assertEqual((render("new"), render("unused")), ("new", "new"))
 
-    def test_a_request_that_opens_the_node_stores_no_fragment(self):
+    def test_a_request_that_opens_the_node_stores_no_rendering(self):
         def price_view(request):
             with concurrent.futures.ThreadPoolExecutor() as pool:
-                return HttpResponse(pool.submit(render, request.GET["price"]).result() + render(request.GET["price"]))
+                fragment = pool.submit(render, price).result()
+            return cache_page(600)(lambda _: HttpResponse(fragment + price))(request)
 
         class Urls:
             urlpatterns = [path("", price_view)]
 
-        getters = {"wsgi": Client().get, "asgi": async_to_sync(AsyncClient().get)}
-        for (name, get), is_imported in itertools.product(getters.items(), (True, False)):
+        def wsgi():
+            with contextlib.closing(WSGIHandler()(RequestFactory().get("/").environ, lambda *_: None)) as response:
+                return response.content
+
+        async def asgi():
+            async with ThreadSensitiveContext():  # As in the handler of Django 4.
+                await sync_to_async(str)()  # Unlike that handler, the client sends its signal outside the context.
+                return (await AsyncClient().get("/")).content
+
+        for (name, get), is_imported in itertools.product({"wsgi": wsgi, "asgi": lambda: asyncio.run(asgi())}.items(), (True, False)):
             options = settings.CACHES["default"]["OPTIONS"] | {"socket_dir": self.directory / f"{name}{is_imported}"}
             with self.subTest(name, is_imported=is_imported), override_settings(
                     ROOT_URLCONF=Urls, CACHES={"default": {"BACKEND": "vigil.django.Cache", "OPTIONS": options}}):
-                is_imported or request_started.disconnect(backends._pages._begin_request)
-                get("/?price=1")
-                request_started.connect(backends._pages._begin_request)
+                is_imported or request_started.disconnect(backends._stamps._begin_request)
+                served = []
+                for price in "1", "2", "3":
+                    served.append(get())
+                    request_started.connect(backends._stamps._begin_request)
                 self.addCleanup(cache.node.close)
-                self.assertNotIn(make_template_fragment_key("f"), cache)
-                self.assertEqual([get(f"/?price={price}").content[-1:] for price in (2, 3)], [b"2", b"2"])
+                self.assertEqual(served, [b"11", b"22", b"22"])
+
+    def test_an_asgi_request_has_the_stamp_from_a_signal_in_another_task(self):
+        async def request(view):
+            async with ThreadSensitiveContext():  # As in the handler of Django 5.
+                await asyncio.gather(sync_to_async(request_started.send)(None))
+                rendered = await sync_to_async(view)()
+                await sync_to_async(request_finished.send)(None)
+                return rendered
+
+        views = lambda: cache.delete(make_template_fragment_key("f")) or render("old"), lambda: render("new"), lambda: render("")
+        self.assertEqual([asyncio.run(request(each)) for each in views], ["old", "new", "new"])
+
+    def test_a_greenlet_without_a_request_stores_no_fragment(self):
+        importlib.import_module("django.core.wsgi")
+        with unittest.mock.patch.object(backends._stamps, "threading", get_ident=gevent.thread.get_ident):
+            self.assertEqual((render("first"), render("second")), ("first", "second"))
+
+    def test_a_fragment_is_stored_on_a_node_that_a_durable_cache_has_opened(self):
+        options = {"data_dir": self.directory / "data", "open_timeout": 200}
+        self.durable()
+        with override_settings(CACHES={"default": {"BACKEND": "vigil.django.Cache", "OPTIONS": options}}):
+            self.assertEqual((render("first"), render("second")), ("first", "first"))
 
     def test_overlapping_renderings_leave_a_page(self):
         overlapping, rendered = [lambda: rendered.append(contextvars.Context().run(page))], []

@@ -55,7 +55,6 @@ class Backend(BaseCache):
                 pass  # Later calls raise the same error.
             if _nodes.setdefault(self._node_key, opened) is not opened:
                 opened.close()
-            self._on_opened(_nodes[self._node_key])
         return _nodes[self._node_key]
 
     def incr(self, key: Key, delta: int = 1, version: Version = None) -> int:
@@ -108,9 +107,6 @@ class Backend(BaseCache):
         if isinstance(timeout, (str, bytes)):  # RedisCache takes a time-out from the environment as it is.
             timeout = float(timeout)
         return max(to_ms(math.inf if timeout is None else timeout), 0)
-
-    def _on_opened(self, node: Node) -> None:
-        pass
 
     def _add_to(self, key: bytes, delta: int) -> int | None:
         """Adds `delta` to the value. Returns the sum, or None if there is no such key."""

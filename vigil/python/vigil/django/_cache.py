@@ -20,7 +20,7 @@ from .._journal import OF_CACHE, OF_KEY, OF_TAG
 from .._local_copy import DEFAULT_MAX_STALENESS, staleness_option
 from .._node import Node
 from .._waiting import in_executor
-from . import _pages
+from . import _pages, _stamps
 from ._backend import Backend, Key, Timeout, Version
 from ._guard import until_commit
 from ._loads import Load
@@ -84,6 +84,13 @@ class Cache(Backend):
         has_group = self._options.get("peers") or self._options.get("registry")
         if self._fails_open and has_group and not self._options["shared"]:
             raise InvalidArgumentError('with peers or a registry, FAIL_OPEN needs a shared node; remove "shared" from OPTIONS')
+
+    @property
+    def node(self) -> Node:
+        """The node of this backend, for locks, queues and vigil.Cache. The first use opens it."""
+        node = super().node  # A DurableCache with the same options may have opened it.
+        _stamps.add_node(node, self._name)
+        return node
 
     def get(self, key: Key, default: object = None, version: Version = None) -> typing.Any:
         if session := self._session_row(key, version):
@@ -222,9 +229,6 @@ class Cache(Backend):
 
         with until_commit(guard, delete if self._fails_open else None):
             yield
-
-    def _on_opened(self, node: Node) -> None:
-        _pages.add_node(node, self._name)
 
     def _key(self, key: Key, version: Version) -> bytes:
         return _shortened(super()._key(key, version))

@@ -9,20 +9,14 @@ from __future__ import annotations
 
 import contextvars
 import dataclasses
-import gc
 import inspect
-import itertools
 import re
 import traceback
-import typing
-import weakref
 
-from django.core.handlers.base import BaseHandler
 from django.core.signals import request_finished, request_started
-from django.http import HttpRequest
 
-from .._errors import Error
 from .._node import Node
+from . import _stamps
 
 _PREFIXES = "views.decorators.cache.", "template.cache."
 _MODULES = "django.middleware.cache", "django.templatetags.cache"
@@ -38,59 +32,16 @@ class Miss:
     has_stored_list: bool = False  # Whether this rendering has stored a list of headers that was missing.
 
 
-class _Stamps(typing.Dict[Node, typing.Optional[bytes]]):
-    """The stamps of one request. Unlike a dict, it can have a weak reference."""
-
-
-# The stamps of the running requests, oldest first. Only their contexts keep them alive.
-_running: weakref.WeakValueDictionary[int, _Stamps] = weakref.WeakValueDictionary()
-_request_numbers = itertools.count()
-# The nodes of the Cache backends, each with the name of one of its caches. A stamp holds for all caches of its node.
-_nodes: dict[Node, bytes] = {}
-# For each node, the requests that were running when it opened, and so have no stamp of it.
-_earlier_requests: dict[Node, weakref.WeakSet[HttpRequest]] = {}
-# These two belong to the request. Their dictionaries are never changed, because tasks share them.
-_stamps: contextvars.ContextVar[_Stamps | None] = contextvars.ContextVar("vigil_stamps", default=None)
-# The latest miss of each page and fragment.
+# The latest miss of each page and fragment in this request. The dictionary is never changed, because tasks share it.
 _misses: contextvars.ContextVar[dict[tuple[object, ...], Miss]] = contextvars.ContextVar("vigil_misses", default={})
 
 
-def _begin_request(**_: object) -> None:
-    stamps = _Stamps({node: _stamp_of(node, cache) for node, cache in _nodes.copy().items()})
-    _running[next(_request_numbers)] = stamps
-    _stamps.set(stamps)
+def _forget_misses(**_: object) -> None:
     _misses.set({})
 
 
-def _end_request(**_: object) -> None:
-    _stamps.set(None)
-    _misses.set({})
-
-
-request_started.connect(_begin_request)
-request_finished.connect(_end_request)
-
-
-def add_node(node: Node, cache: bytes) -> None:
-    """Django imports a backend at its first use, so no signal may have announced the running requests. It keeps no
-    list of them either. Without a handler, a request is only a script's argument for a view."""
-    _nodes[node] = cache
-    _earlier_requests[node] = weakref.WeakSet(_instances_of(HttpRequest) if _instances_of(BaseHandler) else ())
-
-
-def _instances_of(base: type) -> list[typing.Any]:
-    classes = [base]
-    for each in classes:
-        classes += each.__subclasses__()
-    return [each for each in gc.get_referrers(*classes) if type(each) in classes]
-
-
-def _stamp_of(node: Node, cache: bytes) -> bytes | None:
-    """Returns None for a host of version 0.8, which has no stamps."""
-    try:
-        return None if node._caches.has_old_host() else bytes(node._caches.ask("CACHE.STAMP", cache))
-    except Error:
-        return b""
+request_started.connect(_forget_misses)
+request_finished.connect(_forget_misses)
 
 
 def is_fill(key: str) -> bool:
@@ -109,28 +60,9 @@ def tags_of(key: str) -> list[str]:
 
 
 def note_miss(node: Node, cache: bytes, key: str) -> None:
-    if not is_fill(key):
-        return
-    if (stamps := _stamps_of_request(node)) and node in stamps:
-        stamp = stamps[node]
-    else:
-        stamp = _stamp_of(node, cache)
-        # The request is older than the node. A page's view has yet to run, but a fragment's has read its data.
-        if stamp and stamps is not None and key.startswith("template."):
-            stamp = b""
-    if stamp is not None:
+    if is_fill(key) and (stamp := _stamps.of_rendering(node, cache)) is not None:
         latest = list(_misses.get().items())[1 - _MISSES_MAX:]
         _misses.set(dict([*latest, (_rendering_of(cache, key), Miss(stamp))]))
-
-
-def _stamps_of_request(node: Node) -> _Stamps | None:
-    """A thread without a request may be working for any running request, and so takes the oldest one's stamps. Returns
-    None if no request is running."""
-    if (stamps := _stamps.get()) is not None:
-        return stamps
-    if node not in _earlier_requests or _earlier_requests[node]:
-        return _Stamps()
-    return next((stamps for each in _running.valuerefs() if (stamps := each()) is not None), None)
 
 
 def take_miss(cache: bytes, key: str) -> Miss | None:
@@ -139,7 +71,7 @@ def take_miss(cache: bytes, key: str) -> Miss | None:
     misses = dict(_misses.get())
     miss = misses.pop(_rendering_of(cache, key), None)
     # A request may set its page twice: by cache_page, and by the middleware of the site.
-    if key.startswith("template.") or (_stamps.get() is None and not is_header_list(key)):
+    if key.startswith("template.") or (_stamps.of_own_request() is None and not is_header_list(key)):
         _misses.set(misses)
     return miss
 
