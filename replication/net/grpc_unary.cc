@@ -23,7 +23,7 @@ grpc::ByteBuffer ToBuffer(const std::string& bytes) {
 std::string FromBuffer(const grpc::ByteBuffer& buffer) {
   grpc::Slice slice;
   if (!buffer.DumpToSingleSlice(&slice).ok()) return {};
-  return {slice.begin(), slice.end()};
+  return {reinterpret_cast<const char*>(slice.begin()), slice.size()};
 }
 
 void AttachSessionToken(const std::string& session_token, grpc::ClientContext& context) {
