@@ -27,12 +27,13 @@ from django.contrib.sessions.backends.base import UpdateError
 from django.core.cache import cache, caches
 from django.core.cache.utils import make_template_fragment_key
 from django.core.exceptions import ImproperlyConfigured
+from django.core.handlers.asgi import ASGIHandler
 from django.core.handlers.wsgi import WSGIHandler
 from django.core.signals import request_finished, request_started
 from django.db import connection, transaction
 from django.http import HttpResponse
 from django.template import Context, Engine
-from django.test import AsyncClient, RequestFactory, override_settings
+from django.test import Client, RequestFactory, override_settings
 from django.urls import path
 from django.utils.cache import _generate_cache_header_key
 from django.utils.translation import gettext_lazy
@@ -60,6 +61,26 @@ def view(key_prefix, vary=lambda: "Accept"):
 def render(price):
     template = Engine(builtins=["django.templatetags.cache"]).from_string("{% cache 600 f %}{{ price }}{% endcache %}")
     return template.render(Context({"price": price}))
+
+
+def urls_of(root_view):
+    return type("Urls", (), {"urlpatterns": [path("", root_view), path("inner", lambda _: HttpResponse())]})
+
+
+def get_by_wsgi():
+    with contextlib.closing(WSGIHandler()(RequestFactory().get("/").environ, lambda *_: None)) as response:
+        return response.content
+
+
+def get_by_asgi():
+    async def get():
+        received, sent = asyncio.Queue(), asyncio.Queue()
+        received.put_nowait({"type": "http.request"})
+        async with ThreadSensitiveContext():  # The handler has one only since Django 4.
+            await ASGIHandler()({"type": "http", "method": "GET", "path": "/"}, received.get, sent.put)
+        return [sent.get_nowait() for _ in range(2)][1]["body"]
+
+    return asyncio.run(get())
 
 
 class SiteTest(programs.ProgramTest):
@@ -142,24 +163,12 @@ class Entries(SiteTest):
         def price_view(request):
             with concurrent.futures.ThreadPoolExecutor() as pool:
                 fragment = pool.submit(render, price).result()
-            return cache_page(600)(lambda _: HttpResponse(fragment + price))(request)
+            return cache_page(600)(cache_page(600)(lambda _: HttpResponse(fragment + price)))(request)
 
-        class Urls:
-            urlpatterns = [path("", price_view)]
-
-        def wsgi():
-            with contextlib.closing(WSGIHandler()(RequestFactory().get("/").environ, lambda *_: None)) as response:
-                return response.content
-
-        async def asgi():
-            async with ThreadSensitiveContext():  # As in the handler of Django 4.
-                await sync_to_async(str)()  # Unlike that handler, the client sends its signal outside the context.
-                return (await AsyncClient().get("/")).content
-
-        for (name, get), is_imported in itertools.product({"wsgi": wsgi, "asgi": lambda: asyncio.run(asgi())}.items(), (True, False)):
+        for (name, get), is_imported in itertools.product({"wsgi": get_by_wsgi, "asgi": get_by_asgi}.items(), (True, False)):
             options = settings.CACHES["default"]["OPTIONS"] | {"socket_dir": self.directory / f"{name}{is_imported}"}
             with self.subTest(name, is_imported=is_imported), override_settings(
-                    ROOT_URLCONF=Urls, CACHES={"default": {"BACKEND": "vigil.django.Cache", "OPTIONS": options}}):
+                    ROOT_URLCONF=urls_of(price_view), CACHES={"default": {"BACKEND": "vigil.django.Cache", "OPTIONS": options}}):
                 is_imported or request_started.disconnect(backends._stamps._begin_request)
                 served = []
                 for price in "1", "2", "3":
@@ -168,12 +177,34 @@ class Entries(SiteTest):
                 self.addCleanup(cache.node.close)
                 self.assertEqual(served, [b"11", b"22", b"22"])
 
+    def test_a_request_within_a_view_does_not_end_the_outer_one(self):
+        @cache_page(600)
+        def outer(_):
+            Client().get("/inner")
+            changes and changes.pop()()
+            return HttpResponse(os.urandom(8))
+
+        self.enterContext(override_settings(ROOT_URLCONF=urls_of(outer)))
+        for get in get_by_wsgi, get_by_asgi:
+            cache.clear()
+            changes = [cache.clear]
+            old, new = get(), get()
+            self.assertEqual((old == new, get()), (False, new))
+
+    def test_a_thread_does_not_take_the_stamp_of_a_request_that_has_ended(self):
+        request_started.send(None)
+        context_of_a_task = contextvars.copy_context()
+        request_finished.send(None)
+        cache.clear()
+        self.assertEqual((render("first"), render("second")), ("first", "first"))
+        del context_of_a_task
+
     def test_an_asgi_request_has_the_stamp_from_a_signal_in_another_task(self):
         async def request(view):
             async with ThreadSensitiveContext():  # As in the handler of Django 5.
-                await asyncio.gather(sync_to_async(request_started.send)(None))
+                await asyncio.gather(sync_to_async(request_started.send)(ASGIHandler))
                 rendered = await sync_to_async(view)()
-                await sync_to_async(request_finished.send)(None)
+                await sync_to_async(request_finished.send)(ASGIHandler)
                 return rendered
 
         views = lambda: cache.delete(make_template_fragment_key("f")) or render("old"), lambda: render("new"), lambda: render("")

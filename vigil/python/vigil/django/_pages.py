@@ -36,8 +36,9 @@ class Miss:
 _misses: contextvars.ContextVar[dict[tuple[object, ...], Miss]] = contextvars.ContextVar("vigil_misses", default={})
 
 
-def _forget_misses(**_: object) -> None:
-    _misses.set({})
+def _forget_misses(sender: object, **_: object) -> None:
+    if not _stamps.is_nested(sender):
+        _misses.set({})
 
 
 request_started.connect(_forget_misses)
@@ -71,7 +72,7 @@ def take_miss(cache: bytes, key: str) -> Miss | None:
     misses = dict(_misses.get())
     miss = misses.pop(_rendering_of(cache, key), None)
     # A request may set its page twice: by cache_page, and by the middleware of the site.
-    if key.startswith("template.") or (_stamps.of_own_request() is None and not is_header_list(key)):
+    if key.startswith("template.") or not (is_header_list(key) or _stamps.is_in_request()):
         _misses.set(misses)
     return miss
 

@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 import contextvars
-import itertools
+import gc
+import inspect
 import sys
 import threading
 import traceback
+import types
 import typing
 import weakref
 
+import django
 from asgiref.sync import SyncToAsync
 from django.core.signals import request_finished, request_started
 from django.urls import get_urlconf
@@ -22,9 +25,8 @@ class _Stamps(typing.Dict[Node, typing.Optional[bytes]]):
     """The stamps of one request. Unlike a dict, it can have a weak reference."""
 
 
-# The stamps of the running requests, oldest first. Only their contexts keep them alive.
+# The stamps of the running requests, oldest first, by their id. A request may end without a signal.
 _running: weakref.WeakValueDictionary[int, _Stamps] = weakref.WeakValueDictionary()
-_request_numbers = itertools.count()
 # The nodes of the Cache backends, each with the name of one of its caches. A stamp holds for all caches of its node.
 _nodes: dict[Node, bytes] = {}
 # For each node, the requests that were running when it was added, and so have no stamp of it.
@@ -34,15 +36,20 @@ _stamps_of_asgi: weakref.WeakKeyDictionary[object, _Stamps] = weakref.WeakKeyDic
 _stamps: contextvars.ContextVar[_Stamps | None] = contextvars.ContextVar("vigil_stamps", default=None)
 
 
-def _begin_request(**_: object) -> None:
+def _begin_request(sender: object, **_: object) -> None:
+    if is_nested(sender):
+        return
     stamps = _Stamps({node: _stamp_of(node, cache) for node, cache in _nodes.copy().items()})
-    _running[next(_request_numbers)] = stamps
+    _running[id(stamps)] = stamps
     _stamps.set(stamps)
     if request := _asgi_request():
         _stamps_of_asgi[request] = stamps
 
 
-def _end_request(**_: object) -> None:
+def _end_request(sender: object, **_: object) -> None:
+    if is_nested(sender):
+        return
+    _running.pop(id(_own_stamps()), None)  # A task that the view has started may keep them alive.
     _stamps.set(None)
     if request := _asgi_request():
         _stamps_of_asgi.pop(request, None)
@@ -51,6 +58,18 @@ def _end_request(**_: object) -> None:
 
 request_started.connect(_begin_request)
 request_finished.connect(_end_request)
+
+
+def is_nested(sender: object) -> bool:
+    """Tells whether a view has caused the signal, by a request of the test client or by closing a response."""
+    is_from_handler = hasattr(sender, "request_class")
+    return not is_from_handler and bool(_asgi_request() or _wsgi_frames(inspect.currentframe()))
+
+
+def is_in_request() -> bool:
+    """Django sets the URL configuration for the time of a request, but a job may set it, too."""
+    may_serve = "django.core.wsgi" in sys.modules or "django.core.asgi" in sys.modules
+    return _own_stamps() is not None or bool(may_serve and get_urlconf())
 
 
 def add_node(node: Node, cache: bytes) -> None:
@@ -67,9 +86,24 @@ def _forget_ended_requests() -> None:
 def _requests_in_handlers() -> set[object]:
     """Django imports a backend at its first use, so no signal may have announced the running requests. This returns the
     frames of the WSGI handler, and the objects of _asgi_request."""
-    frames = {frame for top in sys._current_frames().values() for frame, _ in traceback.walk_stack(top)
-              if frame.f_globals.get("__name__") == "django.core.handlers.wsgi"}
-    return {*frames, *SyncToAsync.context_to_thread_executor.keyrefs()}
+    collects = gc.isenabled()
+    gc.disable()  # A collection within _current_frames can deadlock Python 3.11.
+    try:
+        tops = sys._current_frames().values()
+    finally:
+        if collects:
+            gc.enable()
+    return {*(frame for top in tops for frame in _wsgi_frames(top)), *SyncToAsync.context_to_thread_executor.keyrefs()}
+
+
+def _has_hidden_requests() -> bool:
+    """_requests_in_handlers sees neither the greenlets of gevent nor the ASGI requests of Django 3."""
+    is_green = threading.get_ident.__module__ != "_thread"
+    return is_green and "django.core.wsgi" in sys.modules or django.VERSION < (4,) and "django.core.asgi" in sys.modules
+
+
+def _wsgi_frames(top: types.FrameType | None) -> list[types.FrameType]:
+    return [frame for frame, _ in traceback.walk_stack(top) if frame.f_globals.get("__name__") == "django.core.handlers.wsgi"]
 
 
 def _asgi_request() -> object | None:
@@ -95,19 +129,17 @@ def of_rendering(node: Node, cache: bytes) -> bytes | None:
     return None if _stamp_of(node, cache) is None else b""
 
 
-def of_own_request() -> _Stamps | None:
+def _own_stamps() -> _Stamps | None:
     return _stamps_of_asgi.get(request, _stamps.get()) if (request := _asgi_request()) else _stamps.get()
 
 
 def _stamps_of_request(node: Node) -> _Stamps | None:
     """A thread without a request may be working for any running request, and so takes the oldest one's stamps. Returns
     None if no request is running."""
-    if (stamps := of_own_request()) is not None:
+    if (stamps := _own_stamps()) is not None:
         return stamps
     _forget_ended_requests()
-    # Django sets the URL configuration for the time of a request. Another thread may be in the middle of add_node.
-    if get_urlconf() or _earlier_requests.get(node, True):
+    # Another thread may be in the middle of add_node.
+    if is_in_request() or _earlier_requests.get(node, True) or _has_hidden_requests():
         return _Stamps()
-    if "django.core.wsgi" in sys.modules and threading.get_ident() not in sys._current_frames():
-        return _Stamps()  # Under gevent, _requests_in_handlers cannot see the other requests.
     return next((stamps for each in _running.valuerefs() if (stamps := each()) is not None), None)
