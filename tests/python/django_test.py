@@ -19,7 +19,6 @@ import time
 import unittest.mock
 
 import django
-import gevent.thread
 import redis
 from asgiref.sync import ThreadSensitiveContext, sync_to_async
 from django.conf import settings
@@ -61,6 +60,19 @@ def view(key_prefix, vary=lambda: "Accept"):
 def render(price):
     template = Engine(builtins=["django.templatetags.cache"]).from_string("{% cache 600 f %}{{ price }}{% endcache %}")
     return template.render(Context({"price": price}))
+
+
+def in_request(view):
+    request_started.send(None)
+    try:
+        return view()
+    finally:
+        request_finished.send(None)
+
+
+def on_thread(function, *arguments):
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        return pool.submit(function, *arguments).result()
 
 
 def urls_of(root_view):
@@ -150,19 +162,23 @@ class Entries(SiteTest):
                 self.assertEqual(page(), page())
 
     def test_a_change_during_the_rendering_keeps_the_fragment_out(self):
-        self.assertEqual(render(lambda: cache.delete(make_template_fragment_key("f")) or "old"), "old")
-        request_started.send(None)
-        cache.delete(make_template_fragment_key("f"))
-        self.assertEqual(render("read by the view before the change"), "read by the view before the change")
-        with concurrent.futures.ThreadPoolExecutor() as pool:
-            self.assertEqual(pool.submit(render, "on a thread of the view").result(), "on a thread of the view")
-        request_finished.send(None)
-        self.assertEqual((render("new"), render("unused")), ("new", "new"))
+        def changed():
+            cache.delete(make_template_fragment_key("f"))
+            return "old"
+
+        views = lambda: render(changed), lambda: render(changed()), lambda: render("new"), lambda: render("unused")
+        self.assertEqual([in_request(each) for each in views], ["old", "old", "new", "new"])
+
+    def test_a_job_or_a_thread_reads_fragments_but_stores_none(self):
+        self.assertEqual(render("read by a job before a change"), "read by a job before a change")
+        self.assertEqual(in_request(lambda: on_thread(render, "of an unknown request")), "of an unknown request")
+        self.assertEqual(render("read after the request"), "read after the request")
+        self.assertEqual(in_request(lambda: on_thread(contextvars.copy_context().run, render, "new")), "new")
+        self.assertEqual(render("unused"), "new")
 
     def test_a_request_that_opens_the_node_stores_no_rendering(self):
         def price_view(request):
-            with concurrent.futures.ThreadPoolExecutor() as pool:
-                fragment = pool.submit(render, price).result()
+            fragment = render(price)
             return cache_page(600)(cache_page(600)(lambda _: HttpResponse(fragment + price)))(request)
 
         for (name, get), is_imported in itertools.product({"wsgi": get_by_wsgi, "asgi": get_by_asgi}.items(), (True, False)):
@@ -191,14 +207,6 @@ class Entries(SiteTest):
             old, new = get(), get()
             self.assertEqual((old == new, get()), (False, new))
 
-    def test_a_thread_does_not_take_the_stamp_of_a_request_that_has_ended(self):
-        request_started.send(None)
-        context_of_a_task = contextvars.copy_context()
-        request_finished.send(None)
-        cache.clear()
-        self.assertEqual((render("first"), render("second")), ("first", "first"))
-        del context_of_a_task
-
     def test_an_asgi_request_has_the_stamp_from_a_signal_in_another_task(self):
         async def request(view):
             async with ThreadSensitiveContext():  # As in the handler of Django 5.
@@ -210,16 +218,12 @@ class Entries(SiteTest):
         views = lambda: cache.delete(make_template_fragment_key("f")) or render("old"), lambda: render("new"), lambda: render("")
         self.assertEqual([asyncio.run(request(each)) for each in views], ["old", "new", "new"])
 
-    def test_a_greenlet_without_a_request_stores_no_fragment(self):
-        importlib.import_module("django.core.wsgi")
-        with unittest.mock.patch.object(backends._stamps, "threading", get_ident=gevent.thread.get_ident):
-            self.assertEqual((render("first"), render("second")), ("first", "second"))
-
     def test_a_fragment_is_stored_on_a_node_that_a_durable_cache_has_opened(self):
         options = {"data_dir": self.directory / "data", "open_timeout": 200}
         self.durable()
         with override_settings(CACHES={"default": {"BACKEND": "vigil.django.Cache", "OPTIONS": options}}):
-            self.assertEqual((render("first"), render("second")), ("first", "first"))
+            cache.clear()
+            self.assertEqual((in_request(lambda: render("first")), render("second")), ("first", "first"))
 
     def test_overlapping_renderings_leave_a_page(self):
         overlapping, rendered = [lambda: rendered.append(contextvars.Context().run(page))], []

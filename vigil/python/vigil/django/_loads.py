@@ -57,7 +57,9 @@ class Load:
     def fill_page(self, node: Node, key: str) -> None:
         """Stores a page, a fragment or the list of a page's headers, whose key in Django is `key`. Waits for no group
         to form or to fail over. Stores nothing if the rendering may be older than an invalidation."""
-        cache, miss = self._cache_of(node, once_per_group=False), _pages.take_miss(self._cache, key)
+        cache, miss = self._cache_of(node, once_per_group=False), _pages.take_miss(node, self._cache, key)
+        if miss and not miss.stamp:
+            return
 
         def stamped(names: list[bytes]) -> dict[bytes, CacheEntry]:
             entry = self._compute(names)[self._key]
