@@ -31,6 +31,7 @@ from django.core.handlers.wsgi import WSGIHandler
 from django.core.signals import request_finished, request_started
 from django.db import connection, transaction
 from django.http import HttpResponse
+from django.middleware.cache import FetchFromCacheMiddleware, UpdateCacheMiddleware
 from django.template import Context, Engine
 from django.test import Client, RequestFactory, override_settings
 from django.urls import path
@@ -57,9 +58,9 @@ def view(key_prefix, vary=lambda: "Accept"):
     return lambda accept="a": page(RequestFactory().get("/", HTTP_ACCEPT=accept)).content
 
 
-def render(price):
-    template = Engine(builtins=["django.templatetags.cache"]).from_string("{% cache 600 f %}{{ price }}{% endcache %}")
-    return template.render(Context({"price": price}))
+def render(price, seconds=600):
+    template = Engine(builtins=["django.templatetags.cache"]).from_string("{% cache seconds f %}{{ price }}{% endcache %}")
+    return template.render(Context({"price": price, "seconds": seconds}))
 
 
 def in_request(view):
@@ -169,12 +170,26 @@ class Entries(SiteTest):
         views = lambda: render(changed), lambda: render(changed()), lambda: render("new"), lambda: render("unused")
         self.assertEqual([in_request(each) for each in views], ["old", "old", "new", "new"])
 
+    def test_a_fragment_with_a_timeout_of_zero_is_not_stored(self):
+        self.assertEqual((in_request(lambda: render("first", 0)), render("second")), ("first", "second"))
+
     def test_a_job_or_a_thread_reads_fragments_but_stores_none(self):
         self.assertEqual(render("read by a job before a change"), "read by a job before a change")
         self.assertEqual(in_request(lambda: on_thread(render, "of an unknown request")), "of an unknown request")
         self.assertEqual(render("read after the request"), "read after the request")
         self.assertEqual(in_request(lambda: on_thread(contextvars.copy_context().run, render, "new")), "new")
         self.assertEqual(render("unused"), "new")
+
+    def test_a_thread_without_the_context_of_its_request_stores_no_page(self):
+        def price_view(request):
+            price = prices.pop()
+            cache.delete_tags("catalog")
+            return on_thread(cache_page(600, key_prefix="catalog")(lambda _: HttpResponse(price)), request)
+
+        prices = ["old"]
+        self.enterContext(override_settings(ROOT_URLCONF=urls_of(price_view)))
+        self.assertEqual(get_by_wsgi(), b"old")
+        self.assertNotEqual(view("catalog")(), b"old")
 
     def test_a_request_that_opens_the_node_stores_no_rendering(self):
         def price_view(request):
@@ -192,6 +207,7 @@ class Entries(SiteTest):
                     request_started.connect(backends._stamps._begin_request)
                 self.addCleanup(cache.node.close)
                 self.assertEqual(served, [b"11", b"22", b"22"])
+                self.assertEqual(render("unused"), "2")
 
     def test_a_request_within_a_view_does_not_end_the_outer_one(self):
         @cache_page(600)
@@ -206,6 +222,36 @@ class Entries(SiteTest):
             changes = [cache.clear]
             old, new = get(), get()
             self.assertEqual((old == new, get()), (False, new))
+
+    def test_a_view_that_calls_a_handler_stores_no_old_page(self):
+        @cache_page(600)
+        def outer(_):
+            WSGIHandler()(RequestFactory().get("/inner").environ, lambda *_: None).close()
+            changes and changes.pop()()
+            return HttpResponse(os.urandom(8))
+
+        changes = [cache.clear]
+        self.enterContext(override_settings(ROOT_URLCONF=urls_of(outer)))
+        self.assertNotEqual(get_by_wsgi(), get_by_wsgi())
+
+    def test_a_page_that_has_missed_in_another_task_has_the_stamp_of_its_request(self):
+        changes = [cache.clear]
+        fetch = FetchFromCacheMiddleware(lambda _: changes and changes.pop()() or HttpResponse(os.urandom(8)))
+        site = UpdateCacheMiddleware(lambda request: contextvars.copy_context().run(fetch, request))
+        old, new, hit = (in_request(lambda: site(RequestFactory().get("/")).content) for _ in range(3))
+        self.assertEqual((old == new, hit), (False, new))
+
+    def test_a_rendering_without_a_miss_removes_the_page_that_it_refreshes(self):
+        def refresh():
+            request = RequestFactory().get("/", HTTP_ACCEPT="a")
+            request._cache_update_cache = True
+            UpdateCacheMiddleware(lambda _: HttpResponse(b"of any age", headers={"Vary": "Accept"}))(request)
+
+        page = view("")
+        for run in refresh, lambda: in_request(refresh):
+            old = page()
+            run()
+            self.assertNotIn(page(), (old, b"of any age"))
 
     def test_an_asgi_request_has_the_stamp_from_a_signal_in_another_task(self):
         async def request(view):

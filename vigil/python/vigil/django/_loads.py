@@ -57,37 +57,41 @@ class Load:
     def fill_page(self, node: Node, key: str) -> None:
         """Stores a page, a fragment or the list of a page's headers, whose key in Django is `key`. Waits for no group
         to form or to fail over. Stores nothing if the rendering may be older than an invalidation."""
-        cache, miss = self._cache_of(node, once_per_group=False), _pages.take_miss(node, self._cache, key)
-        if miss and not miss.stamp:
+        rendering, is_list = _pages.take_rendering(node, self._cache, key), _pages.is_header_list(key)
+        if rendering.stamp == b"":
+            if not (rendering.has_missed or is_list):
+                self._remove(node)
             return
 
         def stamped(names: list[bytes]) -> dict[bytes, CacheEntry]:
             entry = self._compute(names)[self._key]
-            return {self._key: StampedEntry(entry.value, entry.ttl, entry.tags, miss.stamp) if miss else entry}
+            return {self._key: StampedEntry(entry.value, entry.ttl, entry.tags, rendering.stamp) if rendering.stamp else entry}
 
+        cache = self._cache_of(node, once_per_group=False)
         try:
             [(stored,)] = cache.get_many([self._key], stamped)
         except LateError:
-            if miss:
-                miss.stamp = b""  # If this is a list of headers, its page is as old.
+            rendering.stamp = b""  # If this is a list of headers, its page is as old.
             return
-        is_list = _pages.is_header_list(key)
-        if miss and is_list:
-            miss.has_stored_list = self._entry is not None
+        if is_list:
+            rendering.has_stored_list = self._entry is not None
         if self._entry is None:
             # The variants of a page share one list of headers, which must outlast them all.
             if stored == self.uncached():
                 self._update(node, "TOUCH", self._ttl_ms)
                 return
-            if miss and not is_list:
-                # Another request has just stored the page, unless the page is older than its list. A site deletes that
-                # list to renew the page. The removal outdates the stamp, so the next request stores the new page.
-                if miss.has_stored_list:
-                    self._update(node, "TOUCH", 0)
+            if not is_list:
+                # Another request has just stored the page, unless the site renews it: without a miss, or by deleting
+                # its list. The removal outdates the stamp, so the next request stores the new page.
+                if rendering.has_stored_list or not rendering.has_missed:
+                    self._remove(node)
                 return
-            self._update(node, "TOUCH", 0)  # Unlike a deletion, this is not kept if it fails.
+            self._remove(node)
             cache.get_many([self._key], self._compute)
         self._update(node, "EXISTS")
+
+    def _remove(self, node: Node) -> None:
+        self._update(node, "TOUCH", 0)  # Unlike a deletion, this is not kept if it fails.
 
     def _cache_of(self, node: Node, once_per_group: bool) -> Cache:
         return Cache(node, self._cache, once_per_group=once_per_group, max_staleness=self._max_staleness, codec=_IN_TUPLE)

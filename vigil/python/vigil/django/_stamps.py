@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextvars
+import dataclasses
 import inspect
 import sys
 import traceback
@@ -15,28 +16,42 @@ from django.urls import get_urlconf
 from .._errors import Error
 from .._node import Node
 
+
+@dataclasses.dataclass
+class Request:
+    stamps: dict[Node, bytes | None]
+    renderings: dict[object, Rendering] = dataclasses.field(default_factory=dict)  # Those of its pages.
+
+
+@dataclasses.dataclass
+class Rendering:
+    stamp: bytes | None  # As take() returns it. If it is empty, the rendering is not stored.
+    has_missed: bool = True  # False if the site renders a page without a miss, to refresh it.
+    has_stored_list: bool = False  # Whether this rendering has stored a list of headers that was missing.
+
+
 # The nodes of the Cache backends, each with the name of one of its caches. A stamp holds for all caches of its node.
 _nodes: dict[Node, bytes] = {}
-_stamps: contextvars.ContextVar[dict[Node, bytes | None] | None] = contextvars.ContextVar("vigil_stamps", default=None)
+_request: contextvars.ContextVar[Request | None] = contextvars.ContextVar("vigil_request", default=None)
 # Under ASGI, Django 5 sends request_started in a task of its own, whose context variables the request never sees.
-_stamps_of_asgi: weakref.WeakKeyDictionary[object, dict[Node, bytes | None]] = weakref.WeakKeyDictionary()
+_requests_of_asgi: weakref.WeakKeyDictionary[object, Request] = weakref.WeakKeyDictionary()
 
 
 def _begin_request(sender: object, **_: object) -> None:
-    if is_nested(sender):
+    if _is_nested(sender):
         return
-    stamps = {node: take(node, cache) for node, cache in _nodes.copy().items()}
-    _stamps.set(stamps)
-    if request := _asgi_request():
-        _stamps_of_asgi[request] = stamps
+    request = Request({node: take(node, cache) for node, cache in _nodes.copy().items()})
+    _request.set(request)
+    if context := _asgi_context():
+        _requests_of_asgi[context] = request
 
 
 def _end_request(sender: object, **_: object) -> None:
-    if is_nested(sender):
+    if _is_nested(sender):
         return
-    _stamps.set(None)
-    if request := _asgi_request():
-        _stamps_of_asgi.pop(request, None)
+    _request.set(None)
+    if context := _asgi_context():
+        _requests_of_asgi.pop(context, None)
 
 
 request_started.connect(_begin_request)
@@ -55,27 +70,28 @@ def take(node: Node, cache: bytes) -> bytes | None:
         return b""
 
 
+def own_request() -> Request | None:
+    return _requests_of_asgi.get(context, _request.get()) if (context := _asgi_context()) else _request.get()
+
+
 def of_request(node: Node) -> bytes | None:
     """Returns what take() returned when the caller's request began. Returns an empty stamp if the caller has no request,
     or one that is older than the node: nobody knows then what has changed since the caller's reads."""
-    return (_own_stamps() or {}).get(node, b"")
+    return request.stamps.get(node, b"") if (request := own_request()) else b""
 
 
-def is_in_request() -> bool:
-    """Django imports a backend at its first use, so the request's signal may have come too early. Django sets the URL
+def is_in_unannounced_request() -> bool:
+    """Django imports a backend at its first use, so a request's signal may have come too early. Django sets the URL
     configuration for the time of a request, but a job may set it, too."""
     may_serve = "django.core.wsgi" in sys.modules or "django.core.asgi" in sys.modules
-    return _own_stamps() is not None or bool(may_serve and get_urlconf())
+    return bool(may_serve and get_urlconf())
 
 
-def is_nested(sender: object) -> bool:
-    """Tells whether a view has caused the signal, by a request of the test client or by closing a response."""
+def _is_nested(sender: object) -> bool:
+    """Tells whether a served view has caused the signal, by a request of the test client or by closing a response. If
+    this misses such a request, its end leaves the outer one without stamps."""
     is_from_handler = hasattr(sender, "request_class")
-    return not is_from_handler and bool(_asgi_request() or _is_in_wsgi_handler())
-
-
-def _own_stamps() -> dict[Node, bytes | None] | None:
-    return _stamps_of_asgi.get(request, _stamps.get()) if (request := _asgi_request()) else _stamps.get()
+    return not is_from_handler and bool(_asgi_context() or _is_in_wsgi_handler())
 
 
 def _is_in_wsgi_handler() -> bool:
@@ -83,6 +99,6 @@ def _is_in_wsgi_handler() -> bool:
                for frame, _ in traceback.walk_stack(inspect.currentframe()))
 
 
-def _asgi_request() -> object | None:
-    """Returns the object that Django's ASGI handler makes for each request, before it sends any signal."""
+def _asgi_context() -> object | None:
+    """Returns the object that the ASGI handler of Django 4 and later makes for each request, before any signal."""
     return SyncToAsync.thread_sensitive_context.get(None)
