@@ -16,6 +16,7 @@ import re
 import signal
 import sys
 import time
+import types
 import unittest.mock
 
 import django
@@ -33,9 +34,10 @@ from django.db import connection, transaction
 from django.http import HttpResponse
 from django.middleware.cache import FetchFromCacheMiddleware, UpdateCacheMiddleware
 from django.template import Context, Engine
+from django.template.response import SimpleTemplateResponse
 from django.test import Client, RequestFactory, override_settings
 from django.urls import path
-from django.utils.cache import _generate_cache_header_key
+from django.utils.cache import _generate_cache_header_key, get_cache_key
 from django.utils.translation import gettext_lazy
 from django.views.decorators.cache import cache_page
 
@@ -212,27 +214,41 @@ class Entries(SiteTest):
     def test_a_request_within_a_view_does_not_end_the_outer_one(self):
         @cache_page(600)
         def outer(_):
-            Client().get("/inner")
             changes and changes.pop()()
+            inner()
             return HttpResponse(os.urandom(8))
 
+        def by_client():
+            return Client().get("/inner")
+
+        def by_handler():
+            return WSGIHandler()(RequestFactory().get("/inner").environ, lambda *_: None)
+
         self.enterContext(override_settings(ROOT_URLCONF=urls_of(outer)))
-        for get in get_by_wsgi, get_by_asgi:
+        for get, inner in [*itertools.product((get_by_wsgi, get_by_asgi, lambda: Client().get("/").content), (by_client, by_handler)),
+                           (get_by_wsgi, lambda: by_handler().close())]:
             cache.clear()
             changes = [cache.clear]
             old, new = get(), get()
             self.assertEqual((old == new, get()), (False, new))
 
-    def test_a_view_that_calls_a_handler_stores_no_old_page(self):
-        @cache_page(600)
-        def outer(_):
-            WSGIHandler()(RequestFactory().get("/inner").environ, lambda *_: None).close()
-            changes and changes.pop()()
-            return HttpResponse(os.urandom(8))
+    def test_the_copy_that_the_middleware_stores_has_the_tag_of_its_page(self):
+        site = UpdateCacheMiddleware(FetchFromCacheMiddleware(cache_page(600, key_prefix="catalog")(lambda _: HttpResponse(os.urandom(8)))))
 
-        changes = [cache.clear]
-        self.enterContext(override_settings(ROOT_URLCONF=urls_of(outer)))
-        self.assertNotEqual(get_by_wsgi(), get_by_wsgi())
+        def get():
+            return in_request(lambda: site(RequestFactory().get("/")).content)
+
+        old = get()
+        self.assertEqual(get(), old)
+        cache.delete_tags("catalog")
+        self.assertNotEqual(get(), old)
+
+    def test_a_job_keeps_the_stamp_of_a_page_that_it_renders_later(self):
+        page = cache_page(600)(lambda _: SimpleTemplateResponse(types.SimpleNamespace(render=lambda *_: "old")))
+        old = page(RequestFactory().get("/"))
+        cache.clear()
+        page(RequestFactory().get("/"))
+        self.assertNotEqual(old.render().content, view("")())
 
     def test_a_page_that_has_missed_in_another_task_has_the_stamp_of_its_request(self):
         changes = [cache.clear]
@@ -245,10 +261,11 @@ class Entries(SiteTest):
         def refresh():
             request = RequestFactory().get("/", HTTP_ACCEPT="a")
             request._cache_update_cache = True
-            UpdateCacheMiddleware(lambda _: HttpResponse(b"of any age", headers={"Vary": "Accept"}))(request)
+            UpdateCacheMiddleware(lambda _: HttpResponse(b"of any age", headers={"Vary": vary}))(request)
 
         page = view("")
-        for run in refresh, lambda: in_request(refresh):
+        for run, vary in (refresh, "Accept"), (lambda: in_request(refresh), "Accept"), (refresh, "Origin"):
+            cache.clear()
             old = page()
             run()
             self.assertNotIn(page(), (old, b"of any age"))
@@ -276,6 +293,17 @@ class Entries(SiteTest):
         page = view("catalog", lambda: overlapping and overlapping.pop()() or "Accept")
         page()
         self.assertEqual([page()], rendered)
+
+    def test_overlapping_renderings_leave_a_page_that_the_site_looks_up_itself(self):
+        def get():
+            request = RequestFactory().get("/")
+            request._cache_update_cache = True
+            return (key := get_cache_key(request)) and cache.get(key) or site(request)
+
+        overlapping, rendered = [lambda: rendered.append(contextvars.Context().run(in_request, get).content)], []
+        site = UpdateCacheMiddleware(lambda _: overlapping and overlapping.pop()() or HttpResponse(os.urandom(8)))
+        in_request(get)
+        self.assertEqual([in_request(get).content], rendered)
 
     def test_incr_version_refuses_to_lose_tags(self):
         cache.set("tagged", 1, tags=["x"]), cache.set("plain", 2)

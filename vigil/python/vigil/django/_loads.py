@@ -59,7 +59,7 @@ class Load:
         to form or to fail over. Stores nothing if the rendering may be older than an invalidation."""
         rendering, is_list = _pages.take_rendering(node, self._cache, key), _pages.is_header_list(key)
         if rendering.stamp == b"":
-            if not (rendering.has_missed or is_list):
+            if not rendering.has_missed:
                 self._remove(node)
             return
 

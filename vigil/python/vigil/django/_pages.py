@@ -18,17 +18,17 @@ import types
 
 from .._node import Node
 from . import _stamps
-from ._stamps import Rendering
+from ._stamps import Page, Rendering
 
 _PAGE_PREFIX, _FRAGMENT_PREFIX = "views.decorators.cache.", "template.cache."
 _MODULES = "django.middleware.cache", "django.templatetags.cache"
 # The groups are the key_prefix and the hash of the URL.
 _PAGE = re.compile(r"views\.decorators\.cache\.cache_page\.(.*)\.(?:GET|HEAD)\.([0-9a-f]{32})\.[0-9a-f]{32}", re.S)
 _HEADER_LIST = re.compile(r"views\.decorators\.cache\.cache_header\.(.*)\.([0-9a-f]{32})", re.S)
-_MISSES_MAX = 100  # Nothing else removes a miss that no set has followed.
+_MISSES_MAX = 100  # A job, or a task that outlives its request, can miss pages for ever.
 
-# The latest miss of each page outside of a request. The dictionary is never changed, because tasks share it.
-_misses: contextvars.ContextVar[dict[object, Rendering]] = contextvars.ContextVar("vigil_misses", default={})
+# The misses of a job that no set has followed yet. The dictionary is never changed, because tasks share it.
+_misses: contextvars.ContextVar[dict[Page, Rendering]] = contextvars.ContextVar("vigil_misses", default={})
 
 
 def is_fill(key: str) -> bool:
@@ -41,21 +41,28 @@ def is_header_list(key: str) -> bool:
 
 
 def tags_of(key: str) -> list[str]:
-    """Returns the key_prefix of a page, if it has one."""
-    return [page[1]] if (page := _PAGE.match(key)) and page[1] else []
+    """Returns the key_prefix of a page. The site's middleware stores a second copy of a page of cache_page, so the
+    other prefixes under which this request has missed the URL count, too."""
+    if not (match := _PAGE.match(key)):
+        return []
+    missed = list(request.renderings) if (request := _stamps.own_request()) else []
+    return list(filter(None, [match[1], *(page.key_prefix for page in missed if page.url_hash == match[2])]))
 
 
 def note_miss(node: Node, cache: bytes, key: str) -> None:
-    if not (key.startswith(_PAGE_PREFIX) and is_fill(key)):
+    if not key.startswith(_PAGE_PREFIX):
         return
+    page = _page_of(cache, key)
     if request := _stamps.own_request():
-        request.renderings[_page_of(cache, key)] = Rendering(_stamps.of_request(node))
-        return
-    # A view may have handed its request to this thread, with data that it has read.
-    is_routed = any(getattr(frame.f_locals.get("request"), "resolver_match", None) for frame in _frames_of_django())
-    stamp = b"" if is_routed or _stamps.is_in_unannounced_request() else _stamps.take(node, cache)
-    latest = list(_misses.get().items())[1 - _MISSES_MAX:]
-    _misses.set(dict([*latest, (_page_of(cache, key), Rendering(stamp))]))
+        if len(request.renderings) >= _MISSES_MAX:
+            request.renderings.clear()
+        request.renderings[page] = Rendering(_stamps.of_request(node))
+    elif is_fill(key) and page not in _misses.get():  # The rendering of an earlier miss may still be set.
+        # A view may have handed its request to this thread, with data that it has read.
+        is_routed = any(getattr(frame.f_locals.get("request"), "resolver_match", None) for frame in _frames_of_django())
+        stamp = b"" if is_routed or _stamps.is_in_unannounced_request() else _stamps.take(node, cache)
+        latest = list(_misses.get().items())[1 - _MISSES_MAX:]
+        _misses.set(dict([*latest, (page, Rendering(stamp))]))
 
 
 def take_rendering(node: Node, cache: bytes, key: str) -> Rendering:
@@ -76,6 +83,5 @@ def _frames_of_django() -> list[types.FrameType]:
     return [frame for frame, _ in traceback.walk_stack(inspect.currentframe()) if frame.f_globals.get("__name__") in _MODULES]
 
 
-def _page_of(cache: bytes, key: str) -> object:
-    """A page and its list of headers come from the same rendering."""
-    return (cache, *match.groups()) if (match := _PAGE.match(key) or _HEADER_LIST.match(key)) else (cache, key)
+def _page_of(cache: bytes, key: str) -> Page:
+    return Page(cache, *match.groups()) if (match := _PAGE.match(key) or _HEADER_LIST.match(key)) else Page(cache, "", key)

@@ -7,6 +7,7 @@ import dataclasses
 import inspect
 import sys
 import traceback
+import typing
 import weakref
 
 from asgiref.sync import SyncToAsync
@@ -17,10 +18,18 @@ from .._errors import Error
 from .._node import Node
 
 
+class Page(typing.NamedTuple):
+    """A page and its list of headers come from the same rendering."""
+
+    cache: bytes
+    key_prefix: str
+    url_hash: str
+
+
 @dataclasses.dataclass
 class Request:
     stamps: dict[Node, bytes | None]
-    renderings: dict[object, Rendering] = dataclasses.field(default_factory=dict)  # Those of its pages.
+    renderings: dict[Page, Rendering] = dataclasses.field(default_factory=dict)
 
 
 @dataclasses.dataclass
@@ -43,7 +52,7 @@ def _begin_request(sender: object, **_: object) -> None:
     request = Request({node: take(node, cache) for node, cache in _nodes.copy().items()})
     _request.set(request)
     if context := _asgi_context():
-        _requests_of_asgi[context] = request
+        _requests_of_asgi.setdefault(context, request)
 
 
 def _end_request(sender: object, **_: object) -> None:
@@ -88,15 +97,12 @@ def is_in_unannounced_request() -> bool:
 
 
 def _is_nested(sender: object) -> bool:
-    """Tells whether a served view has caused the signal, by a request of the test client or by closing a response. If
-    this misses such a request, its end leaves the outer one without stamps."""
+    """Tells whether a view has caused the signal, by a request of its own or by closing a response."""
+    modules = {frame.f_globals.get("__name__") for frame, _ in traceback.walk_stack(inspect.currentframe())}
+    if "django.core.handlers.base" in modules:
+        return True
     is_from_handler = hasattr(sender, "request_class")
-    return not is_from_handler and bool(_asgi_context() or _is_in_wsgi_handler())
-
-
-def _is_in_wsgi_handler() -> bool:
-    return any(frame.f_globals.get("__name__") == "django.core.handlers.wsgi"
-               for frame, _ in traceback.walk_stack(inspect.currentframe()))
+    return not is_from_handler and bool(_asgi_context() or "django.core.handlers.wsgi" in modules)
 
 
 def _asgi_context() -> object | None:
