@@ -31,7 +31,7 @@ from django.core.handlers.asgi import ASGIHandler
 from django.core.handlers.wsgi import WSGIHandler
 from django.core.signals import request_finished, request_started
 from django.db import connection, transaction
-from django.http import HttpResponse
+from django.http import HttpResponse, StreamingHttpResponse
 from django.middleware.cache import FetchFromCacheMiddleware, UpdateCacheMiddleware
 from django.template import Context, Engine
 from django.template.response import SimpleTemplateResponse
@@ -181,6 +181,11 @@ class Entries(SiteTest):
         self.assertEqual(render("read after the request"), "read after the request")
         self.assertEqual(in_request(lambda: on_thread(contextvars.copy_context().run, render, "new")), "new")
         self.assertEqual(render("unused"), "new")
+
+    def test_a_job_stores_no_fragment_while_its_client_has_an_open_stream(self):
+        self.enterContext(override_settings(ROOT_URLCONF=urls_of(lambda _: StreamingHttpResponse(map(render, ["new"])))))
+        response = Client().get("/")
+        self.assertEqual((render("of any age"), response.getvalue(), render("unused")), ("of any age", b"new", "new"))
 
     def test_a_thread_without_the_context_of_its_request_stores_no_page(self):
         def price_view(request):

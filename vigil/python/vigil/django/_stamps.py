@@ -6,6 +6,7 @@ import contextvars
 import dataclasses
 import inspect
 import sys
+import threading
 import traceback
 import typing
 import weakref
@@ -16,6 +17,8 @@ from django.urls import get_urlconf
 
 from .._errors import Error
 from .._node import Node
+
+_CLIENT = "django.test.client"
 
 
 class Page(typing.NamedTuple):
@@ -29,6 +32,7 @@ class Page(typing.NamedTuple):
 @dataclasses.dataclass
 class Request:
     stamps: dict[Node, bytes | None]
+    client_thread: int | None  # The thread on which Django's test client has made this request.
     renderings: dict[Page, Rendering] = dataclasses.field(default_factory=dict)
 
 
@@ -49,7 +53,8 @@ _requests_of_asgi: weakref.WeakKeyDictionary[object, Request] = weakref.WeakKeyD
 def _begin_request(sender: object, **_: object) -> None:
     if _is_nested(sender):
         return
-    request = Request({node: take(node, cache) for node, cache in _nodes.copy().items()})
+    request = Request({node: take(node, cache) for node, cache in _nodes.copy().items()},
+                      threading.get_ident() if getattr(sender, "__module__", None) == _CLIENT else None)
     _request.set(request)
     if context := _asgi_context():
         _requests_of_asgi.setdefault(context, request)
@@ -80,7 +85,10 @@ def take(node: Node, cache: bytes) -> bytes | None:
 
 
 def own_request() -> Request | None:
-    return _requests_of_asgi.get(context, _request.get()) if (context := _asgi_context()) else _request.get()
+    request = _requests_of_asgi.get(context, _request.get()) if (context := _asgi_context()) else _request.get()
+    # The client returns to its job without a signal if the response is a stream.
+    has_returned = request and request.client_thread == threading.get_ident() and _CLIENT not in _calling_modules()
+    return None if has_returned else request
 
 
 def of_request(node: Node) -> bytes | None:
@@ -98,11 +106,15 @@ def is_in_unannounced_request() -> bool:
 
 def _is_nested(sender: object) -> bool:
     """Tells whether a view has caused the signal, by a request of its own or by closing a response."""
-    modules = {frame.f_globals.get("__name__") for frame, _ in traceback.walk_stack(inspect.currentframe())}
+    modules = _calling_modules()
     if "django.core.handlers.base" in modules:
         return True
     is_from_handler = hasattr(sender, "request_class")
     return not is_from_handler and bool(_asgi_context() or "django.core.handlers.wsgi" in modules)
+
+
+def _calling_modules() -> set[object]:
+    return {frame.f_globals.get("__name__") for frame, _ in traceback.walk_stack(inspect.currentframe())}
 
 
 def _asgi_context() -> object | None:
