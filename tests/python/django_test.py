@@ -7,6 +7,7 @@ import asyncio
 import concurrent.futures
 import contextlib
 import contextvars
+import copy
 import importlib
 import itertools
 import logging
@@ -238,15 +239,25 @@ class Entries(SiteTest):
             self.assertEqual((old == new, get()), (False, new))
 
     def test_the_copy_that_the_middleware_stores_has_the_tag_of_its_page(self):
-        site = UpdateCacheMiddleware(FetchFromCacheMiddleware(cache_page(600, key_prefix="catalog")(lambda _: HttpResponse(os.urandom(8)))))
+        page = cache_page(600, key_prefix="catalog")(lambda _: HttpResponse(os.urandom(8)))
+
+        def hit_behind_a_wrapper(request):
+            return page(copy.copy(request))
+
+        def with_many_other_pages(request):
+            return [page(request), *(page(RequestFactory().get(f"/{number}")) for number in range(101))][0]
 
         def get():
-            return in_request(lambda: site(RequestFactory().get("/")).content)
+            return in_request(lambda: UpdateCacheMiddleware(FetchFromCacheMiddleware(inner))(RequestFactory().get("/")).content)
 
-        old = get()
-        self.assertEqual(get(), old)
-        cache.delete_tags("catalog")
-        self.assertNotEqual(get(), old)
+        for inner in page, hit_behind_a_wrapper, with_many_other_pages:
+            with self.subTest(inner.__name__):
+                cache.clear()
+                inner is hit_behind_a_wrapper and page(RequestFactory().get("/"))
+                old = get()
+                self.assertEqual(get(), old)
+                cache.delete_tags("catalog")
+                self.assertNotEqual(get(), old)
 
     def test_a_job_keeps_the_stamp_of_a_page_that_it_renders_later(self):
         page = cache_page(600)(lambda _: SimpleTemplateResponse(types.SimpleNamespace(render=lambda *_: "old")))

@@ -98,10 +98,10 @@ class Cache(Backend):
         if (caches := self._reader()) is None:
             return default
         data = caches.read(self._name, self._key(key, version), self._max_staleness, counts_miss=True)
-        if (value := self._decode(key, data, MISSING)) is not MISSING:
-            return value
-        _pages.note_miss(self.node, self._name, str(key))
-        return default
+        value = self._decode(key, data, MISSING)
+        if _pages.is_of_page(key):
+            _pages.note_lookup(self.node, self._name, str(key), has_missed=value is MISSING)
+        return default if value is MISSING else value
 
     def get_many(self, keys: typing.Iterable[Key], version: Version = None) -> dict[Key, typing.Any]:
         if (caches := self._reader()) is None:

@@ -25,7 +25,7 @@ _MODULES = "django.middleware.cache", "django.templatetags.cache"
 # The groups are the key_prefix and the hash of the URL.
 _PAGE = re.compile(r"views\.decorators\.cache\.cache_page\.(.*)\.(?:GET|HEAD)\.([0-9a-f]{32})\.[0-9a-f]{32}", re.S)
 _HEADER_LIST = re.compile(r"views\.decorators\.cache\.cache_header\.(.*)\.([0-9a-f]{32})", re.S)
-_MISSES_MAX = 100  # A job, or a task that outlives its request, can miss pages for ever.
+_PAGES_MAX = 100  # A job, or a task that outlives its request, can look for pages for ever.
 
 # The misses of a job that no set has followed yet. The dictionary is never changed, because tasks share it.
 _misses: contextvars.ContextVar[dict[Page, Rendering]] = contextvars.ContextVar("vigil_misses", default={})
@@ -36,32 +36,36 @@ def is_fill(key: str) -> bool:
     return key.startswith((_PAGE_PREFIX, _FRAGMENT_PREFIX)) and bool(_frames_of_django())
 
 
+def is_of_page(key: object) -> bool:
+    return isinstance(key, str) and key.startswith(_PAGE_PREFIX)
+
+
 def is_header_list(key: str) -> bool:
     return _HEADER_LIST.match(key) is not None
 
 
 def tags_of(key: str) -> list[str]:
     """Returns the key_prefix of a page. The site's middleware stores a second copy of a page of cache_page, so the
-    other prefixes under which this request has missed the URL count, too."""
+    other prefixes under which this request has looked for the URL count, too."""
     if not (match := _PAGE.match(key)):
         return []
-    missed = list(request.renderings) if (request := _stamps.own_request()) else []
-    return list(filter(None, [match[1], *(page.key_prefix for page in missed if page.url_hash == match[2])]))
+    pages = list(request.renderings) if (request := _stamps.own_request()) else []
+    return list(filter(None, [match[1], *(page.key_prefix for page in pages if page.url_hash == match[2])]))
 
 
-def note_miss(node: Node, cache: bytes, key: str) -> None:
-    if not key.startswith(_PAGE_PREFIX):
-        return
+def note_lookup(node: Node, cache: bytes, key: str, has_missed: bool) -> None:
     page = _page_of(cache, key)
     if request := _stamps.own_request():
-        if len(request.renderings) >= _MISSES_MAX:
+        if len(request.renderings) > _PAGES_MAX:
+            request.stamps.clear()  # Without its renderings, the request would store pages that lack tags.
             request.renderings.clear()
-        request.renderings[page] = Rendering(_stamps.of_request(node))
-    elif is_fill(key) and page not in _misses.get():  # The rendering of an earlier miss may still be set.
+        if has_missed or page not in request.renderings:
+            request.renderings[page] = Rendering(_stamps.of_request(node), has_missed)
+    elif has_missed and is_fill(key) and page not in _misses.get():  # The rendering of an earlier miss may still be set.
         # A view may have handed its request to this thread, with data that it has read.
         is_routed = any(getattr(frame.f_locals.get("request"), "resolver_match", None) for frame in _frames_of_django())
         stamp = b"" if is_routed or _stamps.is_in_unannounced_request() else _stamps.take(node, cache)
-        latest = list(_misses.get().items())[1 - _MISSES_MAX:]
+        latest = list(_misses.get().items())[1 - _PAGES_MAX:]
         _misses.set(dict([*latest, (page, Rendering(stamp))]))
 
 
