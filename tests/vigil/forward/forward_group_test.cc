@@ -5,6 +5,7 @@
 #include <array>
 #include <atomic>
 #include <future>
+#include <latch>
 #include <memory>
 #include <string>
 #include <thread>
@@ -15,6 +16,7 @@
 #include "engine/record/databases.h"
 #include "tests/replication/engine_group.h"
 #include "tests/support/fakes/in_process_forwarding.h"
+#include "tests/support/fakes/manual_clock.h"
 #include "tests/vigil/node_writers.h"
 #include "vigil/internal/forward/write_session.h"
 #include "vigil/internal/node/transactions.h"
@@ -105,9 +107,10 @@ TEST_F(Forwarding, WaitingWritesOfClientsLeavePermitsForTheNodes) {
 TEST_F(Forwarding, TheLateRepliesOfOneConnectionShareAnAnswer) {
   Close(1);
   Close(2);
-  const SystemClock clock;
-  std::array<std::vector<size_t>, 2>
-      answers;  // For each connection, the sizes of its late answers.
+  ManualClock clock;
+  // For each connection, the sizes of its late answers.
+  std::array<std::vector<size_t>, 2> answers;
+  std::latch replies(3);
   ForwardServer server(*group_[0].engine, *group_[0].replicator, nodes_[0]->commands.writer(),
                        clock, /*permits=*/8);
   uint32_t slot = 0;
@@ -115,10 +118,20 @@ TEST_F(Forwarding, TheLateRepliesOfOneConnectionShareAnAnswer) {
     ForwardRequest request = AnIncrement(1);
     request.slot = ++slot;
     request.command = CopyCommand(internal::IncrementRequest("n", 1, Quorum()).command());
-    server.Serve({.requests = {request}, .connection = connection}, [=](ForwardAnswer answer) {
-      if (!answer.replies.empty()) connection->push_back(answer.replies.size());
-    });
+    server.Serve({.requests = {request}, .connection = connection},
+                 [connection, &replies](ForwardAnswer answer) {
+                   if (answer.replies.empty()) return;
+                   connection->push_back(answer.replies.size());
+                   replies.count_down(std::ssize(answer.replies));
+                 });
   }
+  // Let the server's thread time the writes out, and wake it by a write that does not wait. If this
+  // thread ended the waits, the server's thread could send the first reply before the others exist.
+  clock.Advance(SystemClock().Mono() + kPatience - clock.Mono());
+  ForwardRequest waking = AnIncrement(1);
+  waking.slot = ++slot;
+  server.Serve({.requests = {waking}}, [](ForwardAnswer) {});
+  replies.wait();
   server.Stop();
   EXPECT_EQ(answers[0], std::vector<size_t>{2});
   EXPECT_EQ(answers[1], std::vector<size_t>{1});
