@@ -168,8 +168,7 @@ class Container(Site):
 
 
 class IdenticalMachines(ShopTest):
-    # A page that is not cached yet makes two sets, each of which may wait for a second. A worker may be starting, too.
-    PAGE_SECONDS_MAX = 5
+    REQUEST_SECONDS_MAX = 5  # django.md promises that of a write. The first one of an outage waits the longest.
 
     def setUp(self):
         super().setUp()
@@ -202,9 +201,15 @@ class IdenticalMachines(ShopTest):
             with machine.turn:
                 if not machine.is_up:
                     return
-                path, began = f"/page/{number // 4}" if number % 10 else "/count/visits", time.monotonic()
-                self.answers.append((machine.ask(path), time.monotonic() - began, machine.ip, path))
+                self.visit(machine, f"/page/{number // 4}" if number % 10 else "/count/visits")
             time.sleep(0.05)
+
+    def visit(self, machine, path):
+        with machine.turn:
+            began = time.monotonic()
+            body = machine.ask(path)
+            self.answers.append((body, time.monotonic() - began, machine.ip, path))
+        return body
 
     def end_users(self):
         for machine in self.machines:
@@ -222,7 +227,7 @@ class IdenticalMachines(ShopTest):
         until(lambda: all(each.has_settled_voters(3) for each in self.machines))
 
     def await_caching_alone(self, machine):
-        until(lambda: machine.ask("/count/alone") == "unknown")
+        until(lambda: self.visit(machine, "/count/alone") == "unknown")
         path = f"/page/probe{next(self.names)}"
         until(lambda: machine.ask(path) == machine.ask(path))
 
@@ -259,7 +264,7 @@ class IdenticalMachines(ShopTest):
         self.end_users()
         for user in self.users:
             user.join()
-        self.assertEqual([each for each in self.answers if each[0] is None or each[1] > self.PAGE_SECONDS_MAX], [])
+        self.assertEqual([each for each in self.answers if each[0] is None or each[1] > self.REQUEST_SECONDS_MAX], [])
 
 
 class JobQueues(ShopTest):

@@ -30,7 +30,9 @@ from ._values import MISSING, Item, batches, dumps, loads
 
 Tags = typing.Iterable[object]
 
-_WRITE_SECONDS = 5  # How long a write waits for a new host, and for a new master. That is several failovers.
+# How long a write waits for a new host, and for a new master. That outlasts the slowest failover, four times
+# down_after, and still lets the caller have its error within the five seconds that django.md promises.
+_WRITE_SECONDS = 4.5
 # With FAIL_OPEN, how long add, incr, touch and, with peers, all writes wait. A failover may take down_after plus this.
 _FAILOVER_SECONDS = 2
 _KEY_BYTES_MAX = 65_000  # By default a node accepts 64 KiB, including the name of the cache.
