@@ -244,16 +244,25 @@ class Entries(SiteTest):
         def hit_behind_a_wrapper(request):
             return page(copy.copy(request))
 
+        def on_a_thread(request):
+            return on_thread(page, request)
+
+        def hit_on_a_thread(request):
+            return on_thread(hit_behind_a_wrapper, request)
+
+        def under_another_url(_):
+            return page(RequestFactory().get("/other"))
+
         def with_many_other_pages(request):
             return [page(request), *(page(RequestFactory().get(f"/{number}")) for number in range(101))][0]
 
         def get():
             return in_request(lambda: UpdateCacheMiddleware(FetchFromCacheMiddleware(inner))(RequestFactory().get("/")).content)
 
-        for inner in page, hit_behind_a_wrapper, with_many_other_pages:
+        for inner in page, hit_behind_a_wrapper, on_a_thread, hit_on_a_thread, under_another_url, with_many_other_pages:
             with self.subTest(inner.__name__):
                 cache.clear()
-                inner is hit_behind_a_wrapper and page(RequestFactory().get("/"))
+                inner in (hit_behind_a_wrapper, hit_on_a_thread) and page(RequestFactory().get("/"))
                 old = get()
                 self.assertEqual(get(), old)
                 cache.delete_tags("catalog")

@@ -122,7 +122,7 @@ class Cache(Backend):
             self.set_many({key: value}, timeout, version, tags=tags)
             return
         try:
-            self._load(key, lambda: value, timeout, version, _pages.tags_of(str(key))).fill_page(self.node, str(key))
+            self._load(key, lambda: value, timeout, version, _pages.tag(str(key), value)).fill_page(self.node, str(key))
         except Error as error:
             _log.warning("a page is not cached: %s", error)
 

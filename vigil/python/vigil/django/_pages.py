@@ -10,11 +10,13 @@ request's stamp may have data of any age, and is not stored."""
 
 from __future__ import annotations
 
+import contextlib
 import contextvars
 import inspect
 import re
 import traceback
 import types
+import typing
 
 from .._node import Node
 from . import _stamps
@@ -44,13 +46,20 @@ def is_header_list(key: str) -> bool:
     return _HEADER_LIST.match(key) is not None
 
 
-def tags_of(key: str) -> list[str]:
-    """Returns the key_prefix of a page. The site's middleware stores a second copy of a page of cache_page, so the
-    other prefixes under which this request has looked for the URL count, too."""
+def tag(key: str, response: typing.Any) -> list[str]:
+    """Returns the tags of a page, and notes them in its response.
+
+    The site's middleware stores a second copy of a page of cache_page, and either key_prefix must delete both. So the
+    other prefixes under which this request has looked for the URL count, too. The note brings a prefix to the outer
+    copy from another thread or URL, and is pickled with the page."""
     if not (match := _PAGE.match(key)):
         return []
     pages = list(request.renderings) if (request := _stamps.own_request()) else []
-    return list(filter(None, [match[1], *(page.key_prefix for page in pages if page.url_hash == match[2])]))
+    prefixes = {match[1], *(page.key_prefix for page in pages if page.url_hash == match[2])}
+    tags = sorted(prefixes.union(getattr(response, "vigil_tags", ())) - {""})
+    with contextlib.suppress(AttributeError):  # A backend that wraps this one may pass the page as bytes.
+        response.vigil_tags = tags
+    return tags
 
 
 def note_lookup(node: Node, cache: bytes, key: str, has_missed: bool) -> None:
