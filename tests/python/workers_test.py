@@ -168,7 +168,7 @@ class Container(Site):
 
 
 class IdenticalMachines(ShopTest):
-    REQUEST_SECONDS_MAX = 5  # django.md promises that of a write. The first one of an outage waits the longest.
+    REQUEST_SECONDS_MAX = 5  # The first write of an outage, or on a new machine, takes the longest.
 
     def setUp(self):
         super().setUp()

@@ -18,7 +18,7 @@ from ._port import HOST_DOWN, REPLY_SECONDS, WORD_BYTES_MAX, NoHostError, Port
 from ._waiting import BACK_OFF_SECONDS, When, now
 
 _log = logging.getLogger("vigil")
-_JOIN_SECONDS = 5  # A new node joins or founds its group within the time of a failover, unless there is an outage.
+_JOIN_SECONDS = 4.5  # A new node joins or founds its group within the time of a failover, unless there is an outage.
 
 
 class CacheClient:

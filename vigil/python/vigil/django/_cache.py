@@ -30,8 +30,8 @@ from ._values import MISSING, Item, batches, dumps, loads
 
 Tags = typing.Iterable[object]
 
-# How long a write waits for a new host, and for a new master. That outlasts the slowest failover, four times
-# down_after, and still lets the caller have its error within the five seconds that django.md promises.
+# How long a write waits for a new host, and for a new master. That is several ordinary failovers, and ends each wait
+# within the five seconds that django.md allows it.
 _WRITE_SECONDS = 4.5
 # With FAIL_OPEN, how long add, incr, touch and, with peers, all writes wait. A failover may take down_after plus this.
 _FAILOVER_SECONDS = 2
