@@ -186,7 +186,8 @@ class Entries(SiteTest):
     def test_a_job_stores_no_fragment_while_its_client_has_an_open_stream(self):
         self.enterContext(override_settings(ROOT_URLCONF=urls_of(lambda _: StreamingHttpResponse(map(render, ["new"])))))
         response = Client().get("/")
-        self.assertEqual((render("of any age"), response.getvalue(), render("unused")), ("of any age", b"new", "new"))
+        render("of any age"), on_thread(contextvars.copy_context().run, render, "of any age")
+        self.assertEqual((response.getvalue(), render("unused")), (b"new", "new"))
 
     def test_a_thread_without_the_context_of_its_request_stores_no_page(self):
         def price_view(request):
@@ -241,39 +242,48 @@ class Entries(SiteTest):
     def test_the_copy_that_the_middleware_stores_has_the_tag_of_its_page(self):
         page = cache_page(600, key_prefix="catalog")(lambda _: HttpResponse(os.urandom(8)))
 
-        def hit_behind_a_wrapper(request):
-            return page(copy.copy(request))
+        def built_from_a_hit(request):
+            return HttpResponse(page(copy.copy(request)).content)
 
         def on_a_thread(request):
             return on_thread(page, request)
 
         def hit_on_a_thread(request):
-            return on_thread(hit_behind_a_wrapper, request)
+            return on_thread(page, copy.copy(request))
 
-        def under_another_url(_):
-            return page(RequestFactory().get("/other"))
+        def built_from_another_url(_):
+            return HttpResponse(page(RequestFactory().get("/other")).content)
 
         def with_many_other_pages(request):
-            return [page(request), *(page(RequestFactory().get(f"/{number}")) for number in range(101))][0]
+            content = page(request).content
+            for number in range(101):
+                cache_page(600)(lambda _: HttpResponse())(RequestFactory().get(f"/{number}"))
+            return HttpResponse(content)
 
         def get():
             return in_request(lambda: UpdateCacheMiddleware(FetchFromCacheMiddleware(inner))(RequestFactory().get("/")).content)
 
-        for inner in page, hit_behind_a_wrapper, on_a_thread, hit_on_a_thread, under_another_url, with_many_other_pages:
-            with self.subTest(inner.__name__):
+        self.enterContext(override_settings(CACHE_MIDDLEWARE_KEY_PREFIX="site"))
+        inners = page, built_from_a_hit, on_a_thread, hit_on_a_thread, built_from_another_url, with_many_other_pages
+        for inner, tag in itertools.product(inners, ("catalog", "site")):
+            with self.subTest(inner.__name__, tag=tag):
                 cache.clear()
-                inner in (hit_behind_a_wrapper, hit_on_a_thread) and page(RequestFactory().get("/"))
+                inner in (built_from_a_hit, hit_on_a_thread) and page(RequestFactory().get("/"))
                 old = get()
                 self.assertEqual(get(), old)
-                cache.delete_tags("catalog")
+                cache.delete_tags(tag)
                 self.assertNotEqual(get(), old)
 
     def test_a_job_keeps_the_stamp_of_a_page_that_it_renders_later(self):
         page = cache_page(600)(lambda _: SimpleTemplateResponse(types.SimpleNamespace(render=lambda *_: "old")))
-        old = page(RequestFactory().get("/"))
-        cache.clear()
-        page(RequestFactory().get("/"))
-        self.assertNotEqual(old.render().content, view("")())
+        reused = RequestFactory().get("/")
+        for request in lambda: RequestFactory().get("/"), lambda: reused:
+            cache.clear()
+            first, old = page(request()), page(request())
+            first.render()
+            cache.clear()
+            page(request())
+            self.assertNotEqual(old.render().content, view("")())
 
     def test_a_page_that_has_missed_in_another_task_has_the_stamp_of_its_request(self):
         changes = [cache.clear]

@@ -11,12 +11,13 @@ request's stamp may have data of any age, and is not stored."""
 from __future__ import annotations
 
 import contextlib
-import contextvars
 import inspect
 import re
 import traceback
 import types
 import typing
+
+from django.conf import settings
 
 from .._node import Node
 from . import _stamps
@@ -27,10 +28,7 @@ _MODULES = "django.middleware.cache", "django.templatetags.cache"
 # The groups are the key_prefix and the hash of the URL.
 _PAGE = re.compile(r"views\.decorators\.cache\.cache_page\.(.*)\.(?:GET|HEAD)\.([0-9a-f]{32})\.[0-9a-f]{32}", re.S)
 _HEADER_LIST = re.compile(r"views\.decorators\.cache\.cache_header\.(.*)\.([0-9a-f]{32})", re.S)
-_PAGES_MAX = 100  # A job, or a task that outlives its request, can look for pages for ever.
-
-# The misses of a job that no set has followed yet. The dictionary is never changed, because tasks share it.
-_misses: contextvars.ContextVar[dict[Page, Rendering]] = contextvars.ContextVar("vigil_misses", default={})
+_PAGES_MAX = 100  # A task that outlives its request can look for pages for ever.
 
 
 def is_fill(key: str) -> bool:
@@ -49,14 +47,14 @@ def is_header_list(key: str) -> bool:
 def tag(key: str, response: typing.Any) -> list[str]:
     """Returns the tags of a page, and notes them in its response.
 
-    The site's middleware stores a second copy of a page of cache_page, and either key_prefix must delete both. So the
-    other prefixes under which this request has looked for the URL count, too. The note brings a prefix to the outer
-    copy from another thread or URL, and is pickled with the page."""
+    A page may be the copy of another, as when the site's middleware stores the response of cache_page. So it also has
+    the prefix of each page that its request has looked for. The note brings a prefix from another thread, and is
+    pickled with the page."""
     if not (match := _PAGE.match(key)):
         return []
     pages = list(request.renderings) if (request := _stamps.own_request()) else []
-    prefixes = {match[1], *(page.key_prefix for page in pages if page.url_hash == match[2])}
-    tags = sorted(prefixes.union(getattr(response, "vigil_tags", ())) - {""})
+    tags = sorted({match[1], str(settings.CACHE_MIDDLEWARE_KEY_PREFIX), *(page.key_prefix for page in pages),
+                   *getattr(response, "vigil_tags", ())} - {""})
     with contextlib.suppress(AttributeError):  # A backend that wraps this one may pass the page as bytes.
         response.vigil_tags = tags
     return tags
@@ -65,17 +63,15 @@ def tag(key: str, response: typing.Any) -> list[str]:
 def note_lookup(node: Node, cache: bytes, key: str, has_missed: bool) -> None:
     page = _page_of(cache, key)
     if request := _stamps.own_request():
+        if has_missed or page not in request.renderings:
+            request.renderings[page] = Rendering(_stamps.of_request(node), has_missed)
         if len(request.renderings) > _PAGES_MAX:
             request.stamps.clear()  # Without its renderings, the request would store pages that lack tags.
             request.renderings.clear()
-        if has_missed or page not in request.renderings:
-            request.renderings[page] = Rendering(_stamps.of_request(node), has_missed)
-    elif has_missed and is_fill(key) and page not in _misses.get():  # The rendering of an earlier miss may still be set.
+    elif has_missed and (http_request := _http_request()) is not None:
         # A view may have handed its request to this thread, with data that it has read.
-        is_routed = any(getattr(frame.f_locals.get("request"), "resolver_match", None) for frame in _frames_of_django())
-        stamp = b"" if is_routed or _stamps.is_in_unannounced_request() else _stamps.take(node, cache)
-        latest = list(_misses.get().items())[1 - _PAGES_MAX:]
-        _misses.set(dict([*latest, (page, Rendering(stamp))]))
+        is_of_view = getattr(http_request, "resolver_match", None) or _stamps.is_in_unannounced_request()
+        _misses(http_request, page).append(Rendering(b"" if is_of_view else _stamps.take(node, cache)))
 
 
 def take_rendering(node: Node, cache: bytes, key: str) -> Rendering:
@@ -85,11 +81,23 @@ def take_rendering(node: Node, cache: bytes, key: str) -> Rendering:
     page, refresh = _page_of(cache, key), Rendering(_stamps.of_request(node), has_missed=False)
     if request := _stamps.own_request():  # It may set its page twice: by cache_page, and by the site's middleware.
         return request.renderings.setdefault(page, refresh)
-    misses = dict(_misses.get())
-    rendering = misses.pop(page, refresh)
+    if (http_request := _http_request()) is None or not (misses := _misses(http_request, page)):
+        return refresh
+    oldest = misses[0]  # A job may reuse its request object, and render the responses in any order.
     if not is_header_list(key):
-        _misses.set(misses)
-    return rendering
+        misses.pop()
+    return oldest
+
+
+def _misses(http_request: object, page: Page) -> list[Rendering]:
+    """Returns the misses of a job that no set has followed yet."""
+    pages: dict[Page, list[Rendering]] = vars(http_request).setdefault("vigil_misses", {})
+    return pages.setdefault(page, [])
+
+
+def _http_request() -> object | None:
+    """Returns the request object for which Django's middleware calls the cache."""
+    return next((frame.f_locals["request"] for frame in _frames_of_django() if "request" in frame.f_locals), None)
 
 
 def _frames_of_django() -> list[types.FrameType]:

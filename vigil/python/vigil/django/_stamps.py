@@ -87,7 +87,7 @@ def take(node: Node, cache: bytes) -> bytes | None:
 def own_request() -> Request | None:
     request = _requests_of_asgi.get(context, _request.get()) if (context := _asgi_context()) else _request.get()
     # The client returns to its job without a signal if the response is a stream.
-    has_returned = request and request.client_thread == threading.get_ident() and _CLIENT not in _calling_modules()
+    has_returned = request and request.client_thread and _CLIENT not in _calling_modules(request.client_thread)
     return None if has_returned else request
 
 
@@ -106,15 +106,17 @@ def is_in_unannounced_request() -> bool:
 
 def _is_nested(sender: object) -> bool:
     """Tells whether a view has caused the signal, by a request of its own or by closing a response."""
-    modules = _calling_modules()
+    modules = _calling_modules(threading.get_ident())
     if "django.core.handlers.base" in modules:
         return True
     is_from_handler = hasattr(sender, "request_class")
     return not is_from_handler and bool(_asgi_context() or "django.core.handlers.wsgi" in modules)
 
 
-def _calling_modules() -> set[object]:
-    return {frame.f_globals.get("__name__") for frame, _ in traceback.walk_stack(inspect.currentframe())}
+def _calling_modules(thread: int) -> set[object]:
+    # Under gevent the caller's number is that of a greenlet, which the interpreter does not list.
+    top = inspect.currentframe() if thread == threading.get_ident() else sys._current_frames().get(thread)
+    return {frame.f_globals.get("__name__") for frame, _ in traceback.walk_stack(top)} if top else set()
 
 
 def _asgi_context() -> object | None:
